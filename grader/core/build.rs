@@ -1,4 +1,5 @@
-//! Packs the toolkit into the command, so that the command works where there is no clone of it.
+//! Build script that embeds the toolkit's sources in the `grader` command, so that the command
+//! works without a clone of the repository.
 
 #[path = "build/commit.rs"]
 mod commit;
@@ -12,8 +13,8 @@ use flate2::{Compression, GzBuilder};
 
 fn main() -> io::Result<()> {
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR").map_err(io::Error::other)?).join("../..");
-    let mut pack = pack::Pack::of(&root)?;
-    let commit = commit::of(&root, &mut pack.sources).unwrap_or_default();
+    let mut pack = pack::Pack::from_workspace(&root)?;
+    let commit = commit::short_hash(&root, &mut pack.sources).unwrap_or_default();
     println!("cargo::rustc-env=TOOLKIT_COMMIT={commit}");
     println!("cargo::rustc-env=TOOLKIT_OPT_LEVEL={}", env::var("OPT_LEVEL").unwrap_or_default());
     let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
@@ -21,15 +22,18 @@ fn main() -> io::Result<()> {
     for source in &pack.sources {
         println!("cargo::rerun-if-changed={}", source.display());
     }
-    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
-    fs::write(out.join("labs.rs"), labs(&pack))?;
-    fs::write(out.join("toolkit.tar.gz"), archive(&pack)?)
+    let out_dir = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
+    fs::write(out_dir.join("labs.rs"), lab_files_expression(&pack))?;
+    fs::write(out_dir.join("toolkit.tar.gz"), create_archive(&pack)?)
 }
 
-/// An expression with each lab's `lab.toml` and starter as paths and texts. Most
-/// commands need them, and to unpack the archive would take longer than a run.
-fn labs(pack: &pack::Pack) -> String {
-    let lab = |folder: &String| {
+/// Returns a Rust expression that lists the path and content of each lab's `lab.toml` and starter
+/// files.
+///
+/// These files are embedded separately, because most commands need them and unpacking the archive
+/// would take longer than a test run.
+fn lab_files_expression(pack: &pack::Pack) -> String {
+    let files_of_lab = |folder: &String| {
         let files = pack.files.iter().filter_map(|(path, bytes)| {
             let path = path.strip_prefix(&format!("{folder}/"))?;
             let is_wanted = path == "lab.toml" || path.starts_with("starter/");
@@ -37,11 +41,11 @@ fn labs(pack: &pack::Pack) -> String {
         });
         format!("&{:?}", files.collect::<Vec<_>>())
     };
-    format!("&[{}]", pack.labs.iter().map(lab).collect::<Vec<_>>().join(", "))
+    format!("&[{}]", pack.labs.iter().map(files_of_lab).collect::<Vec<_>>().join(", "))
 }
 
-/// The files as a compressed archive, which is the same for the same files.
-fn archive(pack: &pack::Pack) -> io::Result<Vec<u8>> {
+/// Returns the files of `pack` as a `.tar.gz` archive. The same files always give the same bytes.
+fn create_archive(pack: &pack::Pack) -> io::Result<Vec<u8>> {
     let mut tar = tar::Builder::new(GzBuilder::new().write(Vec::new(), Compression::default()));
     for (path, contents) in &pack.files {
         let mut header = tar::Header::new_ustar();

@@ -1,4 +1,4 @@
-//! The command `grader`: see the library of the same name.
+//! The entry point of the `grader` command. The implementation is in the `grader` library crate.
 
 use std::process::ExitCode;
 

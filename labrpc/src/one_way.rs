@@ -30,7 +30,7 @@ impl NetworkEnd {
         let request = Request { end: self, call, method, message, kind: RequestKind::Question };
         match self.take_question(method) {
             Some(question) => {
-                Request { kind: RequestKind::Answer, ..request }.send_as_reply(question)
+                Request { kind: RequestKind::Answer, ..request }.send_as_reply(question);
             }
             None => request.send_as_request(),
         }
@@ -47,7 +47,7 @@ impl Request<'_> {
             Fate::RequestLost { .. } => self.record_loss(TraceEvent::RequestLost),
             Fate::Delivered { after: Duration::ZERO, .. } => self.try_deliver(|| true),
             Fate::Delivered { after, .. } => {
-                self.run_after_delay(after, |request| request.try_deliver(|| true))
+                self.run_after_delay(after, |request| request.try_deliver(|| true));
             }
         }
     }

@@ -88,7 +88,7 @@ impl Persistent {
                 self.changed = true;
             }
             Some(previous_vote) => {
-                assert_eq!(previous_vote, candidate, "at most one vote a term (§5.2)")
+                assert_eq!(previous_vote, candidate, "at most one vote a term (§5.2)");
             }
         }
     }

@@ -1,15 +1,16 @@
-//! Results of the suites on solutions that are known to be faulty, and on others that are known to
-//! be right.
+//! The report of an audit, which runs the suites on solutions that are known to be faulty and on
+//! solutions that are known to be correct.
 //!
-//! Units and seeds are as in the [report](crate::model): `_s` is seconds, rates are fractions, a
-//! seed is a string. The schema is `schema/audit-1.schema.json` in this crate.
+//! Units and seeds follow the conventions of the [report](crate::model). The suffix `_s` means
+//! seconds, rates are fractions, and a seed is a string. The schema is `schema/audit-1.schema.json`
+//! in this crate.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `detection` | how surely and how soon some tests catch a bug |
-//! | `bug` | a faulty solution, and whether it was caught as it should be |
-//! | `explored` | results of exploring for bugs |
-//! | `variant` | a correct solution, and whether it was left alone |
+//! | `detection` | how reliably and how quickly a set of tests catches a bug |
+//! | `bug` | a faulty solution, and whether it was caught as expected |
+//! | `explored` | the results of searching for the bugs by exploration |
+//! | `variant` | a correct solution, and whether it passed the tests |
 //! | `worth` | the bugs that each test catches |
 
 mod bug;
@@ -30,113 +31,116 @@ pub use explored::Explored;
 pub use variant::{AboutVariant, Alarm, LeftOut, Variant, VariantStatus};
 pub use worth::{TestCatches, worths};
 
-/// The value of [`Audit::schema`]. Within version 1 fields may be added; none is removed, renamed
-/// or changes its meaning.
+/// The value of [`Audit::schema`]. Within version 1, fields may be added, but existing fields keep
+/// their name and meaning and are never removed.
 pub const SCHEMA: &str = "lab-audit/1";
 
-/// An audit of the suites, as `grader audit --json` writes it.
+/// The results of running the suites on faulty and on correct solutions. `grader audit --json`
+/// writes this report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Audit {
-    /// [`SCHEMA`].
+    /// Name and version of the JSON schema. The value is [`SCHEMA`].
     pub schema: String,
-    /// The tool that wrote the audit.
+    /// Name and version of the program that wrote the audit.
     pub tool: Tool,
-    /// The toolkit that the tool brought, by version and content; empty in audits that were written
-    /// before it was kept.
+    /// Identifier of the toolkit that was used, derived from its version and content. Empty in old
+    /// audits, which did not record the toolkit.
     #[serde(default)]
     pub toolkit: String,
-    /// Base seed of all entries.
+    /// The base seed that was used for all audited solutions.
     pub seed: Seed,
-    /// The clock that the runs were on, but for suites that have one of their own.
+    /// The clock (simulated or real) that the runs used. Individual suites may override it.
     #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
-    /// Iterations of each suite, at most.
+    /// Maximum number of iterations of each suite.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
-    /// Whether all of them were made: otherwise those of a bug end when it is settled that it is
-    /// caught.
+    /// Whether all iterations were run. If false, the iterations for a bug stop as soon as the bug
+    /// is certain to count as caught.
     pub exhaustive: bool,
-    /// Iterations of suites that run on the real clock only, at most.
+    /// Maximum number of iterations of the suites that only run on the real clock.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_count: u64,
-    /// Iterations of each suite against a correct solution.
+    /// Number of iterations of each suite against each correct solution.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub variants_count: u64,
-    /// Whether a signal ended it before all entries were done.
+    /// Whether a signal stopped the audit before all solutions were tested.
     pub interrupted: bool,
-    /// Wall seconds of all of it, building included.
+    /// Wall-clock duration of the whole audit in seconds, including the builds.
     pub wall_s: f64,
-    /// The faulty solutions, lab by lab, by name.
+    /// Results for the faulty solutions, ordered by lab and then by name.
     pub bugs: Vec<Bug>,
-    /// The correct solutions, lab by lab, by name.
+    /// Results for the correct solutions, ordered by lab and then by name.
     pub variants: Vec<Variant>,
-    /// Every test that was run against a faulty solution, and what it catches.
+    /// Every test that was run against a faulty solution, with the bugs that the test catches.
     pub tests: Vec<TestCatches>,
 }
 
 impl Audit {
-    /// The labs whose solutions were looked at.
+    /// Returns the names of the audited labs, without duplicates.
     pub(crate) fn labs(&self) -> Vec<&str> {
         let bugs = self.bugs.iter().map(|bug| &*bug.about.lab);
-        each_once(bugs.chain(self.variants.iter().map(|variant| &*variant.about.lab)))
+        unique_names(bugs.chain(self.variants.iter().map(|variant| &*variant.about.lab)))
     }
 
-    /// Bugs that are not caught as they should be.
+    /// Returns the bugs that the suites did not catch as expected.
     pub fn lapses(&self) -> impl Iterator<Item = &Bug> {
         self.bugs.iter().filter(|bug| bug.status.is_lapse())
     }
 
-    /// How well exploring does with several bugs, where it was tried.
-    pub(crate) fn exploring(&self) -> Option<String> {
+    /// Summarizes how well exploration found the bugs. Returns `None` unless exploration was tried
+    /// on several bugs.
+    pub(crate) fn exploration_summary(&self) -> Option<String> {
         explored::summary(&self.bugs)
     }
 
-    /// Correct solutions that were not left alone.
+    /// Returns the correct solutions that did not pass the audit.
     pub fn false_alarms(&self) -> impl Iterator<Item = &Variant> {
         self.variants.iter().filter(|variant| variant.status != VariantStatus::LeftAlone)
     }
 
-    /// Reads an audit that was written as JSON, by whomever: its texts are made harmless.
+    /// Parses an audit from JSON. The input is untrusted, so its strings are sanitized.
     ///
     /// # Errors
-    /// When it is no audit.
+    /// Returns an error if `text` is not a valid audit.
     pub fn from_json(text: &[u8]) -> Result<Self, serde_json::Error> {
         harmless::from_json(text, &[])
     }
 
-    /// The audit as JSON, ending in a newline.
+    /// Serializes the audit as JSON with a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("an audit is always JSON") + "\n"
     }
 }
 
-/// The suites that were run against these bugs, in the order in which they were run.
-pub(crate) fn suites_of<'a>(bugs: impl Iterator<Item = &'a Bug>) -> Vec<&'a str> {
-    each_once(bugs.flat_map(|bug| &bug.by_suite).map(|seen| &*seen.suite))
+/// Returns the IDs of the suites that were run against `bugs`, in the order in which they were run.
+pub(crate) fn suites_run_against<'a>(bugs: impl Iterator<Item = &'a Bug>) -> Vec<&'a str> {
+    unique_names(bugs.flat_map(|bug| &bug.by_suite).map(|result| &*result.suite))
 }
 
-/// On how few iterations some figures of these bugs stand, where there should be `count`.
-pub(crate) fn few_iterations<'a>(
+/// Returns a note that some statistics of `bugs` are based on fewer than `planned` iterations.
+/// Returns `None` if no statistic is based on fewer.
+pub(crate) fn few_iterations_note<'a>(
     bugs: impl Iterator<Item = &'a Bug>,
-    count: u64,
+    planned: u64,
 ) -> Option<String> {
-    let seen = bugs.flat_map(|bug| &bug.by_suite).filter_map(|seen| seen.detection);
-    let fewest = seen.map(|detection| detection.iterations).min()?;
-    let why = "a bug that is certain to be caught is not run again, a test that hangs is given up, \
-               and suites on the real clock run less often";
-    (fewest < count).then(|| {
+    let detections = bugs.flat_map(|bug| &bug.by_suite).filter_map(|result| result.detection);
+    let fewest = detections.map(|detection| detection.iterations).min()?;
+    let reason = "a bug that is certain to be caught is not run again, a test that hangs is given \
+               up, and suites on the real clock run less often";
+    (fewest < planned).then(|| {
         let iterations = plural(fewest, "iteration");
-        format!("Some of these figures are based on only {iterations}: {why}.")
+        format!("Some of these figures are based on only {iterations}: {reason}.")
     })
 }
 
-fn each_once<'a>(names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
-    let mut known = Vec::new();
+fn unique_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut unique = Vec::new();
     for name in names {
-        if !known.contains(&name) {
-            known.push(name);
+        if !unique.contains(&name) {
+            unique.push(name);
         }
     }
-    known
+    unique
 }

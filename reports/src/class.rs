@@ -1,14 +1,14 @@
-//! The results of a class: a row for each submission.
+//! The summary of a graded class, with one row for each submission.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`compare`] | two gradings of a class, compared |
-//! | `csv` | for a spreadsheet or a course platform |
+//! | [`compare`] | compares two gradings of a class |
+//! | `csv` | CSV output for a spreadsheet or a course platform |
 //! | `hand_ins` | the explanation of one grade |
-//! | `intake` | facts from the download and the list |
-//! | `review` | questions that hold a row back |
-//! | [`survey`] | what many submissions have trouble with |
-//! | `terminal` | for a person |
+//! | `intake` | data from the platform's download and from the student list |
+//! | `review` | questions that must be answered before a grade is final |
+//! | [`survey`] | problems that many submissions have in common |
+//! | `terminal` | text output for the terminal |
 
 pub mod compare;
 mod csv;
@@ -26,87 +26,91 @@ use protocol::{Clock, harmless};
 use serde::{Deserialize, Serialize};
 
 use crate::counts::SuiteCounts;
-use crate::json::READ_CAP;
+use crate::json::MAX_REPORT_BYTES;
 use crate::model::{Report, Seed, Tool};
 use crate::sandbox::Sandbox;
 use crate::score::{Flaky, Scheme, Score};
-// Versions before 0.3 have this name.
+// This alias keeps the name that `ReadError` had before version 0.3.
 #[doc(hidden)]
 pub use crate::stored::ReadError as SummaryError;
-use crate::stored::{ReadError, Stored};
+use crate::stored::{ReadError, StoredFile};
 use crate::verdict::TestVerdict;
 
 pub use csv::render as to_csv;
 pub use hand_ins::{GraceDays, ListedHandIn, render as explanation_to_text};
 pub use intake::{HandedIn, Line, List, Origin, Platform};
 pub use review::{Answer, Question, Topic};
-pub(crate) use terminal::{confinements, held_statuses, scores, statuses};
 pub use terminal::{questions as questions_to_text, render as to_text};
+pub(crate) use terminal::{review_status_summary, sandbox_warnings, score_spread, status_summary};
 
-/// The schema of a class's summary.
+/// Name and version of the JSON schema of a class summary.
 pub const SCHEMA: &str = "lab-class/1";
 
-/// The name of its file in the folder of the class's reports.
+/// File name of the class summary inside the class's reports folder.
 pub const FILE: &str = "summary.json";
 
-/// A graded class, as `grader class` writes it to `summary.json`.
+/// The summary of a graded class. `grader class` writes it to `summary.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Class {
-    /// [`SCHEMA`].
+    /// Name and version of the JSON schema. The value is [`SCHEMA`].
     pub schema: String,
-    /// The tool that wrote the summary.
+    /// Name and version of the program that wrote the summary.
     pub tool: Tool,
-    /// Base seed of all submissions.
+    /// The base seed that was used for all submissions.
     pub seed: Seed,
-    /// The clock in use.
+    /// The clock (simulated or real) that the runs used.
     #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
-    /// Runs of each test.
+    /// Number of runs of each test.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
-    /// Rule for the points of flaky tests.
+    /// The rule that decides how many points a flaky test earns.
     pub flaky: Flaky,
-    /// The time zone in which times without one were read, where anything is due.
+    /// The time zone that was assumed for times that specify no zone. `None` if there is no
+    /// deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
-    /// The assignment on the platform to which grades are exported.
+    /// The assignment on the course platform that the grades are exported to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub assignment: Option<String>,
-    /// The list of the class, if one was given.
+    /// The list of the students in the class, if the instructor provided one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub list: Option<List>,
-    /// Submissions that were not graded yet.
+    /// Number of submissions that have not been graded yet.
     pub waiting: u64,
-    /// Rows whose upload has no certain student, graded or not. While there are any, a student
-    /// without a submission gets no 0 in an export.
+    /// Number of uploads, graded or not, that could not be matched to a student with certainty.
+    /// While this number is above zero, exports do not give 0 points to students without a
+    /// submission.
     #[serde(default)]
     pub unmatched: u64,
-    /// A row for each submission that was, in the order of the roster.
+    /// One row for each graded submission, in the order of the roster.
     pub submissions: Vec<Row>,
 }
 
-/// Status of a submission: how far its grading came.
+/// The grading status of a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// The tests were run.
+    /// The tests were run on the submission.
     Graded,
-    /// Time ran out before all tests had run.
+    /// The time limit expired before all tests had run.
     OutOfTime,
-    /// It does not build, or asks for something that is refused.
+    /// The submission does not build, or it requests something that is not allowed.
     DoesNotBuild,
-    /// There is no submission where there should be one.
+    /// A submission was expected, but none was found.
     NoSubmission,
-    /// It was built, and then did not say what it implements, or implements nothing that is tested.
+    /// The submission was built, but it did not report what it implements, or it implements nothing
+    /// that is tested.
     NoTests,
-    /// Its grade rests on a guess, and waits for the instructor's answer to a [`Question`].
+    /// The grade depends on an assumption, and is on hold until the instructor answers a
+    /// [`Question`].
     Review,
 }
 
 impl Status {
-    /// Whether its tests were run, so that there is a report.
+    /// Returns whether the submission's tests were run, which means that a report exists.
     pub fn has_report(self) -> bool {
         matches!(self, Self::Graded | Self::OutOfTime)
     }
@@ -125,116 +129,121 @@ impl std::fmt::Display for Status {
     }
 }
 
-/// One submission.
+/// The grading result of one submission in the class summary.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Row {
-    /// Id of the submission: its folder, relative to the class's, or what the roster says.
+    /// ID of the submission. This is either its folder, relative to the class folder, or the ID
+    /// from the roster.
     pub id: String,
-    /// Owner of the submission, where the roster names one.
+    /// Name of the submission's owner, if the roster specifies one.
     pub name: Option<String>,
-    /// The roster's other columns.
+    /// The values of the remaining roster columns, by column name.
     pub columns: BTreeMap<String, String>,
-    /// Folder of the submission.
+    /// Path of the submission's folder.
     pub path: String,
-    /// How it was handed in.
+    /// Information about how the submission was uploaded.
     #[serde(default, skip_serializing_if = "HandedIn::is_unknown")]
     pub handed_in: HandedIn,
-    /// How far its grading came.
+    /// The grading status of the submission.
     pub status: Status,
-    /// The status that a row under review gets when its questions are accepted.
+    /// For a submission under review, the status that it gets once the instructor accepts the
+    /// assumptions in its questions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(extend("not" = { "const": "review" })))]
     pub provisional: Option<Status>,
-    /// The questions that hold it under review.
+    /// The open questions that keep the submission under review.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub questions: Vec<Question>,
-    /// Whether this is the grade of an earlier submission, and the latest is still to be graded.
+    /// Whether this row shows the grade of an earlier submission, because the latest submission has
+    /// not been graded yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_outdated: bool,
-    /// Reason for the status, in one line; `None` when all went well.
+    /// One-line explanation of the status. `None` if there was no problem.
     pub reason: Option<String>,
-    /// The points that count.
+    /// The final score of the submission.
     pub score: Score,
-    /// The points that count before they are rounded, where that changes them. An export scales
-    /// these, so that it rounds once.
+    /// The final score before rounding, if rounding changes it. Exports scale this value, so that
+    /// the points are rounded only once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrounded: Option<Score>,
-    /// The points that its tests gave, where the course made something else of them.
+    /// The points that the tests awarded, if the course then adjusted the score.
     #[serde(default)]
     pub earned: Option<f64>,
-    /// Days that it was late, one that had begun included; none where there is no due time, or
-    /// nobody knows when it was handed in.
+    /// Number of days by which the submission was late, rounded up. `None` if there is no deadline
+    /// or the upload time is unknown.
     #[serde(default)]
     pub days_late: Option<u64>,
-    /// The student's free late days, where the course gives any.
+    /// The student's grace days (late days without a penalty), if the course grants any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grace: Option<GraceDays>,
-    /// All that the student or team has handed in, the oldest first.
+    /// All uploads of the student or team, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hand_ins: Vec<ListedHandIn>,
-    /// The points that its tests gave in each suite.
+    /// The points that the tests awarded in each suite.
     pub suites: Vec<SuiteScore>,
-    /// Number of its tests, by verdict.
+    /// Number of tests with each verdict.
     pub tests: TestCounts,
-    /// Runs that passed or failed.
+    /// Number of runs that passed or failed.
     pub runs: u64,
-    /// Those of them that failed.
+    /// Number of runs that failed.
     pub failed_runs: u64,
-    /// Tests that are flaky, the one that fails most often first.
+    /// The flaky tests, ordered by descending failure rate.
     pub flaky: Vec<FlakyTest>,
-    /// How its runs were confined, in a line; none where all protections were in force.
+    /// One-line description of the sandbox that the runs used. `None` if all protections were
+    /// active.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confinement: Option<String>,
-    /// Labs that do not build, and files that were replaced by the course's or left out.
+    /// Notes about labs that do not build, and about submitted files that were ignored or replaced
+    /// by the course's files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// Wall seconds that it took, building included.
+    /// Wall-clock time in seconds that grading the submission took, including the build.
     pub wall_s: f64,
-    /// The folder of its reports, relative to that of the class's.
+    /// The folder with the submission's reports, relative to the class's reports folder.
     pub reports: String,
 }
 
-/// The points of a suite.
+/// The score of a submission in one suite.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteScore {
-    /// Id of the suite.
+    /// ID of the suite.
     pub suite: String,
-    /// Points of the suite.
+    /// The points earned and the maximum points in the suite.
     #[serde(flatten)]
     pub score: Score,
 }
 
-/// Number of tests, by verdict.
+/// Number of tests with each verdict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestCounts {
-    /// Tests that passed in every run.
+    /// Number of tests that passed in every run.
     pub pass: u64,
-    /// Tests that passed in some.
+    /// Number of tests that passed in some runs and failed in others.
     pub flaky: u64,
-    /// Tests that passed in none.
+    /// Number of tests that failed in every run.
     pub fail: u64,
-    /// Tests of what the submission leaves out.
+    /// Number of tests for features that the submission does not implement.
     pub not_implemented: u64,
-    /// Tests that nothing can be said about.
+    /// Number of tests whose verdict could not be determined.
     pub undetermined: u64,
 }
 
-/// A test that passes now and then.
+/// A test that passed in some runs and failed in others.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FlakyTest {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// The part of its runs that failed.
+    /// Fraction of the test's runs that failed, from 0 to 1.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub failure_rate: f64,
 }
 
 impl Row {
-    /// The row `id`, of which nothing is known.
+    /// Creates a row with the given `id` and default values in all other fields.
     pub fn new(id: &str) -> Self {
         Self {
             id: id.to_owned(),
@@ -265,7 +274,7 @@ impl Row {
         }
     }
 
-    /// Takes in the points of what was counted.
+    /// Sets the total score and the per-suite scores, which `scheme` computes from `counts`.
     #[must_use]
     pub fn with_points(mut self, counts: &[SuiteCounts], scheme: &Scheme) -> Self {
         let suite_score = |suite: &SuiteCounts| SuiteScore {
@@ -277,7 +286,8 @@ impl Row {
         self
     }
 
-    /// Takes in what the report on the submission says, but for points.
+    /// Copies the verdicts, run counts and notes from the submission's `report` into the row. The
+    /// points are not changed.
     #[must_use]
     pub fn with_verdicts(mut self, report: &Report) -> Self {
         let totals = &report.totals;
@@ -285,14 +295,16 @@ impl Row {
             pass: totals.pass,
             flaky: totals.flaky,
             fail: totals.fail,
-            // A class is graded on all suites that it was set, so a lab that is missing is missing
-            // work.
+            // Count the tests of an absent lab as not implemented, because a class is graded on all
+            // assigned suites.
             not_implemented: totals.not_implemented + totals.absent,
             undetermined: totals.undetermined,
         };
-        let partial =
-            report.sandbox.as_ref().filter(|it| !it.is_whole() || it.shared_process().is_some());
-        self.confinement = partial.map(Sandbox::words);
+        let weak_sandbox = report
+            .sandbox
+            .as_ref()
+            .filter(|sandbox| !sandbox.is_whole() || sandbox.shared_process().is_some());
+        self.confinement = weak_sandbox.map(Sandbox::words);
         self.notes = report.notes_on_files();
         self.runs = totals.runs;
         self.failed_runs = totals.failed_runs;
@@ -309,28 +321,29 @@ impl Row {
 }
 
 impl Class {
-    /// Reads the summary in `folder`, that of the class's reports.
+    /// Reads the class summary from `folder`, which is the class's reports folder.
     ///
     /// # Errors
-    /// When it cannot be read, or is no summary of this schema.
+    /// Returns an error if the file cannot be read, or is not a summary with the supported schema.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
-        let file = Stored { kind: "class summary", path: &folder.join(FILE) };
-        let text = files::bytes(file.path, READ_CAP, Links::Followed);
-        let text = text.map_err(|why| file.unreadable(why))?;
+        let file = StoredFile { kind: "class summary", path: &folder.join(FILE) };
+        let text = files::bytes(file.path, MAX_REPORT_BYTES, Links::Followed);
+        let text = text.map_err(|error| file.unreadable(error))?;
         let class: Self = harmless::from_json(&text, &["path", "reports", "line"])
-            .map_err(|why| file.invalid(why))?;
+            .map_err(|error| file.invalid(error))?;
         if class.schema != SCHEMA {
             return Err(file.invalid(format!("its schema is {:?}, not {SCHEMA:?}", class.schema)));
         }
         Ok(class)
     }
 
-    /// The summary as JSON, ending in a newline.
+    /// Serializes the summary as JSON with a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("a summary is always JSON") + "\n"
     }
 
-    /// Ids of the suites that some submission was graded with, in their order.
+    /// Returns the IDs of all suites that any submission was graded with, in order of first
+    /// appearance.
     pub fn suites(&self) -> Vec<&str> {
         let mut suites: Vec<&str> = Vec::new();
         for score in self.submissions.iter().flat_map(|row| &row.suites) {

@@ -1,60 +1,64 @@
-//! The report as Classroom 50 reads it: `classroom50/result/v1`. It refuses keys that it does not
-//! know, so that nothing stands here besides what it asks for; scores are whole numbers.
+//! Renders the report in the `classroom50/result/v1` format of the Classroom 50 platform.
+//!
+//! Classroom 50 rejects unknown top-level keys, so the result contains only the required keys.
+//! Scores are integers.
 
 use jiff::{Timestamp, Unit};
 use serde::{Deserialize, Serialize};
 
-use crate::account::{self, words};
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
+use crate::plain_text::{self, sanitize_line};
 use crate::score::{Scheme, Score};
 use crate::visible::{HIDDEN_ROW, remark_rows};
 
-/// The format `--classroom50`.
+/// The output format that the flag `--classroom50` selects.
 pub const FORMAT: Format = Format {
     name: "classroom50",
     help: "Write a result for Classroom 50; if the submission does not build, it says why",
     render: |report, options| {
-        let rows = all_rows(report, options.points.scheme, &|id| options.hides(id));
-        written(options.assignment.expect(NEEDED), Timestamp::now(), rows)
+        let rows = all_rows(report, options.points.scheme, &|id| options.is_hidden(id));
+        serialize_results(options.assignment.expect(MISSING_ASSIGNMENT), Timestamp::now(), rows)
     },
     render_ungraded: Some(|ungraded| {
-        let about = ungraded.assignment.expect(NEEDED);
+        let about = ungraded.assignment.expect(MISSING_ASSIGNMENT);
         render_failure(ungraded.reason, ungraded.details, about, Timestamp::now())
     }),
 };
 
-const NEEDED: &str = "a result for Classroom 50 needs the assignment";
+const MISSING_ASSIGNMENT: &str = "a result for Classroom 50 needs the assignment";
 
-/// The schema.
+/// Name and version of the result schema of Classroom 50.
 pub const SCHEMA: &str = "classroom50/result/v1";
 
-/// Most characters of what is told of a test.
-const TEXT_CHARS: usize = 8_000;
+/// Maximum number of characters in the output text of one test.
+const MAX_TEXT_CHARS: usize = 8_000;
 
-/// Facts that a report does not know: which assignment this is, and whose.
+/// Identifies the assignment and the owner of a submission. Classroom 50 requires this metadata,
+/// which a report does not contain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct About {
-    /// The classroom.
+    /// Name of the classroom on Classroom 50.
     pub classroom: String,
-    /// The assignment.
+    /// Name of the assignment on Classroom 50.
     pub assignment: String,
-    /// Kind of the assignment: `individual`, `group`.
+    /// Type of the assignment, either `individual` or `group`.
     pub assignment_type: String,
-    /// The owner of the repository.
+    /// The owner of the submission's repository.
     pub owner: String,
-    /// The tag of the submission; it begins with `submit/`.
+    /// The Git tag of the submission, which starts with `submit/`.
     pub submission: String,
-    /// The commit.
+    /// The Git commit that was submitted.
     pub commit: String,
-    /// The release of the submission.
+    /// The release that belongs to the submission.
     pub release: String,
-    /// Where it is reviewed.
+    /// The location at which the submission is reviewed.
     pub review: String,
 }
 
-/// The result as it is written; unknown keys are refused, so that there are no others.
+/// The top-level JSON object of the result. Do not add fields, because Classroom 50 rejects unknown
+/// keys.
 #[derive(Serialize)]
 struct Results<'a> {
     schema: &'static str,
@@ -70,13 +74,14 @@ struct Results<'a> {
     score: u64,
     #[serde(rename = "max-score")]
     max_score: u64,
-    tests: Vec<Row>,
+    tests: Vec<TestRow>,
 }
 
-/// A test of it. What it does not ask for is kept.
+/// One entry of the `tests` list in the result. Classroom 50 preserves additional keys in these
+/// entries.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
-struct Row {
+struct TestRow {
     test_name: String,
     passed: bool,
     score: u64,
@@ -84,77 +89,90 @@ struct Row {
     output: String,
 }
 
-/// The result as JSON, ending in a newline. It is of the moment `now`.
+/// Renders the result as JSON with a trailing newline. `now` is recorded as the time of the result.
 pub fn render(report: &Report, scheme: &Scheme, about: &About, now: Timestamp) -> String {
-    written(about, now, all_rows(report, scheme, &|_| false))
+    serialize_results(about, now, all_rows(report, scheme, &|_| false))
 }
 
-/// The rows of `report`, with one for all tests that are `hidden`.
-fn all_rows(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) -> bool) -> Vec<Row> {
-    let mut shown = Vec::new();
-    let mut withheld = Vec::new();
+/// Returns the result rows for `report`. All tests for which `hidden` returns true are combined
+/// into a single row.
+fn all_rows(report: &Report, scheme: &Scheme, hidden: &dyn Fn(&str) -> bool) -> Vec<TestRow> {
+    let mut visible_rows = Vec::new();
+    let mut hidden_rows = Vec::new();
     for suite in &report.suites {
-        for (at, row) in rows(suite, scheme).into_iter().enumerate() {
-            // A row after those of the tests is about all of them.
-            let tests = suite.tests.get(at..=at).unwrap_or(&suite.tests);
+        for (index, row) in suite_rows(suite, scheme).into_iter().enumerate() {
+            // An extra row after the test rows contains the points of the whole suite, so it covers
+            // all tests of the suite.
+            let tests = suite.tests.get(index..=index).unwrap_or(&suite.tests);
             let is_hidden = tests.iter().all(|test| hidden(&test.id));
-            if is_hidden { withheld.push(row) } else { shown.push(row) }
+            if is_hidden { hidden_rows.push(row) } else { visible_rows.push(row) }
         }
     }
-    shown.extend((!withheld.is_empty()).then(|| Row {
+    visible_rows.extend((!hidden_rows.is_empty()).then(|| TestRow {
         test_name: HIDDEN_ROW.0.to_owned(),
-        passed: withheld.iter().all(|row| row.passed),
-        score: withheld.iter().map(|row| row.score).sum(),
-        max_score: withheld.iter().map(|row| row.max_score).sum(),
+        passed: hidden_rows.iter().all(|row| row.passed),
+        score: hidden_rows.iter().map(|row| row.score).sum(),
+        max_score: hidden_rows.iter().map(|row| row.max_score).sum(),
         output: HIDDEN_ROW.1.to_owned(),
     }));
-    shown.extend(remark_rows(report, hidden).into_iter().map(|(name, text)| pointless(name, text)));
-    shown
+    visible_rows.extend(
+        remark_rows(report, hidden).into_iter().map(|(name, text)| zero_point_row(name, text)),
+    );
+    visible_rows
 }
 
-/// The result of a submission of which no test was run: no points, and why.
+/// Renders the result for a submission whose tests were not run. The result has no points and shows
+/// `reason` and `details`.
 pub fn render_failure(reason: &str, details: &str, about: &About, now: Timestamp) -> String {
-    let output = account::bounded(&format!("{reason}\n{details}"), TEXT_CHARS);
-    written(about, now, vec![pointless("build".to_owned(), output)])
+    let output = plain_text::sanitize_and_truncate(&format!("{reason}\n{details}"), MAX_TEXT_CHARS);
+    serialize_results(about, now, vec![zero_point_row("build".to_owned(), output)])
 }
 
-/// The tests of a suite. Where they are worth parts of points, rounding each of them could double
-/// the suite's points or lose them; then the points stand in a row of their own.
-fn rows(suite: &SuiteReport, scheme: &Scheme) -> Vec<Row> {
+/// Returns one row for each test of `suite`.
+///
+/// If any test has fractional points, an extra row contains the points of the whole suite, and the
+/// test rows have no points. Rounding each test separately could double the suite's points or
+/// reduce them to zero.
+fn suite_rows(suite: &SuiteReport, scheme: &Scheme) -> Vec<TestRow> {
     let score = |test: &TestReport| scheme.test(&suite.into(), &test.into());
-    let is_whole = suite.tests.iter().map(score).all(|score| {
-        let Score { points, of } = score;
-        points.fract() == 0.0 && of.fract() == 0.0
+    let all_integers = suite.tests.iter().map(score).all(|score| {
+        let Score { points, of: max_points } = score;
+        points.fract() == 0.0 && max_points.fract() == 0.0
     });
     let row = |test| {
-        let score = if is_whole { score(test) } else { Score::default() };
-        let output = account::of_test(suite, test, TEXT_CHARS);
-        Row::new(words(&test.id), test.is_passed(), score, output)
+        let score = if all_integers { score(test) } else { Score::default() };
+        let output = plain_text::describe_test(suite, test, MAX_TEXT_CHARS);
+        TestRow::new(sanitize_line(&test.id), test.is_passed(), score, output)
     };
-    let mut rows: Vec<Row> = suite.tests.iter().map(row).collect();
-    if !is_whole {
+    let mut rows: Vec<TestRow> = suite.tests.iter().map(row).collect();
+    if !all_integers {
         let all_passed = suite.tests.iter().all(TestReport::is_passed);
         let output = "The points for all tests of this suite together.".to_owned();
         let score = scheme.suite(&suite.into());
-        rows.push(Row::new(format!("{} (points)", words(&suite.id)), all_passed, score, output));
+        rows.push(TestRow::new(
+            format!("{} (points)", sanitize_line(&suite.id)),
+            all_passed,
+            score,
+            output,
+        ));
     }
     rows
 }
 
-impl Row {
+impl TestRow {
     fn new(test_name: String, passed: bool, score: Score, output: String) -> Self {
-        // Points are finite and not negative.
+        // The cast to `u64` is valid, because points are finite and not negative.
         let [score, max_score] = [score.points, score.of].map(|points| points.round() as u64);
         Self { test_name, passed, score, max_score, output }
     }
 }
 
-/// Something that failed and has no points.
-fn pointless(test_name: String, output: String) -> Row {
-    Row::new(test_name, false, Score::default(), output)
+/// Creates a failed row that is worth no points.
+fn zero_point_row(test_name: String, output: String) -> TestRow {
+    TestRow::new(test_name, false, Score::default(), output)
 }
 
-fn written(about: &About, now: Timestamp, tests: Vec<Row>) -> String {
+fn serialize_results(about: &About, now: Timestamp, tests: Vec<TestRow>) -> String {
     let results = Results {
         schema: SCHEMA,
         classroom: &about.classroom,
@@ -166,7 +184,7 @@ fn written(about: &About, now: Timestamp, tests: Vec<Row>) -> String {
         release: &about.release,
         review: &about.review,
         datetime: now.round(Unit::Second).unwrap_or(now).to_string(),
-        // The sum of what stands below it, which is rounded.
+        // Sum the rounded scores of the rows, so that the total matches the rows.
         score: tests.iter().map(|test| test.score).sum(),
         max_score: tests.iter().map(|test| test.max_score).sum(),
         tests,

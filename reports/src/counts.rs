@@ -1,67 +1,70 @@
-//! The results of tests in numbers: all that is needed to compute points.
+//! The run counts and verdicts of tests, which are all the data that is needed to compute points.
 
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Report, SuiteReport, TestReport};
-use crate::second_opinion::verdict_of;
+use crate::second_opinion::verdict_from_counts;
 use crate::units::is_zero;
 use crate::verdict::TestVerdict;
 
-/// A suite, in numbers.
+/// The run counts and verdicts of the tests of one suite.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuiteCounts {
-    /// Id of the suite.
+    /// ID of the suite.
     pub suite: String,
-    /// The selected tests of the suite.
+    /// The counts of each selected test of the suite.
     pub tests: Vec<TestCounts>,
 }
 
-/// A test, in numbers.
+/// The run counts and the verdict of one test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TestCounts {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// Weight of the test in a score.
+    /// Weight of the test in the score.
     pub weight: u32,
-    /// Verdict on the test.
+    /// The verdict of the test over all its runs.
     pub verdict: TestVerdict,
-    /// Runs asked for.
+    /// Number of runs that were planned.
     pub planned: u64,
-    /// Runs that passed or failed.
+    /// Number of runs that passed or failed.
     pub runs: u64,
-    /// Those that failed.
+    /// Number of runs that failed.
     pub failed: u64,
-    /// Runs in which the toolkit itself failed.
+    /// Number of runs in which the toolkit itself failed.
     pub errors: u64,
-    /// Whether the submission's own choices left a property unobserved.
+    /// Whether a property could not be observed because of the submission's design.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unobserved: bool,
-    /// Whether the real clock's pass counts in place of the simulated runs.
+    /// Whether the test is graded as passed because it passed on the real clock, regardless of its
+    /// simulated runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub passes_on_real_clock: bool,
-    /// Runs that count as passed in place of a simulated attempt that did not pass.
+    /// Number of runs that are graded as passed because a second attempt passed, although the
+    /// first, simulated attempt did not.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub replaced: u64,
 }
 
 impl TestCounts {
-    /// Lets the simulated runs count, whatever has replaced them.
+    /// Discards the passes from the real clock and from second attempts, so that the original
+    /// simulated runs are graded.
     pub fn overrule_real_clock(&mut self) {
         self.passes_on_real_clock = false;
         if self.replaced > 0 {
             self.failed += std::mem::take(&mut self.replaced);
-            self.verdict = verdict_of(self.runs, self.failed, self.errors);
+            self.verdict = verdict_from_counts(self.runs, self.failed, self.errors);
         }
     }
 
-    /// Runs that passed.
+    /// Returns the number of runs that passed.
     pub fn passed(&self) -> u64 {
         self.runs.saturating_sub(self.failed)
     }
 }
 
 impl SuiteCounts {
-    /// The counts of all suites of the report.
+    /// Returns the counts of each suite in `report`.
     pub fn of(report: &Report) -> Vec<Self> {
         report.suites.iter().map(Self::from).collect()
     }

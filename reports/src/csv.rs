@@ -1,10 +1,10 @@
-//! The report as CSV, for a spreadsheet: a line for each test, under a line of headings.
+//! Renders the report as CSV for spreadsheets, with a header row and one row for each test.
 
-use crate::account::bounded;
 use crate::format::Format;
 use crate::model::{Report, Seed, Spread, SuiteReport, TestReport};
+use crate::plain_text::sanitize_and_truncate;
 
-/// The format `--csv`.
+/// The output format that the flag `--csv` selects.
 pub const FORMAT: Format = Format {
     name: "csv",
     help: "Write one line per test, for a spreadsheet",
@@ -40,10 +40,10 @@ const HEADINGS: [&str; 25] = [
     "first_seed",
 ];
 
-/// Most characters of a cell; spreadsheets take some 32 000.
-const CELL_CHARS: usize = 2_000;
+/// Maximum number of characters in a cell. Spreadsheets accept about 32,000.
+const MAX_CELL_CHARS: usize = 2_000;
 
-/// The report as CSV.
+/// Renders the report as CSV.
 pub fn render(report: &Report) -> String {
     let mut writer = ::csv::Writer::from_writer(Vec::new());
     let mut write = |cells: &[String]| {
@@ -52,15 +52,16 @@ pub fn render(report: &Report) -> String {
     write(&HEADINGS.map(str::to_owned));
     for suite in &report.suites {
         for test in &suite.tests {
-            write(&cells(report, suite, test));
+            write(&test_cells(report, suite, test));
         }
     }
     let bytes = writer.into_inner().expect("a vector takes everything");
     String::from_utf8(bytes).expect("what was text is text")
 }
 
-fn cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [String; 25] {
-    let rate = |part: fn(crate::interval::Rate) -> f64| number(test.failure_rate.map(part));
+fn test_cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [String; 25] {
+    let rate =
+        |select: fn(crate::interval::Rate) -> f64| number_cell(test.failure_rate.map(select));
     let failure = test.failures.first();
     [
         safe(&report.submission.name),
@@ -77,42 +78,43 @@ fn cells(report: &Report, suite: &SuiteReport, test: &TestReport) -> [String; 25
         rate(|rate| rate.point),
         rate(|rate| rate.low),
         rate(|rate| rate.high),
-        number(test.virtual_s.map(|spread| spread.min)),
-        median(test.virtual_s),
-        number(test.virtual_s.map(|spread| spread.max)),
-        median(test.wall_s),
-        median(test.cpu_s),
-        median(test.rpcs),
-        median(test.bytes),
-        median(test.commits),
+        number_cell(test.virtual_s.map(|spread| spread.min)),
+        median_cell(test.virtual_s),
+        number_cell(test.virtual_s.map(|spread| spread.max)),
+        median_cell(test.wall_s),
+        median_cell(test.cpu_s),
+        median_cell(test.rpcs),
+        median_cell(test.bytes),
+        median_cell(test.commits),
         test.failures.len().to_string(),
         failure.map_or_else(String::new, |failure| {
             safe(&format!("{}: {}", failure.title(), failure.message))
         }),
-        seed(failure.and_then(|failure| failure.seeds.first())),
+        seed_cell(failure.and_then(|failure| failure.seeds.first())),
     ]
 }
 
-fn number<T: ToString>(number: Option<T>) -> String {
+fn number_cell<T: ToString>(number: Option<T>) -> String {
     number.map_or_else(String::new, |number| number.to_string())
 }
 
-/// A seed as `0x` and hexadecimal, which `--seed` reads, too: a spreadsheet rounds numbers of more
-/// than 15 digits.
-fn seed(seed: Option<&Seed>) -> String {
+/// Formats a seed in hexadecimal with the prefix `0x`, because spreadsheets round numbers with more
+/// than 15 digits. The flag `--seed` accepts this form.
+fn seed_cell(seed: Option<&Seed>) -> String {
     seed.map_or_else(String::new, |Seed(seed)| format!("{seed:#x}"))
 }
 
-fn median<T: ToString>(spread: Option<Spread<T>>) -> String {
-    number(spread.map(|spread| spread.median))
+fn median_cell<T: ToString>(spread: Option<Spread<T>>) -> String {
+    number_cell(spread.map(|spread| spread.median))
 }
 
-/// Characters that a formula begins with; some spreadsheets take the wide forms, too.
-const FORMULA: [char; 8] = ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
+/// Characters that start a spreadsheet formula. Some spreadsheets also accept the full-width forms.
+const FORMULA_PREFIXES: [char; 8] =
+    ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
 
-/// `text` as a cell that a spreadsheet takes for text: one that begins like a formula would be
-/// computed, and students choose some of these texts.
+/// Sanitizes and truncates `text` for use as a cell, and prefixes it with `'` if it starts like a
+/// formula. Students control some of these strings, and a spreadsheet would evaluate the formula.
 pub fn safe(text: &str) -> String {
-    let text = bounded(text, CELL_CHARS);
-    if text.trim_start().starts_with(FORMULA) { format!("'{text}") } else { text }
+    let text = sanitize_and_truncate(text, MAX_CELL_CHARS);
+    if text.trim_start().starts_with(FORMULA_PREFIXES) { format!("'{text}") } else { text }
 }

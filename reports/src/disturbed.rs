@@ -1,4 +1,4 @@
-//! Runs whose failure came from the machine, and not from the submission.
+//! Reports runs that failed because of the machine and not because of the submission.
 
 use protocol::{Failure, FailureKind};
 
@@ -6,9 +6,10 @@ use crate::model::Report;
 use crate::remarks::listed;
 use crate::units::plural;
 
-/// Returns a failure in place of `failure` that does not count. If its run
-/// [`is_disturbed`](protocol::RunOutcome::is_disturbed), the test is undetermined unless all other
-/// runs fail.
+/// Converts `failure` into an undetermined failure, which is not counted against the submission.
+///
+/// If the run is marked as [`is_disturbed`](protocol::RunOutcome::is_disturbed), the test's verdict
+/// is undetermined unless all other runs fail.
 pub fn undetermined(failure: &Failure) -> Failure {
     let message =
         protocol::cut(&format!("the machine may have disturbed the run: {}", failure.message));
@@ -17,7 +18,8 @@ pub fn undetermined(failure: &Failure) -> Failure {
 }
 
 impl Report {
-    /// Says which tests had runs that were replaced by a second run; `None` if none had.
+    /// Returns a remark that lists the tests in which a failed run was replaced by a second run.
+    /// Returns `None` if no run was replaced.
     pub fn disturbed(&self) -> Option<String> {
         let tests = || self.tests().filter(|test| test.disturbed_runs > 0);
         let names = listed(&tests().map(|test| test.id.as_str()).collect::<Vec<_>>())?;

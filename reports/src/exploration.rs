@@ -1,7 +1,7 @@
-//! The findings of an exploration.
+//! The report of an exploration, which runs a submission on randomly generated scenarios.
 //!
-//! Units and seeds are as in the [report](crate::model): `_s` is seconds, a seed is a string. The
-//! schema is `schema/exploration-1.schema.json` in this crate.
+//! Units and seeds follow the conventions of the [report](crate::model). The suffix `_s` means
+//! seconds, and a seed is a string. The schema is `schema/exploration-1.schema.json` in this crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,173 +15,183 @@ use crate::shard::Shard;
 use crate::units::plural;
 use crate::verdict::PropertyVerdict;
 
-/// The value of [`Exploration::schema`]. Within version 1 fields may be added; none is removed,
-/// renamed or changes its meaning.
+/// The value of [`Exploration::schema`]. Within version 1, fields may be added, but existing fields
+/// keep their name and meaning and are never removed.
 pub const SCHEMA: &str = "lab-exploration/1";
 
-/// Report of an exploration, as `grader explore --json` writes it.
+/// The results of running a submission on randomly generated scenarios. `grader explore --json`
+/// writes this report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Exploration {
-    /// [`SCHEMA`].
+    /// Name and version of the JSON schema. The value is [`SCHEMA`].
     pub schema: String,
-    /// The tool that wrote the report.
+    /// Name and version of the program that wrote the report.
     pub tool: Tool,
-    /// The submission that was explored.
+    /// The submission that the exploration tested.
     pub submission: SubmissionInfo,
-    /// The base seed, from which the seed, the scenario and the policy of each run follow.
+    /// The base seed, from which the seed, the scenario and the scheduling policy of each run are
+    /// derived.
     pub seed: Seed,
-    /// When the first run started, to the second, UTC.
+    /// Start time of the first run, in UTC with a precision of one second.
     pub started: Timestamp,
-    /// Conclusion from all runs.
+    /// The overall result of all runs.
     pub outcome: Conclusion,
-    /// Whether a signal ended it.
+    /// Whether a signal stopped the exploration.
     pub interrupted: bool,
-    /// Sizes of clusters of which each run drew one.
+    /// The possible cluster sizes. Each run picks one size at random.
     #[cfg_attr(test, schemars(inner(range(min = 1, max = 9))))]
     pub servers: Vec<usize>,
-    /// The suite that can keep its scenarios as tests; none for Raft, where a new one will do.
+    /// The suite to which scenarios of this exploration can be added as regression tests. `None`
+    /// for Raft, whose scenarios can go into a new suite.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suite: Option<String>,
-    /// The policy of all runs; none where each drew its own.
+    /// The scheduling policy of all runs. `None` if each run picked a policy at random.
     #[cfg_attr(test, schemars(with = "Option<crate::schema::Policy>"))]
     pub policy: Option<Policy>,
-    /// Runs that ended.
+    /// Number of finished runs.
     pub runs: u64,
-    /// Log entries committed, in all runs.
+    /// Total number of log entries that were committed in all runs.
     pub commits: u64,
-    /// Wall seconds from the first run to the last, without those of shrinking.
+    /// Wall-clock time in seconds from the first run to the last run, excluding the time spent on
+    /// shrinking failed scenarios.
     pub wall_s: f64,
-    /// Virtual seconds of all runs.
+    /// Total simulated time of all runs, in seconds.
     pub virtual_s: f64,
-    /// Distinct mixes: a cluster's size, the kinds of its network's conditions and of its events, a
-    /// policy.
+    /// Number of distinct run configurations. A configuration consists of the cluster size, the
+    /// kinds of network conditions, the kinds of events and the scheduling policy.
     pub mixes: u64,
-    /// The properties that were watched all the time, in the runs about which something can be
-    /// said.
+    /// Results for the properties that were checked throughout each run. Undetermined runs are
+    /// excluded.
     pub properties: Vec<PropertyReport>,
-    /// Each distinct violation once, the earliest run first.
+    /// The distinct violations, ordered by the first run in which each occurred.
     pub violations: Vec<Violation>,
-    /// Warnings of the runs: each distinct one once, the most frequent first. They are no
-    /// violations.
+    /// The distinct warnings of the runs, most frequent first. Warnings do not count as violations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP)))]
     pub warnings: Vec<Warning>,
-    /// Runs about which nothing can be said.
+    /// The runs that produced no verdict.
     pub undetermined: Undetermined,
-    /// How far the runs were confined; none where a report does not say.
+    /// The sandbox protections that applied to the runs. `None` if the report does not record them.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default))]
     pub sandbox: Option<Sandbox>,
-    /// What it takes to join it with other parts of the same exploration; none where it is whole.
+    /// The data that is needed to merge this report with the other shards of the same exploration.
+    /// `None` if the report covers the whole exploration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part: Option<Part>,
 }
 
-/// The part of an exploration that one of several machines made.
+/// Metadata of one shard of an exploration that is split across several machines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Part {
-    /// The shard whose runs these are.
+    /// The shard that this report covers.
     pub shard: Shard,
-    /// All that the runs follow from, each under its name: the same for all parts.
+    /// The inputs that determine the runs, by name. They must be equal in all shards.
     pub terms: BTreeMap<String, String>,
-    /// Hashes of the distinct mixes, of 53 bits, which any reader of JSON can keep.
+    /// Hashes of the distinct run configurations. Each hash has 53 bits, so that any JSON parser
+    /// can represent it exactly.
     pub mixes: BTreeSet<u64>,
 }
 
-/// Conclusion from the runs of an exploration.
+/// The overall result of an exploration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Conclusion {
     /// At least one run failed.
     Violation,
-    /// No run failed, but about some, or all, nothing can be said; or some property was not
-    /// observed in any run.
+    /// No run failed, but the result is inconclusive. Either no run finished, a run produced no
+    /// verdict, or a property was not observed in any run.
     Undetermined,
-    /// No run failed. That is no proof.
+    /// No run failed. This does not prove that the submission is correct.
     NothingFound,
 }
 
-/// One distinct violation.
+/// A distinct failure that an exploration found in one or more runs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Violation {
-    /// Runs that failed in this way.
+    /// Number of runs that failed with this violation.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
-    /// Number of the earliest of them, from 0.
+    /// Zero-based index of the earliest run with this violation.
     pub run: u64,
-    /// Whether that run failed in the same way when it was run once more; none when that was not
-    /// tried.
+    /// Whether the earliest failed run failed in the same way when it was repeated. `None` if the
+    /// run was not repeated.
     pub reproduced: Option<bool>,
-    /// The earliest run.
+    /// The earliest run with this violation, before shrinking.
     pub found: FailedRun,
-    /// The smallest that fails in the same way; none when none smaller was found or looked for.
+    /// The run with the smallest scenario that fails in the same way. `None` if shrinking was not
+    /// tried or found no smaller scenario.
     pub shrunk: Option<FailedRun>,
-    /// Runs made to find it.
+    /// Number of runs that were executed while shrinking the scenario.
     pub tries: u64,
-    /// Wall seconds that took.
+    /// Wall-clock time in seconds that was spent on shrinking the scenario.
     pub shrink_s: f64,
 }
 
-/// One run that failed, and all that is needed to have it again.
+/// A failed run, with all the data that is needed to reproduce it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailedRun {
-    /// How it failed: kind, message, property, the events that led there.
+    /// The failure of the run, including its kind, message, violated property and the preceding
+    /// events.
     #[cfg_attr(test, schemars(with = "crate::schema::Failure"))]
     pub failure: Failure,
-    /// The scenario: everything that was done to the cluster, as `--scenario` reads it.
+    /// The scenario, which lists all actions on the cluster, in the format that `--scenario`
+    /// accepts.
     pub scenario: String,
-    /// Events in the scenario: faults and commands.
+    /// Number of events (faults and commands) in the scenario.
     pub events: usize,
-    /// Servers in the cluster.
+    /// Number of servers in the cluster.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub servers: usize,
-    /// Virtual seconds of the scenario's safety phase.
+    /// Duration of the scenario's safety phase, in simulated seconds.
     pub until_s: f64,
     /// Seed of the run.
     pub seed: Seed,
     /// Scheduling policy of the run.
     #[cfg_attr(test, schemars(with = "crate::schema::Policy"))]
     pub policy: Policy,
-    /// Actions on the cluster, with times and the servers that they hit. Empty where the run left
-    /// no record.
+    /// The actions that were applied to the cluster, with their times and the affected servers.
+    /// Empty if the run wrote no result record.
     pub history: Vec<String>,
-    /// Virtual seconds until it failed; none where the run left no record.
+    /// Simulated time in seconds until the run failed. `None` if the run wrote no result record.
     pub virtual_s: Option<f64>,
-    /// The trace hash, 16 hexadecimal digits; none where the run left none.
+    /// The run's trace hash as 16 hexadecimal digits. `None` if the run produced no hash.
     pub trace_hash: Option<String>,
-    /// The command that repeats it.
+    /// The shell command that repeats the run.
     pub replay: String,
 }
 
-/// Runs about which nothing can be said: the toolkit itself failed, or they were killed.
+/// The runs that produced no verdict, because the toolkit itself failed or the run was killed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Undetermined {
-    /// How many.
+    /// Number of runs that produced no verdict.
     pub runs: u64,
-    /// The first few messages.
+    /// The error messages of the first few undetermined runs.
     pub messages: Vec<String>,
-    /// The command that repeats the first of them.
+    /// The shell command that repeats the first undetermined run.
     pub replay: Option<String>,
 }
 
 impl Exploration {
-    /// The conclusion that its runs allow.
+    /// Computes the overall result from the violations, the undetermined runs and the unobserved
+    /// properties.
     pub fn conclusion(&self) -> Conclusion {
-        let is_unseen = |property: &PropertyReport| {
-            let is_excused = matches!(&*property.reasons, [it] if it.reason == protocol::NOT_SHOWN);
+        let is_unobserved = |property: &PropertyReport| {
+            let is_excused =
+                matches!(&*property.reasons, [only] if only.reason == protocol::NOT_SHOWN);
             property.standing == PropertyVerdict::NotObserved && !is_excused
         };
         if !self.violations.is_empty() {
             Conclusion::Violation
         } else if self.undetermined.runs > 0
             || self.runs == 0
-            || self.properties.iter().any(is_unseen)
+            || self.properties.iter().any(is_unobserved)
         {
             Conclusion::Undetermined
         } else {
@@ -191,13 +201,16 @@ impl Exploration {
 }
 
 impl Violation {
-    /// The case to look at: the smallest.
+    /// Returns the run to show to the user, which is the shrunk run if one exists and otherwise the
+    /// original run.
     pub fn told(&self) -> &FailedRun {
         self.shrunk.as_ref().unwrap_or(&self.found)
     }
 
-    /// The result of shrinking, as a heading for the history: "Shrunk from 61 events to 4, from 7
-    /// servers to 3, from 8.2 s to 1.5 s, in 512 attempts:"
+    /// Describes the result of shrinking, for use as the heading of the run's history.
+    ///
+    /// Example: "Shrunk from 61 events to 4, from 7 servers to 3, from 8.2 s to 1.5 s, in 512
+    /// attempts:"
     pub fn shrinking(&self) -> String {
         let FailedRun { servers, events, until_s, .. } = &self.found;
         let size = |case: &FailedRun| {
@@ -205,12 +218,12 @@ impl Violation {
             format!("{events}, {}, {} s", plural(case.servers as u64, "server"), case.until_s)
         };
         match (&self.shrunk, self.reproduced) {
-            (Some(small), _) => format!(
+            (Some(shrunk), _) => format!(
                 "Shrunk from {events} events to {}, from {servers} servers to {}, from {until_s} s \
                  to {} s, in {}:",
-                small.events,
-                small.servers,
-                small.until_s,
+                shrunk.events,
+                shrunk.servers,
+                shrunk.until_s,
                 plural(self.tries, "attempt"),
             ),
             (None, Some(false)) => format!(
@@ -228,7 +241,7 @@ impl Violation {
 }
 
 impl FailedRun {
-    /// The violation, in a few words.
+    /// Returns a short title for the failure, such as "liveness violated: no progress".
     pub fn headline(&self) -> String {
         let Failure { kind, property, .. } = &self.failure;
         match (kind, property) {
@@ -239,7 +252,7 @@ impl FailedRun {
     }
 }
 
-/// The exploration as JSON, ending in a newline.
+/// Serializes the exploration report as JSON with a trailing newline.
 pub fn json(exploration: &Exploration) -> String {
     serde_json::to_string_pretty(exploration).expect("an exploration is always JSON") + "\n"
 }

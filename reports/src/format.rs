@@ -1,11 +1,12 @@
-//! The formats in which a report is written to a file.
+//! Lists the file formats in which a report can be written.
 //!
-//! To add one, write a module with a [`Format`] beside its renderer and name it in [`ALL`]. The
-//! command makes its flag, its environment variable and its key in `grader.toml` from that.
+//! To add a format, write a module that contains the renderer and a [`Format`], and add the
+//! `Format` to [`ALL`]. The command derives the format's flag, environment variable and
+//! `grader.toml` key from that list.
 
 use crate::{Report, classroom50, csv, gradescope, html, json, junit, markdown, tap};
 
-/// All formats, in the order of the command's help.
+/// All output formats, in the order in which the command's help lists them.
 pub const ALL: &[Format] = &[
     json::FORMAT,
     html::FORMAT,
@@ -18,56 +19,58 @@ pub const ALL: &[Format] = &[
     crate::github_classroom::FORMAT,
 ];
 
-/// A format of a report.
+/// An output format for reports, with its name and its render functions.
 #[derive(Clone, Copy, Debug)]
 pub struct Format {
-    /// Its name, in lower case: `csv` gives `--csv`, `GRADER_CSV` and the setting `csv`.
+    /// Lowercase name of the format. For example, the name `csv` produces the flag `--csv`, the
+    /// environment variable `GRADER_CSV` and the setting `csv`.
     pub name: &'static str,
-    /// The help of its flag.
+    /// Help text of the format's command-line flag.
     pub help: &'static str,
-    /// The report as text.
+    /// The function that renders a report in this format.
     pub render: fn(&Report, &Options<'_>) -> String,
-    /// Only for a format from which a course platform takes points. The platform expects a result
-    /// even if no test was run, and this function writes it.
+    /// The function that renders a result for a submission whose tests were not run. It is set only
+    /// for formats that deliver points to a course platform, because a platform always expects a
+    /// result.
     pub render_ungraded: Option<fn(&Ungraded<'_>) -> String>,
 }
 
-/// What some formats need besides the report.
+/// Additional inputs that some formats need besides the report.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
-    /// How points are given, and what students see of them.
+    /// Options that control how points are awarded and which results students can see.
     pub points: gradescope::Options<'a>,
-    /// The verdict on a flaky test in `JUnit` XML.
+    /// Whether a flaky test is reported as passed or as failed in `JUnit` XML.
     pub flaky: junit::Flaky,
-    /// The assignment. [`classroom50::FORMAT`] panics without it.
+    /// Assignment metadata for Classroom 50. [`classroom50::FORMAT`] panics if this is `None`.
     pub assignment: Option<&'a classroom50::About>,
 }
 
 impl Options<'_> {
-    /// Whether students may not see the test `id` now.
-    pub(crate) fn hides(&self, id: &str) -> bool {
+    /// Returns whether the test `id` is currently hidden from students.
+    pub(crate) fn is_hidden(&self, id: &str) -> bool {
         (self.points.visibility)(id) != gradescope::Visibility::Visible
     }
 }
 
-/// A submission of which no test was run.
+/// A submission whose tests were not run, for example because it does not build.
 #[derive(Clone, Copy, Debug)]
 pub struct Ungraded<'a> {
-    /// Why not, in one line.
+    /// One-line explanation of why no test was run.
     pub reason: &'a str,
-    /// More about that, such as the compiler's output; may be empty.
+    /// Further details about why no test was run, such as the compiler output. May be empty.
     pub details: &'a str,
-    /// As [`Options::assignment`].
+    /// Assignment metadata for Classroom 50. See [`Options::assignment`].
     pub assignment: Option<&'a classroom50::About>,
 }
 
 impl Format {
-    /// The format called `name`.
+    /// Looks up a format by its `name`.
     pub fn named(name: &str) -> Option<&'static Self> {
         ALL.iter().find(|format| format.name == name)
     }
 
-    /// Whether a course platform takes points from it.
+    /// Returns whether this format delivers points to a course platform.
     pub fn gives_points(&self) -> bool {
         self.render_ungraded.is_some()
     }

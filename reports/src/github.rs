@@ -1,141 +1,156 @@
-//! The report as GitHub Actions reads it: annotations among what a step prints, and the step's
-//! summary.
+//! Renders the report for GitHub Actions, as annotations in a step's output and as a step summary.
 
 use std::fmt::Write;
 use std::path::{Component, Path, PathBuf};
 
-use crate::account::{self, words};
 use crate::markdown;
 use crate::model::{FailureGroup, Report, SuiteReport, TestReport};
+use crate::plain_text::{self, sanitize_line};
 use crate::units::plural;
 use crate::verdict::{NOT_RUN, TestVerdict};
 
-/// Most annotations of a kind that a step may make; GitHub drops the others without a word.
-const MOST_OF_A_KIND: usize = 10;
+/// Maximum number of annotations of each kind (error or warning) in one step. GitHub silently drops
+/// further annotations.
+const MAX_ANNOTATIONS: usize = 10;
 
-/// Most bytes of a step's summary. GitHub refuses a longer one as a whole.
-const SUMMARY_BYTES: usize = 1 << 20;
+/// Maximum size of a step summary in bytes. GitHub rejects a larger summary entirely.
+const MAX_SUMMARY_BYTES: usize = 1 << 20;
 
-/// Most characters of an annotation's text.
-const TEXT_CHARS: usize = 4_000;
+/// Maximum number of characters in the text of an annotation.
+const MAX_TEXT_CHARS: usize = 4_000;
 
-/// The summary, in Markdown.
+/// Renders the step summary in Markdown.
 pub fn summary(report: &Report) -> String {
-    markdown::render(report, SUMMARY_BYTES)
+    markdown::render(report, MAX_SUMMARY_BYTES)
 }
 
-/// Lines to print: an error for each test that fails, a warning for each that is flaky. Places in
-/// the sources are named from `root`, the folder of the package inside the repository.
+/// Returns the annotation lines to print, with an error for each failed test and a warning for each
+/// flaky test. Source paths are prefixed with `root`, which is the package's folder inside the
+/// repository.
 pub fn annotations(report: &Report, root: &Path) -> String {
-    let with = |verdict: &'static [TestVerdict]| -> Vec<(&SuiteReport, &TestReport)> {
+    let tests_with = |verdicts: &'static [TestVerdict]| -> Vec<(&SuiteReport, &TestReport)> {
         let tests = report.suites.iter();
         let tests = tests.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
-        tests.filter(|(_, test)| verdict.contains(&test.verdict)).collect()
+        tests.filter(|(_, test)| verdicts.contains(&test.verdict)).collect()
     };
-    let failed = with(&[TestVerdict::Fail]);
-    let doubtful = with(&[TestVerdict::Flaky, TestVerdict::Undetermined]).into_iter();
-    let doubtful = doubtful.filter(|(_, test)| !test.is_not_run());
-    let mut errors: Vec<String> = account::overruns(report)
+    let failed = tests_with(&[TestVerdict::Fail]);
+    let uncertain = tests_with(&[TestVerdict::Flaky, TestVerdict::Undetermined]).into_iter();
+    let uncertain = uncertain.filter(|(_, test)| !test.is_not_run());
+    let mut errors: Vec<String> = plain_text::describe_overruns(report)
         .iter()
-        .map(|(name, words)| line("error", &[("title", name)], words))
+        .map(|(name, message)| annotation("error", &[("title", name)], message))
         .collect();
     errors.extend(report.unbuilt().iter().map(|lab| {
         let text = [&lab.failure.details[..], &[lab.consequence()]].concat().join("\n");
-        line(
+        annotation(
             "error",
-            &[("title", &words(&lab.failure.message))],
-            &account::bounded(&text, TEXT_CHARS),
+            &[("title", &sanitize_line(&lab.failure.message))],
+            &plain_text::sanitize_and_truncate(&text, MAX_TEXT_CHARS),
         )
     }));
     let failed = failed.into_iter().filter(|(_, test)| !test.is_unbuilt());
-    errors.extend(failed.map(|(suite, test)| of_test("error", suite, test, root)));
-    let mut warnings: Vec<String> = not_run(report).into_iter().collect();
+    errors.extend(failed.map(|(suite, test)| test_annotation("error", suite, test, root)));
+    let mut warnings: Vec<String> = not_run_warning(report).into_iter().collect();
     let unobserved = report.unobserved();
-    warnings.extend(unobserved.map(|words| line("warning", &[("title", "not checked")], &words)));
-    warnings.extend(doubtful.map(|(suite, test)| of_test("warning", suite, test, root)));
-    bounded("error", errors) + &bounded("warning", warnings)
+    warnings.extend(
+        unobserved.map(|message| annotation("warning", &[("title", "not checked")], &message)),
+    );
+    warnings.extend(uncertain.map(|(suite, test)| test_annotation("warning", suite, test, root)));
+    limit_annotations("error", errors) + &limit_annotations("warning", warnings)
 }
 
-/// One warning for all tests of which no run ended: their reason is the session's.
-fn not_run(report: &Report) -> Option<String> {
+/// Returns a single warning for all tests without a finished run, or `None` if there are no such
+/// tests. One warning is enough, because the cause concerns the whole session.
+fn not_run_warning(report: &Report) -> Option<String> {
     let tests = report.totals.not_run;
-    let words = format!("No run finished for {}.", plural(tests, "test"));
-    (tests > 0).then(|| line("warning", &[("title", NOT_RUN)], &words))
+    let message = format!("No run finished for {}.", plural(tests, "test"));
+    (tests > 0).then(|| annotation("warning", &[("title", NOT_RUN)], &message))
 }
 
-/// Something in a submission for which it is not built.
+/// An error in a submission's files that prevents the submission from being built.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
-    /// The file.
+    /// Path of the file that contains the error.
     pub file: PathBuf,
-    /// The line, from 1; none where the file as a whole is meant.
+    /// One-based line number of the error. `None` if the error concerns the whole file.
     pub line: Option<usize>,
-    /// Description of the mistake.
+    /// Description of the error.
     pub what: String,
 }
 
-/// The lines where no test was run: why, and the first mistakes where they are. Files are named by
-/// their path inside the repository.
+/// Returns the annotation lines for a submission whose tests were not run. They show `reason`, and
+/// the first `mistakes` at their source locations. File paths are relative to the repository root.
 pub fn failure(reason: &str, mistakes: &[Mistake]) -> String {
-    let why = line("error", &[("title", "not graded")], &account::bounded(reason, TEXT_CHARS));
-    let mistakes = mistakes.iter().take(MOST_OF_A_KIND - 1).map(|mistake| {
+    let reason_line = annotation(
+        "error",
+        &[("title", "not graded")],
+        &plain_text::sanitize_and_truncate(reason, MAX_TEXT_CHARS),
+    );
+    let mistakes = mistakes.iter().take(MAX_ANNOTATIONS - 1).map(|mistake| {
         let (file, number) =
             (mistake.file.to_string_lossy(), mistake.line.unwrap_or(1).to_string());
         let properties = [("title", "does not build"), ("file", &file), ("line", &number)];
-        line("error", &properties, &account::bounded(&mistake.what, TEXT_CHARS))
+        annotation(
+            "error",
+            &properties,
+            &plain_text::sanitize_and_truncate(&mistake.what, MAX_TEXT_CHARS),
+        )
     });
-    std::iter::once(why).chain(mistakes).collect()
+    std::iter::once(reason_line).chain(mistakes).collect()
 }
 
-/// As many lines as GitHub shows; the last says how many more there are.
-fn bounded(kind: &str, mut lines: Vec<String>) -> String {
-    let hidden = lines.len().saturating_sub(MOST_OF_A_KIND);
-    if hidden > 0 {
-        lines.truncate(MOST_OF_A_KIND - 1);
-        let words = format!("{}: see the summary", plural(hidden as u64 + 1, "more test"));
-        lines.push(line(kind, &[("title", "and more")], &words));
+/// Concatenates at most `MAX_ANNOTATIONS` annotation lines. If there are more, the last line
+/// reports how many were omitted.
+fn limit_annotations(kind: &str, mut lines: Vec<String>) -> String {
+    let excess = lines.len().saturating_sub(MAX_ANNOTATIONS);
+    if excess > 0 {
+        lines.truncate(MAX_ANNOTATIONS - 1);
+        let message = format!("{}: see the summary", plural(excess as u64 + 1, "more test"));
+        lines.push(annotation(kind, &[("title", "and more")], &message));
     }
     lines.concat()
 }
 
-fn of_test(kind: &str, suite: &SuiteReport, test: &TestReport, root: &Path) -> String {
+fn test_annotation(kind: &str, suite: &SuiteReport, test: &TestReport, root: &Path) -> String {
     let title = format!("{}: {}", test.id, test.words());
-    let place = test.failures.iter().find_map(|failure| place(failure, root));
+    let location = test.failures.iter().find_map(|failure| source_location(failure, root));
     let mut properties = vec![("title", title.as_str())];
-    if let Some((file, number)) = &place {
+    if let Some((file, number)) = &location {
         properties.extend([("file", file.as_str()), ("line", number.as_str())]);
     }
-    line(kind, &properties, &account::of_test(suite, test, TEXT_CHARS))
+    annotation(kind, &properties, &plain_text::describe_test(suite, test, MAX_TEXT_CHARS))
 }
 
-/// File and line of a failure, where it points into the submission's sources.
-fn place(failure: &FailureGroup, root: &Path) -> Option<(String, String)> {
+/// Returns the file and line number of a failure, if its location is in the submission's source
+/// code.
+fn source_location(failure: &FailureGroup, root: &Path) -> Option<(String, String)> {
     let mut parts = failure.location.as_deref()?.split(':');
     let (file, number) = (Path::new(parts.next()?), parts.next()?);
-    // A file in Rust that lies elsewhere belongs to the toolkit or to a course's suite.
-    let is_other_language = file.extension().is_some_and(|ending| ending != "rs");
+    // A Rust file outside `src` belongs to the toolkit or to a course's suite, not to the
+    // submission.
+    let is_other_language = file.extension().is_some_and(|extension| extension != "rs");
     let is_inside = file.components().all(|part| matches!(part, Component::Normal(_)));
-    let is_own = is_inside && (file.starts_with("src") || is_other_language);
+    let is_in_submission = is_inside && (file.starts_with("src") || is_other_language);
     let is_number = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit());
-    (is_own && is_number)
+    (is_in_submission && is_number)
         .then(|| (root.join(file).to_string_lossy().into_owned(), number.to_owned()))
 }
 
-/// `::error title=…::…`
-fn line(kind: &str, properties: &[(&str, &str)], text: &str) -> String {
+/// Formats one annotation as a GitHub workflow command, such as `::error title=…::…`.
+fn annotation(kind: &str, properties: &[(&str, &str)], text: &str) -> String {
     let mut line = format!("::{kind} ");
     for (i, (name, value)) in properties.iter().enumerate() {
         let comma = if i > 0 { "," } else { "" };
-        let value = data(&words(value)).replace(':', "%3A").replace(',', "%2C");
-        // Writing to a string cannot fail.
+        let value = escape_data(&sanitize_line(value)).replace(':', "%3A").replace(',', "%2C");
+        // The result is ignored, because writing to a `String` cannot fail.
         let _ = write!(line, "{comma}{name}={value}");
     }
-    let _ = writeln!(line, "::{}", data(text));
+    let _ = writeln!(line, "::{}", escape_data(text));
     line
 }
 
-/// A text in which nothing ends the line.
-fn data(text: &str) -> String {
+/// Percent-encodes `%` and line breaks, so that `text` cannot end the annotation line.
+fn escape_data(text: &str) -> String {
     text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
 }
 
@@ -145,15 +160,15 @@ mod tests {
 
     #[test]
     fn nothing_ends_a_line_or_a_property() {
-        let line = line("error", &[("title", "a,b: 100 %")], "one\r\ntwo ::error::");
+        let line = annotation("error", &[("title", "a,b: 100 %")], "one\r\ntwo ::error::");
         assert_eq!(line, "::error title=a%2Cb%3A 100 %25::one%0D%0Atwo ::error::\n");
     }
 
     #[test]
     fn more_than_are_shown_are_counted() {
         let lines: Vec<String> = (0..12).map(|i| format!("{i}\n")).collect();
-        let text = bounded("error", lines);
-        assert_eq!(text.lines().count(), MOST_OF_A_KIND);
+        let text = limit_annotations("error", lines);
+        assert_eq!(text.lines().count(), MAX_ANNOTATIONS);
         assert!(
             text.ends_with("::error title=and more::3 more tests: see the summary\n"),
             "{text}"

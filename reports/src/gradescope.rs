@@ -1,27 +1,27 @@
-//! The report as Gradescope reads it: `results.json`.
+//! Renders the report as `results.json` for Gradescope.
 //!
-//! Messages of a submission are shown and do nothing: no markup is read in them, and control
-//! characters are spelt out. That holds for plain text, which is the default, for text with our own
-//! colours, and for Markdown.
+//! Messages from a submission are displayed literally. Markup in them is not interpreted, and
+//! control characters are escaped. This applies to all three output styles, which are plain text
+//! (the default), colored text and Markdown.
 
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::account::{self, bounded, words};
 use crate::counts::SuiteCounts;
 use crate::format::Format;
 use crate::markdown;
 use crate::model::{Report, Seed, SuiteReport, TestReport, Tool};
+use crate::plain_text::{self, sanitize_and_truncate, sanitize_line};
 use crate::score::{self, Adjusted, Scheme, Score};
-use crate::second_opinion::for_staff;
+use crate::second_opinion::dispute_row;
 use crate::terminal::NOTHING_TESTED;
-use crate::terminal::tables::style;
+use crate::terminal::tables::verdict_style;
 use crate::terminal::text::Painter;
 use crate::units::{count, plural};
 use crate::verdict::TestVerdict;
 use crate::visible::without;
 
-/// The format `--gradescope`.
+/// The output format that the flag `--gradescope` selects.
 pub const FORMAT: Format = Format {
     name: "gradescope",
     help: "Write results.json for Gradescope; if the submission does not build, it says why",
@@ -29,75 +29,77 @@ pub const FORMAT: Format = Format {
     render_ungraded: Some(|ungraded| render_failure(ungraded.reason, ungraded.details)),
 };
 
-/// Most characters of a text; what is longer is cut.
-const TEXT_CHARS: usize = 8_000;
+/// Maximum number of characters in an output text. Longer text is truncated.
+const MAX_TEXT_CHARS: usize = 8_000;
 
-/// How a report is to be shown.
+/// Options that control how a report is scored and displayed on Gradescope.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
-    /// How points are given.
+    /// The scoring rules that convert test results to points.
     pub scheme: &'a Scheme,
-    /// When students see the test of this full id. Gradescope hides the sum for as long as any test
-    /// is hidden.
+    /// Callback that takes the full ID of a test and returns when students can see that test.
+    /// Gradescope hides the total score while any test is hidden.
     pub visibility: &'a dyn Fn(&str) -> Visibility,
-    /// How what is told of a test is written.
+    /// The text format of each test's output.
     pub output: Output,
-    /// Whether submissions are compared, by the CPU time and the RPCs that a run of each test
-    /// takes.
+    /// Whether to write leaderboard entries, which rank submissions by the CPU time and the number
+    /// of RPCs for one run of each test.
     pub leaderboard: bool,
 }
 
-/// When students see a test, the earliest first.
+/// The time from which students can see a test's result. The variants are ordered from earliest to
+/// latest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Visibility {
-    /// At once.
+    /// Students see the test immediately.
     #[default]
     Visible,
-    /// When nobody can submit any more.
+    /// Students see the test once submissions are closed.
     AfterDueDate,
-    /// When grades are published.
+    /// Students see the test once the grades are published.
     AfterPublished,
-    /// Never.
+    /// Students never see the test.
     Hidden,
 }
 
-/// How what is told of a test is written.
+/// The text format of a test's output on Gradescope.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Output {
-    /// As plain text.
+    /// Plain text without colors or markup.
     #[default]
     Text,
-    /// As text with colours.
+    /// Text with ANSI color codes.
     Ansi,
-    /// As Markdown.
+    /// Text formatted as Markdown.
     Markdown,
 }
 
 impl Output {
-    /// Name of the format at Gradescope.
-    fn format(self) -> &'static str {
+    /// Returns the name that Gradescope uses for this text format.
+    fn format_name(self) -> &'static str {
         match self {
-            Self::Text => TEXT,
+            Self::Text => TEXT_FORMAT,
             Self::Ansi => "ansi",
             Self::Markdown => "md",
         }
     }
 
-    fn of(self, suite: &SuiteReport, test: &TestReport) -> String {
-        let text = || account::of_test(suite, test, TEXT_CHARS);
+    fn render_test(self, suite: &SuiteReport, test: &TestReport) -> String {
+        let text = || plain_text::describe_test(suite, test, MAX_TEXT_CHARS);
         match self {
             Self::Text => text(),
             Self::Ansi => {
-                let verdict = Painter { color: true }.paint(style(test.verdict), test.words());
+                let verdict =
+                    Painter { color: true }.paint(verdict_style(test.verdict), test.words());
                 format!("{verdict}\n{}", text())
             }
-            Self::Markdown => markdown::of_test(suite, test),
+            Self::Markdown => markdown::render_test(suite, test),
         }
     }
 }
 
-/// The results of a submission, as Gradescope shows them.
+/// The top-level object of Gradescope's `results.json`.
 #[derive(Serialize)]
 struct Results {
     score: f64,
@@ -110,25 +112,25 @@ struct Results {
     visibility: &'static str,
     stdout_visibility: &'static str,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    tests: Vec<Test>,
+    tests: Vec<TestRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    leaderboard: Vec<Row>,
+    leaderboard: Vec<LeaderboardEntry>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    extra_data: Option<Extra>,
+    extra_data: Option<ExtraData>,
 }
 
-/// Data that Gradescope keeps beside the results and shows to nobody.
+/// Metadata that Gradescope stores with the results but does not display.
 #[derive(Serialize)]
-struct Extra {
+struct ExtraData {
     schema: String,
     tool: Tool,
     seed: Seed,
     started: Timestamp,
 }
 
-/// The result of a test, as Gradescope shows it.
+/// One entry of the `tests` list in Gradescope's `results.json`.
 #[derive(Serialize)]
-struct Test {
+struct TestRow {
     name: String,
     number: String,
     score: f64,
@@ -139,72 +141,79 @@ struct Test {
     visibility: Visibility,
 }
 
-/// A figure by which submissions are compared; less is better.
+/// A leaderboard metric by which submissions are ranked. Lower values are better.
 #[derive(Serialize)]
-struct Row {
+struct LeaderboardEntry {
     name: &'static str,
     value: f64,
     order: &'static str,
 }
 
-/// All texts are this, but those of tests where something else is asked for.
-const TEXT: &str = "text";
+/// Gradescope's name for plain text. All output uses this format, unless `Options::output` selects
+/// another format for the tests.
+const TEXT_FORMAT: &str = "text";
 const VISIBLE: &str = "visible";
 const HIDDEN: &str = "hidden";
 
-/// The report as `results.json`, ending in a newline.
+/// Renders the report as `results.json` with a trailing newline.
 pub fn render(report: &Report, options: Options<'_>) -> String {
-    let mut tests: Vec<Test> = Vec::new();
+    let mut tests: Vec<TestRow> = Vec::new();
     for (i, suite) in report.suites.iter().enumerate() {
-        for (j, of) in suite.tests.iter().enumerate() {
-            tests.push(test(suite, of, format!("{}.{}", i + 1, j + 1), options));
+        for (j, test_report) in suite.tests.iter().enumerate() {
+            tests.push(test_row(suite, test_report, format!("{}.{}", i + 1, j + 1), options));
         }
     }
-    let over = report.iterations.iter().filter(|all| all.over > 0);
-    let over = account::overruns(report).into_iter().zip(over).enumerate();
-    tests.extend(over.map(|(i, (told, all))| {
-        pointless(told, report.suites.len() + 1 + i, of_suites(&all.suites, report, options))
+    let exceeded = report.iterations.iter().filter(|group| group.over > 0);
+    let overruns = plain_text::describe_overruns(report).into_iter().zip(exceeded).enumerate();
+    tests.extend(overruns.map(|(i, (row_text, group))| {
+        zero_point_row(
+            row_text,
+            report.suites.len() + 1 + i,
+            suites_visibility(&group.suites, report, options),
+        )
     }));
-    if let Some(told) = for_staff(report) {
-        let meant = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
-        let visibility = meant.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default();
+    if let Some(row_text) = dispute_row(report) {
+        let affected = report.tests().filter(|test| test.is_disputed() || test.is_unconfirmed());
+        let visibility =
+            affected.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default();
         let number = report.suites.len() + report.overruns().len() + 1;
-        tests.push(pointless(told, number, visibility));
+        tests.push(zero_point_row(row_text, number, visibility));
     }
     let score = options.scheme.score(&SuiteCounts::of(report)).rounded();
-    let points = adjusted(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
+    let points =
+        score_adjustment(report).and_then(|adjusted| adjusted.points).unwrap_or(score.points);
     let results = Results {
         execution_time: Some(report.totals.wall_s),
-        test_output_format: options.output.format(),
+        test_output_format: options.output.format_name(),
         leaderboard: if options.leaderboard { leaderboard(report, options) } else { Vec::new() },
         tests,
-        extra_data: Some(Extra {
+        extra_data: Some(ExtraData {
             schema: report.schema.clone(),
             tool: report.tool.clone(),
             seed: report.seed,
             started: report.started,
         }),
-        ..results(points, &summary(report, score, options))
+        ..base_results(points, &summary(report, score, options))
     };
-    written(&results)
+    serialize_results(&results)
 }
 
-/// `results.json` for a submission of which no test was run: no points, and why. `details` are what
-/// a compiler said, without escapes for colours.
+/// Renders `results.json` for a submission whose tests were not run. The result has no points and
+/// shows `reason`. `details` is the compiler output, without color escape codes.
 pub fn render_failure(reason: &str, details: &str) -> String {
     let details = details.trim_end();
     let gap = if details.is_empty() { "" } else { "\n\n" };
-    written(&results(0.0, &format!("{reason}{gap}{details}")))
+    serialize_results(&base_results(0.0, &format!("{reason}{gap}{details}")))
 }
 
-fn results(score: f64, output: &str) -> Results {
+fn base_results(score: f64, output: &str) -> Results {
     Results {
         score,
         execution_time: None,
-        output: bounded(output, TEXT_CHARS),
-        output_format: TEXT,
-        test_output_format: TEXT,
-        test_name_format: TEXT,
+        output: sanitize_and_truncate(output, MAX_TEXT_CHARS),
+        output_format: TEXT_FORMAT,
+        test_output_format: TEXT_FORMAT,
+        test_name_format: TEXT_FORMAT,
         visibility: VISIBLE,
         stdout_visibility: HIDDEN,
         tests: Vec::new(),
@@ -213,14 +222,19 @@ fn results(score: f64, output: &str) -> Results {
     }
 }
 
-fn written(results: &Results) -> String {
+fn serialize_results(results: &Results) -> String {
     serde_json::to_string_pretty(results).expect("results are always JSON") + "\n"
 }
 
-fn test(suite: &SuiteReport, test: &TestReport, number: String, options: Options<'_>) -> Test {
+fn test_row(
+    suite: &SuiteReport,
+    test: &TestReport,
+    number: String,
+    options: Options<'_>,
+) -> TestRow {
     let score = options.scheme.test(&suite.into(), &test.into()).rounded();
-    Test {
-        name: words(&match test.course_name.as_str() {
+    TestRow {
+        name: sanitize_line(&match test.course_name.as_str() {
             "" => test.id.clone(),
             course_name => format!("{} ({course_name})", test.id),
         }),
@@ -228,22 +242,28 @@ fn test(suite: &SuiteReport, test: &TestReport, number: String, options: Options
         score: score.points,
         max_score: score.of,
         status: status(test.is_passed()),
-        output: options.output.of(suite, test),
-        tags: vec![words(&suite.id), test.words().to_owned()],
+        output: options.output.render_test(suite, test),
+        tags: vec![sanitize_line(&suite.id), test.words().to_owned()],
         visibility: (options.visibility)(&test.id),
     }
 }
 
-/// When students see what is told of these suites as a whole: when they see all of their tests.
-fn of_suites(suites: &[String], report: &Report, options: Options<'_>) -> Visibility {
+/// Returns the visibility of a row about `suites` as a whole. Students see the row only once they
+/// can see all tests of these suites.
+fn suites_visibility(suites: &[String], report: &Report, options: Options<'_>) -> Visibility {
     let suites = report.suites.iter().filter(|suite| suites.contains(&suite.id));
     let tests = suites.flat_map(|suite| &suite.tests);
     tests.map(|test| (options.visibility)(&test.id)).max().unwrap_or_default()
 }
 
-/// A row that is worth no points, such as for suites that took too long as a whole.
-fn pointless((name, output): (String, String), number: usize, visibility: Visibility) -> Test {
-    Test {
+/// Creates a failed row that is worth no points, for example for suites that exceeded their shared
+/// time limit.
+fn zero_point_row(
+    (name, output): (String, String),
+    number: usize,
+    visibility: Visibility,
+) -> TestRow {
+    TestRow {
         name,
         number: number.to_string(),
         score: 0.0,
@@ -255,27 +275,33 @@ fn pointless((name, output): (String, String), number: usize, visibility: Visibi
     }
 }
 
-/// The sums of medians: what one run of each test takes that everybody sees. None where some test
-/// was not measured, for who does less is not better.
-fn leaderboard(report: &Report, options: Options<'_>) -> Vec<Row> {
-    let is_seen = |test: &&TestReport| (options.visibility)(&test.id) == Visibility::Visible;
-    let run = || {
+/// Returns the leaderboard entries, which sum the median CPU times and the median RPC counts of the
+/// visible tests.
+///
+/// Returns no entries unless all visible tests passed, so that a submission cannot rank higher by
+/// doing less work.
+fn leaderboard(report: &Report, options: Options<'_>) -> Vec<LeaderboardEntry> {
+    let is_visible = |test: &&TestReport| (options.visibility)(&test.id) == Visibility::Visible;
+    let ranked_tests = || {
         let suites = report.suites.iter().filter(|suite| suite.has_runs());
-        suites.flat_map(|suite| &suite.tests).filter(is_seen)
+        suites.flat_map(|suite| &suite.tests).filter(is_visible)
     };
-    let is_whole = run().next().is_some() && run().all(|test| test.verdict == TestVerdict::Pass);
-    let cpu_s: Option<f64> = run().map(|test| test.cpu_s.map(|spread| spread.median)).sum();
-    let rpcs: u64 = run().filter_map(|test| test.rpcs).map(|spread| spread.median).sum();
-    let row = |name, value| Row { name, value, order: "asc" };
+    let all_passed = ranked_tests().next().is_some()
+        && ranked_tests().all(|test| test.verdict == TestVerdict::Pass);
+    let cpu_s: Option<f64> =
+        ranked_tests().map(|test| test.cpu_s.map(|spread| spread.median)).sum();
+    let rpcs: u64 = ranked_tests().filter_map(|test| test.rpcs).map(|spread| spread.median).sum();
+    let row = |name, value| LeaderboardEntry { name, value, order: "asc" };
     let rows = [
         cpu_s.map(|cpu_s| row("CPU time, ms", (cpu_s * 1e6).round() / 1e3)),
         (rpcs > 0).then(|| row("RPCs", rpcs as f64)),
     ];
-    rows.into_iter().flatten().filter(|_| is_whole).collect()
+    rows.into_iter().flatten().filter(|_| all_passed).collect()
 }
 
-/// The course's change to the total, such as for late work. Single tests keep their points.
-fn adjusted(report: &Report) -> Option<&Adjusted> {
+/// Returns the course's adjustment of the total score, such as a late penalty. The adjustment does
+/// not change the points of individual tests.
+fn score_adjustment(report: &Report) -> Option<&Adjusted> {
     report.score.as_ref()?.adjusted.as_ref()
 }
 
@@ -283,15 +309,16 @@ fn status(passed: bool) -> &'static str {
     if passed { "passed" } else { "failed" }
 }
 
-/// All that is told of the submission as a whole. Where some tests are hidden, nothing that tells
-/// of them.
+/// Returns the summary text for the whole submission. If some tests are hidden, the summary omits
+/// everything that would reveal their results.
 fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
-    let hides = report.tests().any(|test| (options.visibility)(&test.id) != Visibility::Visible);
-    let mut lines = if hides {
-        let why = adjusted(report).map(|adjusted| format!("note: {}", adjusted.why));
-        [format!("Some tests are hidden. Seed {}.", report.seed)].into_iter().chain(why).collect()
+    let has_hidden_tests =
+        report.tests().any(|test| (options.visibility)(&test.id) != Visibility::Visible);
+    let mut lines = if has_hidden_tests {
+        let note = score_adjustment(report).map(|adjusted| format!("note: {}", adjusted.why));
+        [format!("Some tests are hidden. Seed {}.", report.seed)].into_iter().chain(note).collect()
     } else {
-        counted(report, score)
+        totals_lines(report, score)
     };
     if report.interrupted {
         lines.push("Not all runs were made: the grader was interrupted.".to_owned());
@@ -301,25 +328,25 @@ fn summary(report: &Report, score: Score, options: Options<'_>) -> String {
     lines.join("\n")
 }
 
-/// Points and verdicts of all tests.
-fn counted(report: &Report, score: Score) -> Vec<String> {
+/// Returns the summary lines with the total points and the number of tests with each verdict.
+fn totals_lines(report: &Report, score: Score) -> Vec<String> {
     let totals = &report.totals;
     let verdicts: Vec<String> =
-        totals.verdicts().map(|(tests, _, words)| format!("{} {words}", count(tests))).collect();
-    let counted = if verdicts.is_empty() {
+        totals.verdicts().map(|(tests, _, label)| format!("{} {label}", count(tests))).collect();
+    let test_counts = if verdicts.is_empty() {
         NOTHING_TESTED.to_owned()
     } else {
         format!("{}: {}", plural(totals.tests, "test"), verdicts.join(", "))
     };
     let mut lines = vec![
         format!("{}: {} of {} points", report.submission.name, score.points, score.of),
-        format!("{counted}; seed {}", report.seed),
+        format!("{test_counts}; seed {}", report.seed),
     ];
     lines.extend(score::story(report).into_iter().skip(1));
     if totals.flaky > 0 {
-        let words = "A flaky test failed in only some of its runs. That is a bug, \
+        let hint = "A flaky test failed in only some of its runs. That is a bug, \
                      too: it shows only with certain timing.";
-        lines.push(words.to_owned());
+        lines.push(hint.to_owned());
     }
     lines
 }

@@ -1,10 +1,12 @@
-//! Failures that are the same failure.
+//! Groups the failed runs of a test by equivalent failures.
 //!
-//! A failed run belongs to the group of those with its kind, its source location and its message,
-//! where messages that differ only in numbers are the same: "server 2 committed 105 at index 7" and
-//! "server 0 committed 101 at index 3" are one finding. One bug violates a property, or stops
-//! progress, in many words, so there the message does not count at all. The run of the least
-//! iteration tells the group, so that the report does not depend on which process ended first.
+//! Two failures belong to the same group if they have the same kind, source location and message.
+//! Numbers in messages are ignored, so "server 2 committed 105 at index 7" and "server 0 committed
+//! 101 at index 3" are in one group. For property violations and liveness failures, the message and
+//! the location are ignored, because one bug can produce many different messages.
+//!
+//! The run with the lowest iteration number represents its group, so that the report does not
+//! depend on which process finished first.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,20 +18,20 @@ use protocol::{Failure, FailureKind, cut};
 use crate::model::{FailureGroup, Seed};
 use crate::outcome::{Noted, RunOutcome};
 
-/// Most distinct failures of a test that are kept. Which ones, when there are more, is a matter of
-/// arrival.
+/// Maximum number of failure groups that are stored for one test. Further failures are only
+/// counted, so the stored groups then depend on the order in which the runs finish.
 pub const GROUP_CAP: usize = 50;
 
-/// Most seeds that are kept of a failure.
+/// Maximum number of seeds that are stored for one failure group.
 pub const SEED_CAP: usize = 10;
 
-/// Most lines that are kept of what a failed run printed, the last.
+/// Maximum number of output lines that are stored for a failed run. The last lines are retained.
 pub const OUTPUT_LINES: usize = 10;
 
-/// Most characters of such a line.
-const OUTPUT_CHARS: usize = 200;
+/// Maximum number of characters in each stored output line of a failed run.
+const MAX_OUTPUT_LINE_CHARS: usize = 200;
 
-/// Features that two failures share when they are the same.
+/// The key by which failures are grouped. Failures with equal keys are treated as the same failure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
     kind: FailureKind,
@@ -39,20 +41,22 @@ pub struct Key {
 }
 
 impl Key {
-    /// The key of `failure`.
+    /// Computes the key that groups `failure` with other failures of the same test.
     pub fn of(failure: &Failure) -> Self {
-        let words_count = failure.property.is_none() && failure.kind != FailureKind::Liveness;
+        let uses_message = failure.property.is_none() && failure.kind != FailureKind::Liveness;
         Self {
             kind: failure.kind,
             property: failure.property.as_deref().map(cut),
-            location: failure.location.as_deref().filter(|_| words_count).map(cut),
-            shape: if words_count { shape(&cut(&failure.message)) } else { String::new() },
+            location: failure.location.as_deref().filter(|_| uses_message).map(cut),
+            shape: if uses_message { shape(&cut(&failure.message)) } else { String::new() },
         }
     }
 
-    /// The key by which failures of different tests are shown as one cause. Tests check at lines
-    /// of their own, while a crash has one line and many messages. Diagnoses are alike if they
-    /// point to the same code.
+    /// Computes the key that groups failures of different tests by their common cause.
+    ///
+    /// A failed check is keyed without its location, because each test checks on a different line.
+    /// A crash is keyed without its message, because one line can crash with many messages.
+    /// Failures with a diagnosis are grouped by the code that the diagnosis points to.
     pub fn across_tests(failure: &Failure) -> Self {
         let key = Self::of(failure);
         let mut texts = std::iter::once(&failure.message).chain(failure.details.first());
@@ -68,65 +72,75 @@ impl Key {
     }
 }
 
-/// One group: how many runs, the earliest seeds, and the run that tells it.
+/// A group of equivalent failures, with its run count, its earliest seeds and its representative
+/// run.
 #[derive(Clone, Debug)]
 struct Group {
     key: Key,
     runs: u64,
-    /// By iteration, at most [`SEED_CAP`].
+    /// The seeds of the group's earliest runs, keyed by iteration. Contains at most [`SEED_CAP`]
+    /// entries.
     seeds: BTreeMap<u64, Seed>,
-    /// Iteration of the run that `told` is about.
+    /// Iteration of the run that `representative` describes.
     iteration: u64,
-    told: FailureGroup,
+    representative: FailureGroup,
 }
 
-/// The distinct failures of a test.
+/// Collects the failed runs of one test into groups of equivalent failures.
 #[derive(Clone, Debug, Default)]
 pub struct Groups {
-    /// Index in `arrived` by key.
+    /// Maps the key of each group to its index in `by_arrival`.
     index: BTreeMap<Key, usize>,
-    /// In the order of arrival.
-    arrived: Vec<Group>,
+    /// The failure groups, in order of arrival.
+    by_arrival: Vec<Group>,
+    /// Number of failed runs that got no group because `GROUP_CAP` was reached.
     unlisted: u64,
 }
 
 impl Groups {
-    /// Takes in a failed run; returns the arrival number of its group, where it has one.
+    /// Adds a failed run to its group. Returns the group's index in order of arrival, and the
+    /// effect of the run on the report. The index is `None` if a new group would exceed
+    /// `GROUP_CAP`.
     pub fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> (Option<usize>, Noted) {
         let key = Key::of(failure);
-        if let Some(&at) = self.index.get(&key) {
-            let told = self.arrived[at].add(outcome, failure);
-            return (Some(at), Noted::failed(false, told));
+        if let Some(&arrival) = self.index.get(&key) {
+            let is_representative = self.by_arrival[arrival].add(outcome, failure);
+            return (Some(arrival), Noted::failed(false, is_representative));
         }
-        if self.arrived.len() == GROUP_CAP {
+        if self.by_arrival.len() == GROUP_CAP {
             self.unlisted += 1;
             return (None, Noted::failed(false, false));
         }
-        let at = self.arrived.len();
-        self.index.insert(key.clone(), at);
-        self.arrived.push(Group::new(key, outcome, failure));
-        (Some(at), Noted::failed(true, true))
+        let arrival = self.by_arrival.len();
+        self.index.insert(key.clone(), arrival);
+        self.by_arrival.push(Group::new(key, outcome, failure));
+        (Some(arrival), Noted::failed(true, true))
     }
 
-    /// Runs whose failures have no group because there were too many.
+    /// Returns the number of failed runs that belong to no group because `GROUP_CAP` was reached.
     pub fn unlisted(&self) -> u64 {
         self.unlisted
     }
 
-    /// The groups as a report lists them, the most frequent first, and of equally frequent ones
-    /// those that say more than one line; and, by arrival number, the place of each in that list.
+    /// Returns the groups in report order, and a table that maps each group's arrival index to its
+    /// position in that order.
+    ///
+    /// The most frequent groups come first. Among equally frequent groups, the groups with detail
+    /// lines come first.
     pub fn listed(&self) -> (Vec<FailureGroup>, Vec<usize>) {
-        let mut order: Vec<usize> = (0..self.arrived.len()).collect();
+        let mut order: Vec<usize> = (0..self.by_arrival.len()).collect();
         order.sort_by(|&a, &b| {
-            let (a, b) = (&self.arrived[a], &self.arrived[b]);
-            let rank = |of: &Group| (Reverse(of.runs), of.told.details.is_empty(), of.iteration);
+            let (a, b) = (&self.by_arrival[a], &self.by_arrival[b]);
+            let rank = |group: &Group| {
+                (Reverse(group.runs), group.representative.details.is_empty(), group.iteration)
+            };
             rank(a).cmp(&rank(b)).then_with(|| a.key.cmp(&b.key))
         });
-        let mut places = vec![0; order.len()];
-        for (place, &at) in order.iter().enumerate() {
-            places[at] = place;
+        let mut positions = vec![0; order.len()];
+        for (position, &arrival) in order.iter().enumerate() {
+            positions[arrival] = position;
         }
-        (order.iter().map(|&at| self.arrived[at].listed()).collect(), places)
+        (order.iter().map(|&arrival| self.by_arrival[arrival].to_report()).collect(), positions)
     }
 }
 
@@ -137,48 +151,51 @@ impl Group {
             runs: 1,
             seeds: BTreeMap::from([(outcome.iteration, Seed(outcome.seed))]),
             iteration: outcome.iteration,
-            told: tell(outcome, failure),
+            representative: to_failure_group(outcome, failure),
         }
     }
 
-    /// Takes in one more run; whether it now tells the group.
+    /// Adds a run to the group. Returns whether this run became the group's representative, which
+    /// happens if it has the lowest iteration so far.
     fn add(&mut self, outcome: &RunOutcome, failure: &Failure) -> bool {
         self.runs += 1;
         self.seeds.insert(outcome.iteration, Seed(outcome.seed));
         if self.seeds.len() > SEED_CAP {
             self.seeds.pop_last();
         }
-        let earlier = outcome.iteration < self.iteration;
-        if earlier {
+        let is_earlier = outcome.iteration < self.iteration;
+        if is_earlier {
             self.iteration = outcome.iteration;
-            self.told = tell(outcome, failure);
+            self.representative = to_failure_group(outcome, failure);
         }
-        earlier
+        is_earlier
     }
 
-    fn listed(&self) -> FailureGroup {
+    fn to_report(&self) -> FailureGroup {
         FailureGroup {
             runs: self.runs,
             seeds: self.seeds.values().copied().collect(),
-            ..self.told.clone()
+            ..self.representative.clone()
         }
     }
 }
 
-/// The failure as this run tells it; how often it was seen is added by [`Group::listed`].
-fn tell(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
+/// Builds the report entry for a failure from a single run. [`Group::to_report`] later fills in the
+/// run count and the seeds.
+fn to_failure_group(outcome: &RunOutcome, failure: &Failure) -> FailureGroup {
     let hash = outcome.record.as_ref().map(|record| record.trace_hash.clone());
     FailureGroup {
-        output: tail(&outcome.output),
+        output: output_tail(&outcome.output),
         log: outcome.log.as_deref().map(Path::to_string_lossy).map(Into::into),
         trace_hash: hash.filter(|hash| !hash.is_empty()),
-        ..FailureGroup::of(failure.clone(), outcome.replay.clone())
+        ..FailureGroup::from_failure(failure.clone(), outcome.replay.clone())
     }
 }
 
 impl FailureGroup {
-    /// One failure, which `replay` repeats, without anything that only a run has.
-    pub(crate) fn of(failure: Failure, replay: String) -> Self {
+    /// Creates a group for a single failure that the command `replay` repeats. The fields that come
+    /// from a run, such as the seeds and the output, are left empty.
+    pub(crate) fn from_failure(failure: Failure, replay: String) -> Self {
         let Failure { kind, message, property, step, location, details } = failure.bounded();
         Self {
             kind,
@@ -199,20 +216,21 @@ impl FailureGroup {
     }
 }
 
-/// As much of the last lines as a report has room for: it is read where there is no log.
-fn tail(lines: &[String]) -> Vec<String> {
-    let short = |line: &String| match line.char_indices().nth(OUTPUT_CHARS) {
+/// Returns the last `OUTPUT_LINES` lines, with long lines truncated. The report includes these
+/// lines, because it may be read where the log is not available.
+fn output_tail(lines: &[String]) -> Vec<String> {
+    let truncate = |line: &String| match line.char_indices().nth(MAX_OUTPUT_LINE_CHARS) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.clone(),
     };
-    lines[lines.len().saturating_sub(OUTPUT_LINES)..].iter().map(short).collect()
+    lines[lines.len().saturating_sub(OUTPUT_LINES)..].iter().map(truncate).collect()
 }
 
-/// What stands between the numbers of a list.
-const BETWEEN_NUMBERS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
+/// The separators that can appear between the numbers of a list in a message.
+const LIST_SEPARATORS: [&str; 6] = [", ", ",", ";", " and ", " ", "-"];
 
-/// `message` with each number replaced by `#`, and each list of numbers, too: what is left when
-/// indices, terms, servers and times differ from run to run.
+/// Returns `message` with each number and each list of numbers replaced by `#`. The result is the
+/// same for messages that differ only in indices, terms, server IDs or times.
 #[doc(hidden)]
 pub fn shape(message: &str) -> String {
     let mut shape = String::with_capacity(message.len());
@@ -223,9 +241,11 @@ pub fn shape(message: &str) -> String {
             continue;
         }
         while rest.next_if(|c| c.is_ascii_alphanumeric() || *c == '.').is_some() {}
-        // Lists differ in length, and "servers 1 and 2" is a longer list than "server 1".
-        let in_list = |between| shape.strip_suffix(between).filter(|it| it.ends_with('#'));
-        if let Some(list) = BETWEEN_NUMBERS.into_iter().find_map(in_list) {
+        // Collapse a list of numbers into one `#`, because list lengths differ between runs.
+        // "servers 1 and 2" must get the same shape as "server 1".
+        let in_list =
+            |separator| shape.strip_suffix(separator).filter(|prefix| prefix.ends_with('#'));
+        if let Some(list) = LIST_SEPARATORS.into_iter().find_map(in_list) {
             shape.truncate(list.len());
         } else if let Some(singular) = shape.strip_suffix("servers ") {
             shape = format!("{singular}server #");
@@ -253,26 +273,26 @@ mod tests {
     #[test]
     fn a_violated_property_is_the_same_whatever_the_words_say() {
         use FailureKind::{Check, Liveness, Safety};
-        let of = |kind, property: Option<&str>, message: &str| {
+        let key_for = |kind, property: Option<&str>, message: &str| {
             let property = property.map(Into::into);
             Key::of(&Failure { property, ..Failure::new(kind, message) })
         };
-        let election = of(Safety, Some("election safety"), "servers 1 and 2 lead term 3");
-        assert_eq!(election, of(Safety, Some("election safety"), "two leaders in term 4"));
-        assert_ne!(election, of(Safety, Some("log matching"), "servers 1 and 2 lead term 3"));
-        assert_eq!(of(Liveness, None, "a"), of(Liveness, None, "b"));
-        assert_eq!(of(Check, None, "index 1"), of(Check, None, "index 2"));
-        assert_ne!(of(Check, None, "a"), of(Check, None, "b"));
+        let election = key_for(Safety, Some("election safety"), "servers 1 and 2 lead term 3");
+        assert_eq!(election, key_for(Safety, Some("election safety"), "two leaders in term 4"));
+        assert_ne!(election, key_for(Safety, Some("log matching"), "servers 1 and 2 lead term 3"));
+        assert_eq!(key_for(Liveness, None, "a"), key_for(Liveness, None, "b"));
+        assert_eq!(key_for(Check, None, "index 1"), key_for(Check, None, "index 2"));
+        assert_ne!(key_for(Check, None, "a"), key_for(Check, None, "b"));
     }
 
     #[test]
     fn of_what_was_printed_the_end_is_kept_and_long_lines_are_cut() {
         let long = "ä".repeat(300);
         let lines: Vec<String> = (10..40).map(|number| format!("{number} {long}")).collect();
-        let tail = tail(&lines);
+        let tail = output_tail(&lines);
         assert_eq!(tail.len(), OUTPUT_LINES);
         assert!(tail[0].starts_with("30 ä") && tail[9].ends_with("ä…"), "{tail:?}");
-        assert!(tail.iter().all(|line| line.chars().count() == OUTPUT_CHARS + 1));
+        assert!(tail.iter().all(|line| line.chars().count() == MAX_OUTPUT_LINE_CHARS + 1));
     }
 
     #[test]

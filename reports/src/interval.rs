@@ -1,40 +1,44 @@
-//! The failure rate of a test, and how uncertain it is.
+//! Computes the failure rate of a test and its confidence interval.
 //!
-//! The interval is the exact one of Clopper and Pearson (Biometrika 26, 1934) at 95 %. Between the
-//! ends it is two-sided: 2.5 % of error on each side. With no failure, or nothing but failures, one
-//! side is certain, and all of the 5 % goes to the other: 0 of 50 is "under 5.8 %". Exact means:
-//! whatever the true rate, intervals made in this way miss it in at most 5 % of the sessions.
+//! The interval is the exact 95 % interval of Clopper and Pearson (Biometrika 26, 1934). "Exact"
+//! means that, for any true rate, the interval misses that rate in at most 5 % of the sessions.
+//!
+//! The interval is normally two-sided, with an error probability of 2.5 % on each side. If no run
+//! or every run failed, one bound is certain and the whole 5 % goes to the other bound. For
+//! example, 0 failures in 50 runs give "under 5.8 %".
 
 use serde::{Deserialize, Serialize};
 use statrs::function::beta::beta_reg;
 
 use crate::units::{percent, percent_number};
 
-/// The chance of a wrong interval that is accepted.
+/// The significance level, which is the accepted probability that an interval misses the true rate.
 const ALPHA: f64 = 0.05;
 
-/// A failure rate with its exact (Clopper-Pearson) 95 % interval; fractions, 0 to 1. The interval
-/// is two-sided, or one-sided when no run failed or none passed.
+/// A failure rate with its exact (Clopper-Pearson) 95 % confidence interval. All values are
+/// fractions from 0 to 1. The interval is one-sided if no run failed or no run passed, and
+/// two-sided otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Rate {
-    /// Failed runs over runs.
+    /// The point estimate, which is the number of failed runs divided by the number of runs.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub point: f64,
-    /// Lower end of the interval; 0 when no run failed.
+    /// Lower bound of the confidence interval. It is 0 if no run failed.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub low: f64,
-    /// Upper end of the interval; 1 when no run passed.
+    /// Upper bound of the confidence interval. It is 1 if no run passed.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub high: f64,
 }
 
 impl Rate {
-    /// The rate of `failed` of `runs`, to six significant digits; `None` of no runs.
+    /// Computes the rate of `failed` failures in `runs` runs, rounded to six significant digits.
+    /// Returns `None` if `runs` is 0.
     ///
     /// # Panics
     ///
-    /// When more failed than ran.
+    /// Panics if `failed` is greater than `runs`.
     pub fn of(failed: u64, runs: u64) -> Option<Self> {
         assert!(failed <= runs, "{failed} failed runs of {runs}");
         if runs == 0 {
@@ -42,30 +46,36 @@ impl Rate {
         }
         let (low, high) = clopper_pearson(failed, runs);
         let point = failed as f64 / runs as f64;
-        Some(Self { point: round(point), low: round(low), high: round(high) })
+        Some(Self {
+            point: round_significant(point),
+            low: round_significant(low),
+            high: round_significant(high),
+        })
     }
 
-    /// As short as honest: `under 5.8 %`, `6 % (1.3–17 %)`, `over 94 %`.
+    /// Formats the rate and its interval briefly, such as `under 5.8 %`, `6 % (1.3–17 %)` or
+    /// `over 94 %`.
     pub fn brief(self) -> String {
         if self.point <= 0.0 {
             format!("under {}", percent(self.high))
         } else if self.high >= 1.0 {
             format!("over {}", percent(self.low))
         } else {
-            format!("{} ({})", percent(self.point), self.range())
+            format!("{} ({})", percent(self.point), self.format_range())
         }
     }
 
-    /// In a sentence, after how many runs failed: `6 %, 95 % interval 1.3–17 %`.
+    /// Formats the rate for use in a sentence after the number of failed runs, such as
+    /// `6 %, 95 % interval 1.3–17 %`.
     pub fn words(self) -> String {
         if self.point <= 0.0 || self.high >= 1.0 {
             format!("failure rate {} with 95 % confidence", self.brief())
         } else {
-            format!("{}, 95 % interval {}", percent(self.point), self.range())
+            format!("{}, 95 % interval {}", percent(self.point), self.format_range())
         }
     }
 
-    fn range(self) -> String {
+    fn format_range(self) -> String {
         format!("{}–{}", percent_number(self.low), percent(self.high))
     }
 }
@@ -73,7 +83,7 @@ impl Rate {
 fn clopper_pearson(failed: u64, runs: u64) -> (f64, f64) {
     let (k, n) = (failed as f64, runs as f64);
     if failed == 0 {
-        // 1 - ALPHA^(1/n), without losing digits when n is large.
+        // Compute 1 - ALPHA^(1/n) with `exp_m1`, to avoid losing precision when n is large.
         return (0.0, -(ALPHA.ln() / n).exp_m1());
     }
     if failed == runs {
@@ -85,9 +95,10 @@ fn clopper_pearson(failed: u64, runs: u64) -> (f64, f64) {
     (beta_quantile(k, n - k + 1.0, ALPHA / 2.0), beta_quantile(k + 1.0, n - k, 1.0 - ALPHA / 2.0))
 }
 
-/// The `p` quantile of the beta distribution, by bisection.
+/// Computes the `p` quantile of the beta distribution by bisection.
 ///
-/// Bisection, because Newton's method (`inv_beta_reg`) does not end for parameters of ten million.
+/// Newton's method (`inv_beta_reg`) is not used, because it does not terminate for parameters
+/// around ten million.
 fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
     let (mut low, mut high) = (0.0_f64, 1.0_f64);
     loop {
@@ -103,19 +114,22 @@ fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
     }
 }
 
-/// Wilson's interval, for more runs than the beta function's series can take. There the two agree
-/// to the digits that are reported.
+/// Computes the Wilson score interval for `k` failures in `n` runs.
+///
+/// It is used when `n` is too large for the series expansion of the beta function. At that size, it
+/// equals the exact interval in all reported digits.
 fn wilson(k: f64, n: f64) -> (f64, f64) {
-    /// 97.5 % quantile of the normal distribution.
+    /// The 97.5 % quantile of the standard normal distribution.
     const Z: f64 = 1.959_963_984_540_054;
     let rate = k / n;
     let middle = (rate + Z * Z / (2.0 * n)) / (1.0 + Z * Z / n);
-    let half = Z / (1.0 + Z * Z / n) * (rate * (1.0 - rate) / n + Z * Z / (4.0 * n * n)).sqrt();
-    (middle - half, middle + half)
+    let half_width =
+        Z / (1.0 + Z * Z / n) * (rate * (1.0 - rate) / n + Z * Z / (4.0 * n * n)).sqrt();
+    (middle - half_width, middle + half_width)
 }
 
-/// `fraction` to six significant digits.
-fn round(fraction: f64) -> f64 {
+/// Rounds `fraction` to six significant digits.
+fn round_significant(fraction: f64) -> f64 {
     format!("{fraction:.5e}").parse().expect("a formatted number is a number")
 }
 
@@ -132,7 +146,7 @@ mod tests {
 
     #[test]
     fn agrees_with_r() {
-        // binom.test(failed, runs)$conf.int
+        // The expected values come from `binom.test(failed, runs)$conf.int` in R.
         assert_eq!(rate(1, 10), (0.1, 0.002_528_58, 0.445_016));
         assert_eq!(rate(3, 50), (0.06, 0.012_548_6, 0.165_482));
         assert_eq!(rate(25, 50), (0.5, 0.355_273, 0.644_727));
@@ -141,7 +155,8 @@ mod tests {
 
     #[test]
     fn is_one_sided_where_one_side_is_certain() {
-        // binom.test(failed, runs, alternative = "less" or "greater")$conf.int
+        // The expected values come from `binom.test(failed, runs, alternative = ...)$conf.int` in
+        // R, with the alternative "less" or "greater".
         assert_eq!(rate(0, 50), (0.0, 0.0, 0.058_155_1));
         assert_eq!(rate(50, 50), (1.0, 0.941_845, 1.0));
         assert_eq!(rate(0, 1), (0.0, 0.0, 0.95));
@@ -165,7 +180,8 @@ mod tests {
 
     #[test]
     fn many_runs_are_no_seam() {
-        // The exact interval and Wilson's where the one takes over from the other.
+        // Compare the exact interval with the Wilson interval at the size where the code switches
+        // between the two methods.
         let (k, n) = (1_000_000.0, 10_000_000.0);
         let (low, high) = clopper_pearson(1_000_000, 10_000_000);
         let (wilson_low, wilson_high) = wilson(k, n);

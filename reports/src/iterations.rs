@@ -1,8 +1,8 @@
-//! How long the iterations take of suites that a course limits as a whole.
+//! Measures the total time of each iteration for suites that share a time limit.
 //!
-//! The runs of an iteration end in any order, and those of several iterations at a time. An
-//! iteration is kept open until all of its runs have ended: as many as there are runs at a time,
-//! one more at most.
+//! Runs finish in any order, and runs of several iterations can be in progress at once. An
+//! iteration stays open until all its runs have finished. The number of open iterations is at most
+//! the number of concurrent runs plus one.
 
 use std::collections::BTreeMap;
 
@@ -10,125 +10,130 @@ use protocol::{SuiteInfo, Together};
 
 use crate::model::{IterationReport, IterationTime};
 use crate::outcome::{Overrun, RunOutcome};
-use crate::sample::{Series, in_seconds, micros, seconds};
+use crate::sample::{Series, micros_to_seconds, seconds_to_micros, spread_in_seconds};
 
-/// Most iterations over the limit that are listed.
+/// Maximum number of iterations over the time limit that a report lists.
 pub(crate) const OVER_CAP: usize = 10;
 
-/// The iterations of suites that are timed together.
+/// Tracks the iteration times of one group of suites that share a time limit.
 #[derive(Clone, Debug)]
-pub(crate) struct Iterations {
-    together: Together,
+pub(crate) struct IterationTimes {
+    shared_limit: Together,
     suites: Vec<String>,
-    /// Runs of an iteration.
-    tests: usize,
-    open: BTreeMap<u64, Open>,
+    /// Number of runs in one iteration, which equals the number of tests in the suites.
+    runs_per_iteration: usize,
+    open: BTreeMap<u64, OpenIteration>,
     ended: u64,
     unmeasured: u64,
-    over: u64,
-    /// Microseconds of the earliest iterations over the limit.
-    earliest_over: BTreeMap<u64, u64>,
-    /// Microseconds of each iteration that ended and was measured.
-    sums: Series,
+    overrun_count: u64,
+    /// Duration in microseconds of the earliest iterations that exceeded the limit, keyed by
+    /// iteration.
+    earliest_overruns: BTreeMap<u64, u64>,
+    /// Duration in microseconds of each finished iteration in which all runs were measured.
+    durations: Series,
 }
 
-/// An iteration some of whose runs have ended.
+/// The running totals of an iteration in which only some runs have finished.
 #[derive(Clone, Debug, Default)]
-struct Open {
+struct OpenIteration {
     micros: u64,
     ended: usize,
     unmeasured: bool,
 }
 
-impl Iterations {
-    /// Those of `suites`, and for each suite, the index of its own; none for a suite without a
-    /// limit.
-    pub(crate) fn of(suites: &[SuiteInfo]) -> (Vec<Self>, Vec<Option<usize>>) {
-        let mut all: Vec<Self> = Vec::new();
+impl IterationTimes {
+    /// Creates a tracker for each shared time limit in `suites`. Also returns the index of each
+    /// suite's tracker, which is `None` if the suite has no shared limit or is not implemented.
+    pub(crate) fn from_suites(suites: &[SuiteInfo]) -> (Vec<Self>, Vec<Option<usize>>) {
+        let mut trackers: Vec<Self> = Vec::new();
         let mut indices = Vec::new();
         for suite in suites {
             let together = suite.together.as_ref().filter(|_| suite.implemented);
             indices.push(together.map(|together| {
-                let known = all.iter().position(|known| known.together.name == together.name);
-                let index = known.unwrap_or(all.len());
-                if known.is_none() {
-                    all.push(Self::none(together.clone()));
+                let existing =
+                    trackers.iter().position(|tracker| tracker.shared_limit.name == together.name);
+                let index = existing.unwrap_or(trackers.len());
+                if existing.is_none() {
+                    trackers.push(Self::new(together.clone()));
                 }
-                all[index].suites.push(suite.id.clone());
-                all[index].tests += suite.tests.len();
+                trackers[index].suites.push(suite.id.clone());
+                trackers[index].runs_per_iteration += suite.tests.len();
                 index
             }));
         }
-        (all, indices)
+        (trackers, indices)
     }
 
-    fn none(together: Together) -> Self {
+    fn new(together: Together) -> Self {
         Self {
-            together,
+            shared_limit: together,
             suites: Vec::new(),
-            tests: 0,
+            runs_per_iteration: 0,
             open: BTreeMap::new(),
             ended: 0,
             unmeasured: 0,
-            over: 0,
-            earliest_over: BTreeMap::new(),
-            sums: Series::default(),
+            overrun_count: 0,
+            earliest_overruns: BTreeMap::new(),
+            durations: Series::default(),
         }
     }
 
-    /// Takes in a run; says so when its iteration now is over the limit and was not before.
+    /// Records a finished run. Returns an `Overrun` if this run made its iteration exceed the time
+    /// limit.
     pub(crate) fn add(&mut self, outcome: &RunOutcome) -> Option<Overrun> {
         let iteration = outcome.iteration;
         let open = self.open.entry(iteration).or_default();
         let before = open.micros;
         open.ended += 1;
         match &outcome.record {
-            Some(record) => open.micros = before.saturating_add(micros(record.virtual_s)),
+            Some(record) => {
+                open.micros = before.saturating_add(seconds_to_micros(record.virtual_s));
+            }
             None => open.unmeasured = true,
         }
-        let Open { micros: sum, ended, unmeasured } = *open;
-        if ended == self.tests {
+        let OpenIteration { micros: sum, ended, unmeasured } = *open;
+        if ended == self.runs_per_iteration {
             self.open.remove(&iteration);
             self.ended += 1;
             if unmeasured {
                 self.unmeasured += 1;
             } else {
-                self.sums.add(iteration, sum);
+                self.durations.add(iteration, sum);
             }
         }
-        let limit = micros(self.together.limit_s);
+        let limit = seconds_to_micros(self.shared_limit.limit_s);
         if sum <= limit {
             return None;
         }
-        let newly = before <= limit;
-        self.over += u64::from(newly);
-        self.note_over(iteration, sum);
-        newly.then(|| Overrun {
-            name: self.together.name.clone(),
+        let is_new_overrun = before <= limit;
+        self.overrun_count += u64::from(is_new_overrun);
+        self.record_overrun(iteration, sum);
+        is_new_overrun.then(|| Overrun {
+            name: self.shared_limit.name.clone(),
             iteration,
-            time_s: seconds(sum),
-            limit_s: self.together.limit_s,
+            time_s: micros_to_seconds(sum),
+            limit_s: self.shared_limit.limit_s,
         })
     }
 
-    fn note_over(&mut self, iteration: u64, sum: u64) {
-        self.earliest_over.insert(iteration, sum);
-        if self.earliest_over.len() > OVER_CAP {
-            self.earliest_over.pop_last();
+    fn record_overrun(&mut self, iteration: u64, sum: u64) {
+        self.earliest_overruns.insert(iteration, sum);
+        if self.earliest_overruns.len() > OVER_CAP {
+            self.earliest_overruns.pop_last();
         }
     }
 
     pub(crate) fn report(&self) -> IterationReport {
-        let time = |(&iteration, &sum)| IterationTime { iteration, time_s: seconds(sum) };
+        let time = |(&iteration, &sum)| IterationTime { iteration, time_s: micros_to_seconds(sum) };
         IterationReport {
-            name: self.together.name.clone(),
+            name: self.shared_limit.name.clone(),
             suites: self.suites.clone(),
-            limit_s: self.together.limit_s,
+            limit_s: self.shared_limit.limit_s,
             ended: self.ended,
             unmeasured: self.unmeasured,
-            over: self.over,
-            iteration_s: self.sums.spread().map(in_seconds),
-            earliest_over: self.earliest_over.iter().map(time).collect(),
+            over: self.overrun_count,
+            iteration_s: self.durations.spread().map(spread_in_seconds),
+            earliest_over: self.earliest_overruns.iter().map(time).collect(),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The report as JSON: written for machines and still readable by people, and read back.
+//! Writes the report as JSON and reads it back. The JSON is laid out so that people can read it,
+//! too.
 //!
 //! The schema is `schema/report-1.schema.json` in this crate.
 
@@ -14,13 +15,13 @@ use serde::{Deserialize, Serialize};
 use crate::exploration;
 use crate::format::Format;
 use crate::model::{PropertyReport, Report, SCHEMA_NAME, SCHEMA_VERSION, TestReport, schema_id};
-// Versions before 0.3 have it here.
+// This re-export keeps the path that `ReadError` had before version 0.3.
 #[doc(hidden)]
 pub use crate::stored::ReadError;
-use crate::stored::Stored;
+use crate::stored::StoredFile;
 use crate::verdict::PropertyVerdict;
 
-/// The format `--json`.
+/// The output format that the flag `--json` selects.
 pub const FORMAT: Format = Format {
     name: "json",
     help: "Write the report as JSON to this file. For this and the following options, - means \
@@ -29,59 +30,67 @@ pub const FORMAT: Format = Format {
     render_ungraded: None,
 };
 
-/// Depth of what belongs to a test. An object there or below is a row, that is, stays on one line:
-/// a spread, a failure, a single run. All above is indented.
+/// The nesting depth from which each JSON object is written on a single line, called a row. Such
+/// objects are the parts of a test, for example a failure or a single run. Shallower objects are
+/// indented.
 const ROW_DEPTH: usize = 6;
 
-/// The bytes of the report at `path`: a regular file, or what a shell has opened for us, such as
-/// standard input and `<(…)`. Somebody writes to that; to a pipe with a name maybe nobody does.
-fn bytes(path: &Path) -> Result<Vec<u8>, Unreadable> {
-    let is_opened =
-        ["/dev/stdin", "/dev/fd", "/proc/self/fd"].iter().any(|at| path.starts_with(at));
-    if !is_opened {
-        return files::bytes(path, READ_CAP, Links::Followed);
+/// Reads the report file at `path`. The file must be a regular file, or a descriptor that the shell
+/// opened, such as standard input or `<(…)`. Named pipes are rejected, because they may have no
+/// writer.
+fn read_report_bytes(path: &Path) -> Result<Vec<u8>, Unreadable> {
+    let is_descriptor =
+        ["/dev/stdin", "/dev/fd", "/proc/self/fd"].iter().any(|prefix| path.starts_with(prefix));
+    if !is_descriptor {
+        return files::bytes(path, MAX_REPORT_BYTES, Links::Followed);
     }
     let mut bytes = Vec::new();
-    File::open(path)?.take(READ_CAP + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > READ_CAP { Err(Unreadable::TooLong(READ_CAP)) } else { Ok(bytes) }
+    File::open(path)?.take(MAX_REPORT_BYTES + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > MAX_REPORT_BYTES {
+        Err(Unreadable::TooLong(MAX_REPORT_BYTES))
+    } else {
+        Ok(bytes)
+    }
 }
 
-/// The report as JSON, ending in a newline.
+/// Serializes the report as JSON with a trailing newline.
 pub fn render(report: &Report) -> String {
     let mut json = Vec::new();
-    let mut serializer = serde_json::Serializer::with_formatter(&mut json, Rows::default());
+    let mut serializer = serde_json::Serializer::with_formatter(&mut json, RowFormatter::default());
     report.serialize(&mut serializer).expect("a report is always JSON");
     json.push(b'\n');
     String::from_utf8(json).expect("JSON is UTF-8")
 }
 
-/// Most bytes of a report that is read. That of the largest session has a tenth of them.
-pub(crate) const READ_CAP: u64 = 256 << 20;
+/// Maximum size in bytes of a report file that is read. The report of the largest session is about
+/// a tenth of this size.
+pub(crate) const MAX_REPORT_BYTES: u64 = 256 << 20;
 
-/// Fields that name files. What they hold is used as it is, and made harmless where it is shown.
-const PATHS: [&str; 4] = ["path", "logs", "log", "timeline"];
+/// Names of the JSON fields that contain file paths. Their values are sanitized when they are
+/// displayed, and not when the report is read.
+const PATH_FIELDS: [&str; 4] = ["path", "logs", "log", "timeline"];
 
 impl Report {
-    /// Reads a report that was written as JSON, by whomever: its texts are made harmless. Fields
-    /// that a later release added are ignored.
+    /// Reads a report from the JSON file at `path`. The file is untrusted, so its strings are
+    /// sanitized. Fields that a later release added are ignored.
     ///
     /// # Errors
     ///
-    /// When the file cannot be read, is no report, or is one of a later schema; the message names
-    /// the file and what is wrong.
+    /// Returns an error if the file cannot be read, is not a report, or uses a newer schema
+    /// version. The message contains the path and the reason.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
-        let file = Stored { kind: "report", path };
-        let text = bytes(path).map_err(|why| file.unreadable(why))?;
+        let file = StoredFile { kind: "report", path };
+        let text = read_report_bytes(path).map_err(|error| file.unreadable(error))?;
         let mut json: serde_json::Value = serde_json::from_slice(&text)
-            .map_err(|why| file.invalid(format!("it is not JSON ({why})")))?;
+            .map_err(|error| file.invalid(format!("it is not JSON ({error})")))?;
         let Some(schema) = json.get("schema").and_then(|schema| schema.as_str()) else {
             return Err(file.invalid(format!("it has no \"schema\": \"{}\"", schema_id())));
         };
-        match file.version(schema, SCHEMA_NAME, SCHEMA_VERSION)? {
+        match file.parse_version(schema, SCHEMA_NAME, SCHEMA_VERSION)? {
             Some(SCHEMA_VERSION) => {}
             None if schema == exploration::SCHEMA => {
-                let instead = "it is an exploration; run one of the replay commands in it";
-                return Err(file.invalid(instead));
+                let hint = "it is an exploration; run one of the replay commands in it";
+                return Err(file.invalid(hint));
             }
             _ => {
                 return Err(
@@ -89,15 +98,16 @@ impl Report {
                 );
             }
         }
-        harmless::clean_json(&mut json, &PATHS);
+        harmless::clean_json(&mut json, &PATH_FIELDS);
         let report = Self::deserialize(json).map_err(|error| file.invalid(error))?;
-        let found = report.tests().find_map(contradiction);
-        found.map_or(Ok(report), |reason| Err(file.invalid(reason)))
+        let inconsistency = report.tests().find_map(find_inconsistency);
+        inconsistency.map_or(Ok(report), |reason| Err(file.invalid(reason)))
     }
 }
 
-/// What contradicts something that every renderer relies on.
-fn contradiction(test: &TestReport) -> Option<String> {
+/// Checks the invariants of `test` that the renderers rely on. Returns a description of the first
+/// violated invariant, or `None` if the test is consistent.
+fn find_inconsistency(test: &TestReport) -> Option<String> {
     let TestReport { id, runs, failed, failures, properties, .. } = test;
     if failed > runs {
         return Some(format!("{id} has {failed} failed runs of {runs}"));
@@ -111,104 +121,111 @@ fn contradiction(test: &TestReport) -> Option<String> {
         }
     }
     let last = test.sampled_runs.iter().filter_map(|run| run.failure).max()?;
-    let known = failures.len();
-    (last >= known).then(|| format!("{id} has a run of failure {last}, but only {known} failures"))
+    let groups = failures.len();
+    (last >= groups)
+        .then(|| format!("{id} has a run of failure {last}, but only {groups} failures"))
 }
 
-/// Lays JSON out with two spaces a level, and its rows on one line each.
+/// A JSON formatter that indents by two spaces per level, but writes each deeply nested object (a
+/// row) on a single line.
 #[derive(Debug, Default)]
-struct Rows {
-    /// Open lists and objects.
+struct RowFormatter {
+    /// Number of arrays and objects that are currently open.
     depth: usize,
-    /// Depth of the row that is open.
-    row: Option<usize>,
-    /// Whether the innermost open list or object has a value yet.
-    filled: bool,
+    /// Nesting depth of the single-line object that is being written, or `None` outside such an
+    /// object.
+    row_depth: Option<usize>,
+    /// Whether the innermost open array or object already contains a value.
+    has_value: bool,
 }
 
-impl Rows {
-    fn open<W: ?Sized + io::Write>(&mut self, to: &mut W, bracket: &[u8]) -> io::Result<()> {
+impl RowFormatter {
+    fn open<W: ?Sized + io::Write>(&mut self, writer: &mut W, bracket: &[u8]) -> io::Result<()> {
         self.depth += 1;
-        self.filled = false;
-        to.write_all(bracket)
+        self.has_value = false;
+        writer.write_all(bracket)
     }
 
-    fn close<W: ?Sized + io::Write>(&mut self, to: &mut W, bracket: &[u8]) -> io::Result<()> {
-        let in_row = self.row.is_some();
-        self.row = self.row.filter(|row| *row < self.depth);
+    fn close<W: ?Sized + io::Write>(&mut self, writer: &mut W, bracket: &[u8]) -> io::Result<()> {
+        let in_row = self.row_depth.is_some();
+        self.row_depth = self.row_depth.filter(|row| *row < self.depth);
         self.depth -= 1;
-        if self.filled && !in_row {
-            self.line(to)?;
+        if self.has_value && !in_row {
+            self.write_newline(writer)?;
         }
-        to.write_all(bracket)
+        writer.write_all(bracket)
     }
 
-    fn next<W: ?Sized + io::Write>(&mut self, to: &mut W, first: bool) -> io::Result<()> {
-        match (first, self.row.is_some()) {
+    fn write_separator<W: ?Sized + io::Write>(
+        &mut self,
+        writer: &mut W,
+        first: bool,
+    ) -> io::Result<()> {
+        match (first, self.row_depth.is_some()) {
             (true, true) => Ok(()),
-            (false, true) => to.write_all(b", "),
-            (true, false) => self.line(to),
+            (false, true) => writer.write_all(b", "),
+            (true, false) => self.write_newline(writer),
             (false, false) => {
-                to.write_all(b",")?;
-                self.line(to)
+                writer.write_all(b",")?;
+                self.write_newline(writer)
             }
         }
     }
 
-    fn line<W: ?Sized + io::Write>(&self, to: &mut W) -> io::Result<()> {
-        to.write_all(b"\n")?;
-        (0..self.depth).try_for_each(|_| to.write_all(b"  "))
+    fn write_newline<W: ?Sized + io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        writer.write_all(b"\n")?;
+        (0..self.depth).try_for_each(|_| writer.write_all(b"  "))
     }
 }
 
-impl serde_json::ser::Formatter for Rows {
-    fn begin_array<W: ?Sized + io::Write>(&mut self, to: &mut W) -> io::Result<()> {
-        self.open(to, b"[")
+impl serde_json::ser::Formatter for RowFormatter {
+    fn begin_array<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        self.open(writer, b"[")
     }
 
-    fn end_array<W: ?Sized + io::Write>(&mut self, to: &mut W) -> io::Result<()> {
-        self.close(to, b"]")
+    fn end_array<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        self.close(writer, b"]")
     }
 
     fn begin_array_value<W: ?Sized + io::Write>(
         &mut self,
-        to: &mut W,
+        writer: &mut W,
         first: bool,
     ) -> io::Result<()> {
-        self.next(to, first)
+        self.write_separator(writer, first)
     }
 
     fn end_array_value<W: ?Sized + io::Write>(&mut self, _: &mut W) -> io::Result<()> {
-        self.filled = true;
+        self.has_value = true;
         Ok(())
     }
 
-    fn begin_object<W: ?Sized + io::Write>(&mut self, to: &mut W) -> io::Result<()> {
-        self.open(to, b"{")?;
+    fn begin_object<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        self.open(writer, b"{")?;
         if self.depth >= ROW_DEPTH {
-            self.row.get_or_insert(self.depth);
+            self.row_depth.get_or_insert(self.depth);
         }
         Ok(())
     }
 
-    fn end_object<W: ?Sized + io::Write>(&mut self, to: &mut W) -> io::Result<()> {
-        self.close(to, b"}")
+    fn end_object<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        self.close(writer, b"}")
     }
 
     fn begin_object_key<W: ?Sized + io::Write>(
         &mut self,
-        to: &mut W,
+        writer: &mut W,
         first: bool,
     ) -> io::Result<()> {
-        self.next(to, first)
+        self.write_separator(writer, first)
     }
 
-    fn begin_object_value<W: ?Sized + io::Write>(&mut self, to: &mut W) -> io::Result<()> {
-        to.write_all(b": ")
+    fn begin_object_value<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        writer.write_all(b": ")
     }
 
     fn end_object_value<W: ?Sized + io::Write>(&mut self, _: &mut W) -> io::Result<()> {
-        self.filled = true;
+        self.has_value = true;
         Ok(())
     }
 }

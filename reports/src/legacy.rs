@@ -1,7 +1,8 @@
-//! Reads from the wording of old reports and shards what newer ones have fields for.
+//! Parses the messages of old reports and shards, to recover information that newer files store in
+//! fields.
 //!
-//! The words here are those that releases up to 1.1 wrote. They never change, whatever today's
-//! messages say.
+//! The strings in this module are the messages that releases up to 1.1 wrote. They must not change
+//! when the current messages change.
 
 use std::collections::BTreeSet;
 
@@ -10,23 +11,25 @@ use protocol::{FailureKind, RunOutcome, harmless};
 use crate::model::Report;
 use crate::remarks::Subject;
 
-const DISTURBED: &str = "the machine may have disturbed the run: ";
-const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
-const ON_FILES: [&str; 2] = [
+const DISTURBED_PREFIX: &str = "the machine may have disturbed the run: ";
+const UNSEEN_LOCK_PREFIX: &str = "races are not looked for at a lock that bypasses the runtime";
+const FILE_NOTE_PREFIXES: [&str; 2] = [
     "the course's files are used in place of changed ones",
     "files that are not the course's are left out",
 ];
 
-/// Completes a `run` of a shard that has no [`RunOutcome::is_disturbed`].
-pub(crate) fn complete(run: &mut RunOutcome) {
+/// Sets [`RunOutcome::is_disturbed`] from the failure message, for runs from old shards that lack
+/// this field.
+pub(crate) fn infer_disturbed(run: &mut RunOutcome) {
     run.is_disturbed |= run.failure.as_ref().is_some_and(|failure| {
-        failure.kind == FailureKind::Undetermined && failure.message.starts_with(DISTURBED)
+        failure.kind == FailureKind::Undetermined && failure.message.starts_with(DISTURBED_PREFIX)
     });
 }
 
-/// The subject of a `note` for which `report` has none.
-pub(crate) fn subject(note: &str, report: &Report) -> Subject {
-    if note.starts_with(UNSEEN_LOCK) {
+/// Infers the subject of `note` from its text, for an old `report` that stores no subject for the
+/// note.
+pub(crate) fn infer_subject(note: &str, report: &Report) -> Subject {
+    if note.starts_with(UNSEEN_LOCK_PREFIX) {
         return Subject::Warning;
     }
     let tests = report.tests().map(|test| &test.id);
@@ -38,11 +41,12 @@ pub(crate) fn subject(note: &str, report: &Report) -> Subject {
     Subject::Suites(suites.filter(|id| note.contains(*id)).cloned().collect())
 }
 
-/// The notes on files among `lines`, each once. Below a compiler's errors, they begin with
-/// `note: `.
-pub(crate) fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
+/// Returns the distinct notes about replaced or ignored files among `lines`. The prefix `note: `,
+/// which such notes have after compiler errors, is removed.
+pub(crate) fn file_notes<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let notes = lines.map(|line| line.strip_prefix("note: ").unwrap_or(line));
-    let notes = notes.filter(|note| ON_FILES.iter().any(|words| note.starts_with(words)));
+    let notes =
+        notes.filter(|note| FILE_NOTE_PREFIXES.iter().any(|prefix| note.starts_with(prefix)));
     notes.map(harmless::line).collect::<BTreeSet<_>>().into_iter().rev().collect()
 }
 
@@ -58,8 +62,8 @@ mod tests {
             );
             let run = r#""test":"a/b","iteration":0,"seed":1,"wall_s":0,"output":[],"replay":"""#;
             let line = format!(r#"{{"run":{{{run},"failure":{failure}}}}}"#);
-            let read = Line::from_json(line.as_bytes());
-            assert!(matches!(read, Ok(Line::Run(run)) if run.is_disturbed == is_disturbed));
+            let parsed = Line::from_json(line.as_bytes());
+            assert!(matches!(parsed, Ok(Line::Run(run)) if run.is_disturbed == is_disturbed));
         }
     }
 }

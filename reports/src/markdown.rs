@@ -1,64 +1,66 @@
-//! The report as Markdown (GitHub's dialect): for a comment, a step's summary, or a wiki.
+//! Renders the report as GitHub-flavored Markdown, for a comment, a CI step summary or a wiki.
 //!
-//! Texts of a submission stand in code spans and code blocks whose fences they cannot close.
+//! Text from a submission is placed in code spans and code blocks. Their fences are long enough
+//! that the text cannot close them.
 
 use std::fmt::Write;
 
-use crate::account::{self, words};
 use crate::format::Format;
 use crate::interval::Rate;
 use crate::model::{Evidence, FailureGroup, Report, SuiteReport, TestReport};
+use crate::plain_text::{self, sanitize_line};
 use crate::score;
-use crate::terminal::{NOTHING_TESTED, work};
+use crate::terminal::{NOTHING_TESTED, run_statistics};
 use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
 
-/// The format `--markdown`.
+/// The output format that the flag `--markdown` selects.
 pub const FORMAT: Format = Format {
     name: "markdown",
     help: "Write Markdown, for a comment or a wiki",
-    render: |report, _| render(report, FILE_BYTES),
+    render: |report, _| render(report, MAX_FILE_BYTES),
     render_ungraded: None,
 };
 
-/// Most bytes of a file: GitHub takes 65 536 characters for a comment.
-const FILE_BYTES: usize = 65_000;
+/// Maximum size of a Markdown file in bytes. GitHub limits a comment to 65,536 characters.
+const MAX_FILE_BYTES: usize = 65_000;
 
-/// Most failures of a test, and most lines of a failure's details, that are told.
-const FAILURES_TOLD: usize = 5;
-const DETAILS_TOLD: usize = 20;
+/// Maximum number of failures that are described for one test.
+const MAX_FAILURES_SHOWN: usize = 5;
+/// Maximum number of detail lines that are shown for one failure.
+const MAX_DETAIL_LINES: usize = 20;
 
-/// Most characters of a line.
-const LINE_CHARS: usize = 1_000;
+/// Maximum number of characters in a line.
+const MAX_LINE_CHARS: usize = 1_000;
 
-/// The report as Markdown, of at most `most_bytes` bytes: failures that have no room are counted at
-/// the end.
-pub fn render(report: &Report, most_bytes: usize) -> String {
+/// Renders the report as Markdown. Failures that would make the page exceed `max_bytes` bytes are
+/// omitted, and a final line reports their number.
+pub fn render(report: &Report, max_bytes: usize) -> String {
     let mut page = heading(report);
     for suite in &report.suites {
-        page += &table(suite);
+        page += &suite_table(suite);
     }
     let mut left_out = 0;
     for lab in report.unbuilt() {
-        let heading = format!("\n#### {}\n\n", code(&lab.failure.message));
-        let told =
-            heading + &block(&[&lab.failure.details[..], &[lab.consequence()]].concat(), "text");
-        if page.len() + told.len() + LAST_WORDS > most_bytes {
+        let heading = format!("\n#### {}\n\n", code_span(&lab.failure.message));
+        let section = heading
+            + &code_block(&[&lab.failure.details[..], &[lab.consequence()]].concat(), "text");
+        if page.len() + section.len() + FOOTER_BYTES > max_bytes {
             left_out += 1;
         } else {
-            page += &told;
+            page += &section;
         }
     }
-    let is_told =
+    let is_shown =
         |test: &&TestReport| test.verdict != TestVerdict::NotImplemented && !test.is_unbuilt();
     for suite in &report.suites {
-        for test in suite.tests.iter().filter(is_told) {
-            for (i, failure) in test.failures.iter().take(FAILURES_TOLD).enumerate() {
-                let told = self::failure(suite, test, failure, i + 1);
-                if page.len() + told.len() + LAST_WORDS > most_bytes {
+        for test in suite.tests.iter().filter(is_shown) {
+            for (i, failure) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
+                let section = self::render_failure(suite, test, failure, i + 1);
+                if page.len() + section.len() + FOOTER_BYTES > max_bytes {
                     left_out += 1;
                 } else {
-                    page += &told;
+                    page += &section;
                 }
             }
         }
@@ -70,39 +72,41 @@ pub fn render(report: &Report, most_bytes: usize) -> String {
     page
 }
 
-/// Room for what stands at the end.
-const LAST_WORDS: usize = 80;
+/// Number of bytes that are reserved for the final line about omitted failures.
+const FOOTER_BYTES: usize = 80;
 
 fn heading(report: &Report) -> String {
     let mut verdicts: Vec<String> = report
         .totals
         .verdicts()
-        .map(|(tests, verdict, words)| format!("{} {} {words}", symbol(verdict), count(tests)))
+        .map(|(tests, verdict, label)| {
+            format!("{} {} {label}", verdict_symbol(verdict), count(tests))
+        })
         .collect();
     if verdicts.is_empty() {
         verdicts.push(NOTHING_TESTED.to_owned());
     }
-    let name = code(&report.submission.name);
+    let name = code_span(&report.submission.name);
     let mut text = format!("## {name}: {}\n\n", verdicts.join(", "));
-    // Writing to a string cannot fail.
-    let _ = writeln!(text, "{}; seed {}.", words(&work(report)), report.seed);
+    // The result is ignored, because writing to a `String` cannot fail.
+    let _ = writeln!(text, "{}; seed {}.", sanitize_line(&run_statistics(report)), report.seed);
     for line in score::story(report) {
-        let _ = write!(text, "\n{}\n", escaped(&line));
+        let _ = write!(text, "\n{}\n", escape_markdown(&line));
     }
     if report.interrupted {
         text += "\n**Stopped early:** not all planned runs were made.\n";
     }
-    for (name, words) in account::overruns(report) {
-        let _ = write!(text, "\n**{}:** {}\n", escaped(&name), escaped(&words));
+    for (name, message) in plain_text::describe_overruns(report) {
+        let _ = write!(text, "\n**{}:** {}\n", escape_markdown(&name), escape_markdown(&message));
     }
     for remark in report.remarks() {
-        let _ = write!(text, "\nNote: {}\n", code(&remark));
+        let _ = write!(text, "\nNote: {}\n", code_span(&remark));
     }
     text
 }
 
-/// A symbol beside the word.
-fn symbol(verdict: TestVerdict) -> &'static str {
+/// Returns the emoji that is shown next to a verdict.
+fn verdict_symbol(verdict: TestVerdict) -> &'static str {
     match verdict {
         TestVerdict::Pass => "✅",
         TestVerdict::Flaky => "⚠️",
@@ -112,8 +116,8 @@ fn symbol(verdict: TestVerdict) -> &'static str {
     }
 }
 
-fn table(suite: &SuiteReport) -> String {
-    let mut text = format!("\n### {} {}\n\n", code(&suite.id), escaped(&suite.title));
+fn suite_table(suite: &SuiteReport) -> String {
+    let mut text = format!("\n### {} {}\n\n", code_span(&suite.id), escape_markdown(&suite.title));
     text += "| test | verdict | passed | failure rate | time of a run |\n|---|---|---:|---|---:|\n";
     for test in &suite.tests {
         let passed = match suite.evidence {
@@ -124,47 +128,50 @@ fn table(suite: &SuiteReport) -> String {
         };
         let rate = test.failure_rate.map_or_else(|| "–".to_owned(), Rate::brief);
         let time = test.virtual_s.map(Scaled::durations);
-        let time = time.map(|time| time.middle()).or_else(|| test.real_clock_mark());
+        let time = time.map(|time| time.middle()).or_else(|| test.real_clock_note());
         let time = time.unwrap_or_else(|| "–".to_owned());
-        let (name, verdict) = (cell(&code(test.short_id())), test.words());
+        let (name, verdict) = (escape_cell(&code_span(test.short_id())), test.words());
         let _ = writeln!(
             text,
             "| {name} | {} {verdict} | {passed} | {rate} | {time} |",
-            symbol(test.verdict)
+            verdict_symbol(test.verdict)
         );
     }
     text
 }
 
-/// `text` as a cell of a table.
-fn cell(text: &str) -> String {
+/// Escapes `|` in `text`, so that the text can be used as a table cell.
+fn escape_cell(text: &str) -> String {
     text.replace('|', "\\|")
 }
 
-/// All that is told of a test, as Markdown.
-pub(crate) fn of_test(suite: &SuiteReport, test: &TestReport) -> String {
-    let mut text =
-        format!("{} {}\n", symbol(test.verdict), escaped(&account::outcome(suite, test)));
+/// Renders the outcome, failures and warnings of one test as Markdown.
+pub(crate) fn render_test(suite: &SuiteReport, test: &TestReport) -> String {
+    let mut text = format!(
+        "{} {}\n",
+        verdict_symbol(test.verdict),
+        escape_markdown(&plain_text::describe_outcome(suite, test))
+    );
     if test.failures.is_empty() {
-        let _ = write!(text, "\n{}\n", escaped(&test.description));
+        let _ = write!(text, "\n{}\n", escape_markdown(&test.description));
     }
-    for (i, of) in test.failures.iter().take(FAILURES_TOLD).enumerate() {
-        text += &failure(suite, test, of, i + 1);
+    for (i, group) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
+        text += &render_failure(suite, test, group, i + 1);
     }
     for warning in &test.warnings {
         let runs = plural(warning.runs, "run");
-        let _ = write!(text, "\nWarning (in {runs}): {}\n", code(&warning.message));
+        let _ = write!(text, "\nWarning (in {runs}): {}\n", code_span(&warning.message));
         if let Some(replay) = &warning.replay {
-            let _ = write!(text, "\nReplay: {}\n", code(&crate::replay::elsewhere(replay)));
+            let _ = write!(text, "\nReplay: {}\n", code_span(&crate::replay::elsewhere(replay)));
         }
     }
-    if let Some(line) = account::unobserved(test) {
-        let _ = write!(text, "\n{}\n", escaped(&line));
+    if let Some(line) = plain_text::unobserved_line(test) {
+        let _ = write!(text, "\n{}\n", escape_markdown(&line));
     }
     text
 }
 
-fn failure(
+fn render_failure(
     suite: &SuiteReport,
     test: &TestReport,
     failure: &FailureGroup,
@@ -172,61 +179,62 @@ fn failure(
 ) -> String {
     let mut text = String::new();
     if number == 1 {
-        let _ = write!(text, "\n#### {}: {}\n", code(&test.id), test.verdict);
-        let _ = write!(text, "\n{}\n", escaped(&test.description));
+        let _ = write!(text, "\n#### {}: {}\n", code_span(&test.id), test.verdict);
+        let _ = write!(text, "\n{}\n", escape_markdown(&test.description));
     }
-    let often = match (suite.evidence, failure.runs) {
+    let frequency = match (suite.evidence, failure.runs) {
         _ if test.is_unbuilt() => String::new(),
         (Evidence::Sources, _) => String::new(),
         (Evidence::Runs, runs) => format!(" in {} of {}", count(runs), plural(test.runs, "run")),
     };
-    let _ = write!(text, "\n{number}. **{}**{often}\n\n", escaped(&failure.title()));
+    let _ = write!(text, "\n{number}. **{}**{frequency}\n\n", escape_markdown(&failure.title()));
     let mut lines = vec![failure.message.clone()];
     lines.extend(failure.step.iter().map(|step| format!("step  {step}")));
-    lines.extend(failure.location.iter().map(|at| format!("at    {at}")));
-    let hidden = failure.details.len().saturating_sub(DETAILS_TOLD);
-    lines.extend(failure.details.iter().take(DETAILS_TOLD).map(|line| format!("| {line}")));
-    if hidden > 0 {
-        lines.push(format!("| … {}", plural(hidden as u64, "more line")));
+    lines.extend(failure.location.iter().map(|location| format!("at    {location}")));
+    let omitted = failure.details.len().saturating_sub(MAX_DETAIL_LINES);
+    lines.extend(failure.details.iter().take(MAX_DETAIL_LINES).map(|line| format!("| {line}")));
+    if omitted > 0 {
+        lines.push(format!("| … {}", plural(omitted as u64, "more line")));
     }
-    lines.extend(account::printed(failure));
-    text += &block(&lines, "text");
-    if let Some(replay) = account::replay(suite, failure) {
-        text += &block(&[replay], "console");
+    lines.extend(plain_text::output_lines(failure));
+    text += &code_block(&lines, "text");
+    if let Some(replay) = plain_text::replay_command(suite, failure) {
+        text += &code_block(&[replay], "console");
     }
     text
 }
 
-/// `text` as it is, in a line.
-fn code(text: &str) -> String {
-    let text = words(text);
-    let fence = "`".repeat(longest_fence(&text) + 1);
-    // A span that begins or ends with a backtick, or is empty, needs spaces.
+/// Wraps `text` in an inline code span, so that it is displayed literally.
+fn code_span(text: &str) -> String {
+    let text = sanitize_line(text);
+    let fence = "`".repeat(longest_backtick_run(&text) + 1);
+    // Pad with spaces, because a code span needs them if its text is empty or starts or ends with a
+    // backtick.
     format!("{fence} {text} {fence}")
 }
 
-/// Lines as they are, in a block inside a list.
-fn block(lines: &[String], kind: &str) -> String {
+/// Wraps `lines` in a fenced code block that is indented for use inside a list item.
+fn code_block(lines: &[String], language: &str) -> String {
     let lines: Vec<String> = lines
         .iter()
         .flat_map(|line| line.lines())
-        .map(|line| account::bounded(line, LINE_CHARS))
+        .map(|line| plain_text::sanitize_and_truncate(line, MAX_LINE_CHARS))
         .collect();
-    let longest = lines.iter().map(|line| longest_fence(line)).max().unwrap_or(0);
+    let longest = lines.iter().map(|line| longest_backtick_run(line)).max().unwrap_or(0);
     let fence = "`".repeat(longest.max(2) + 1);
     let lines = lines.join("\n   ");
-    format!("   {fence}{kind}\n   {lines}\n   {fence}\n\n")
+    format!("   {fence}{language}\n   {lines}\n   {fence}\n\n")
 }
 
-/// The most backticks in a row.
-fn longest_fence(text: &str) -> usize {
+/// Returns the length of the longest sequence of consecutive backticks in `text`.
+fn longest_backtick_run(text: &str) -> usize {
     text.split(|c| c != '`').map(str::len).max().unwrap_or(0)
 }
 
-/// A text of ours in which nothing is markup.
-fn escaped(text: &str) -> String {
+/// Escapes all ASCII punctuation in `text`, so that no part of it is interpreted as Markdown.
+fn escape_markdown(text: &str) -> String {
     let mut escaped = String::new();
-    for c in words(&account::bounded(text, LINE_CHARS)).chars() {
+    for c in sanitize_line(&plain_text::sanitize_and_truncate(text, MAX_LINE_CHARS)).chars() {
         if c.is_ascii_punctuation() {
             escaped.push('\\');
         }

@@ -1,4 +1,5 @@
-//! From the parts of a session to its report, the same that one machine would have written.
+//! Merges the part files of a sharded session into one report. The report is the same as if a
+//! single machine had executed all runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZero;
@@ -18,7 +19,7 @@ use crate::shard::Shard;
 use crate::tally::{Aggregate, Session};
 use crate::terms::{self, Terms};
 
-/// Parts of one session.
+/// The part files of one sharded session, opened and checked for compatibility.
 #[derive(Debug)]
 pub struct Parts {
     plan: Plan,
@@ -26,20 +27,21 @@ pub struct Parts {
     origins: Origins<Shard>,
 }
 
-/// The report on a session that was made in parts.
+/// The result of merging the part files of a sharded session.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Merged {
-    /// The report.
+    /// The report of the whole session.
     pub report: Report,
-    /// Shards that were stopped from outside before they were done.
+    /// The shards that were killed before they finished.
     pub unfinished: Vec<Shard>,
 }
 
 impl Parts {
-    /// The parts in these files, the first of which is `first`.
+    /// Opens the part files `first` and `others`, and checks that they belong to the same session.
     ///
     /// # Errors
-    /// When one is no part, or two are of different sessions, or of the same shard.
+    /// Returns an error if a file is not a part file, or if two files belong to different sessions
+    /// or contain the same shard.
     pub fn open(first: &Path, others: &[PathBuf]) -> Result<Self, PartError> {
         let (first, plan_line) = Part::open(first)?;
         let plan = first.plan(&plan_line)?;
@@ -63,31 +65,31 @@ impl Parts {
         Ok(Self { plan, files: parts, origins })
     }
 
-    /// The runs of all shards together.
+    /// Returns the plan of the session, which covers the runs of all shards.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// The shards that no part is of.
+    /// Returns the shards for which no part file was given.
     pub fn missing(&self) -> Vec<Shard> {
         self.origins.missing()
     }
 
-    /// Reads all runs, of several parts at once.
+    /// Reads the runs from all part files in parallel, and builds the report of the session.
     ///
     /// # Errors
-    /// When a part is damaged: it cannot be read, or has a run that is not in the plan, belongs to
-    /// another shard, or was there before.
+    /// Returns an error if a part file cannot be read, or contains a run that is not in the plan,
+    /// belongs to another shard or is a duplicate.
     pub fn merge(self) -> Result<Merged, PartError> {
         let is_missing = !self.missing().is_empty();
         let Self { plan, files: parts, .. } = self;
-        let planned = Planned::new(&plan);
+        let planned = PlannedRuns::new(&plan);
         let mut aggregate = Aggregate::new(plan.suites, plan.count);
         let (mut ends, mut unfinished) = (Vec::new(), Vec::new());
         thread::scope(|scope| {
             let readers = planned.start_reading(&parts, scope);
             for (part, lines) in parts.iter().zip(readers.iter().cycle()) {
-                match add(&mut aggregate, lines)? {
+                match aggregate_next_part(&mut aggregate, lines)? {
                     Some(mut end) => {
                         if end.interrupted {
                             let note = format!("shard {} ended early", part.shard);
@@ -105,8 +107,8 @@ impl Parts {
         let sessions: Vec<Session> = parts.into_iter().map(|part| part.session).collect();
         let interrupted =
             is_missing || !unfinished.is_empty() || ends.iter().any(|(_, end)| end.interrupted);
-        let about = about(&sessions, &ends);
-        let mut report = aggregate.report(&about, wall(&about, &ends), interrupted);
+        let session = merge_sessions(&sessions, &ends);
+        let mut report = aggregate.report(&session, total_wall_time(&session, &ends), interrupted);
         let given_up: BTreeSet<&String> = ends.iter().flat_map(|(_, end)| &end.given_up).collect();
         let mut timelines: BTreeMap<&str, Vec<&RunTimeline>> = BTreeMap::new();
         for timeline in ends.iter().flat_map(|(_, end)| &end.timelines) {
@@ -129,7 +131,8 @@ fn session_terms(session: &Session) -> Terms {
         ("the seed", session.seed.to_string()),
         ("the clock", session.clock.to_string()),
         ("the scheduling policy", session.policy.to_string()),
-        // Without the commit, which not every build knows. The plan has a hash of the toolkit.
+        // Compare only the version, because not every build records its commit. The plan contains a
+        // hash of the toolkit.
         ("the grader's version", session.tool.version.clone()),
         ("the submission", session.submission.name.clone()),
     ])
@@ -141,60 +144,64 @@ fn plan_terms(plan: &Plan) -> Terms {
     terms
 }
 
-/// A line of a part, or nothing behind the last if the part has no end.
-type Read = Result<Option<Line>, PartError>;
+/// The result of reading one line of a part file. `Ok(None)` means that the file ended without an
+/// `End` line.
+type LineResult = Result<Option<Line>, PartError>;
 
-/// Lines of a part that wait to be counted.
-const WAITING: usize = 1000;
+/// Maximum number of parsed lines that a reader thread buffers for the aggregating thread.
+const CHANNEL_CAPACITY: usize = 1000;
 
-/// The runs that are in a plan.
-struct Planned {
+/// An index of the planned runs, which is used to validate the lines of part files.
+struct PlannedRuns {
     count: u64,
-    /// The kind of each test's suite, for one that is run its place among those that are, and a
-    /// number of its own.
+    /// Maps each test ID to the kind of its suite, its position among the tests that are executed,
+    /// and a unique index. The position is meaningful only for executed tests.
     tests: BTreeMap<String, (SuiteKind, usize, usize)>,
 }
 
-impl Planned {
+impl PlannedRuns {
     fn new(plan: &Plan) -> Self {
-        let mut place = 0;
+        let mut position = 0;
         let mut tests = BTreeMap::new();
         for suite in &plan.suites {
             let is_run = suite.implemented && suite.kind == SuiteKind::Runs;
             for test in &suite.tests {
-                tests.insert(test.id.clone(), (suite.kind, place, tests.len()));
-                place += usize::from(is_run);
+                tests.insert(test.id.clone(), (suite.kind, position, tests.len()));
+                position += usize::from(is_run);
             }
         }
         Self { count: plan.count, tests }
     }
 
-    /// Reads the parts in threads, for parsing takes longer than counting. The first part is read
-    /// by the first reader, the second by the second, and so on in turn.
+    /// Spawns reader threads for the part files, because parsing is slower than aggregating.
+    /// Returns the receiver of each thread. Files are assigned round-robin, so thread `i` reads
+    /// file `i` first.
     fn start_reading<'scope>(
         &'scope self,
         parts: &'scope [Part],
         scope: &'scope Scope<'scope, '_>,
-    ) -> Vec<Receiver<Read>> {
-        let readers = thread::available_parallelism().map_or(1, NonZero::get).min(parts.len());
-        let start = |first: usize| {
-            let (lines, read) = sync_channel(WAITING);
-            let mut own = parts.iter().skip(first).step_by(readers);
-            // It ends early if nobody listens any more, since another part is damaged.
-            scope.spawn(move || own.try_for_each(|part| self.read(part, &lines)));
-            read
+    ) -> Vec<Receiver<LineResult>> {
+        let reader_count = thread::available_parallelism().map_or(1, NonZero::get).min(parts.len());
+        let spawn_reader = |first: usize| {
+            let (sender, receiver) = sync_channel(CHANNEL_CAPACITY);
+            let mut assigned = parts.iter().skip(first).step_by(reader_count);
+            // The thread exits early if the receiver is dropped, which happens when another part
+            // file is damaged.
+            scope.spawn(move || assigned.try_for_each(|part| self.send_lines(part, &sender)));
+            receiver
         };
-        (0..readers).map(start).collect()
+        (0..reader_count).map(spawn_reader).collect()
     }
 
-    /// Sends the lines of `part` that can be right; none where nobody listens any more.
-    fn read(&self, part: &Part, to: &SyncSender<Read>) -> Option<()> {
+    /// Reads and validates the lines of `part`, and sends each line or the first error to `sender`.
+    /// Returns `None` if the receiver was dropped.
+    fn send_lines(&self, part: &Part, sender: &SyncSender<LineResult>) -> Option<()> {
         let mut lines = match part.lines() {
             Ok(lines) => lines,
-            Err(error) => return to.send(Err(error)).ok(),
+            Err(error) => return sender.send(Err(error)).ok(),
         };
         let mut seen = BTreeSet::new();
-        let lacks = |seen: &BTreeSet<(usize, u64)>, end: &End| {
+        let missing_runs = |seen: &BTreeSet<(usize, u64)>, end: &End| {
             let runs = |test| seen.range((test, 0)..=(test, u64::MAX)).count() as u64;
             let mut planned = end.planned.iter().filter(|(test, _)| !end.given_up.contains(test));
             planned.find_map(|(test, planned)| match self.tests.get(test) {
@@ -207,30 +214,36 @@ impl Planned {
         loop {
             let line = lines.read().and_then(|line| match &line {
                 Some(Line::Run(run)) => {
-                    let wrong = self.mistake(part.shard, &run.test, Some(run.iteration), &mut seen);
-                    wrong.map_or(Ok(line), |why| Err(lines.damaged(&why)))
+                    let problem = self.rejection_reason(
+                        part.shard,
+                        &run.test,
+                        Some(run.iteration),
+                        &mut seen,
+                    );
+                    problem.map_or(Ok(line), |reason| Err(lines.damaged(&reason)))
                 }
                 Some(Line::Check(check)) => {
-                    let wrong = self.mistake(part.shard, &check.test, None, &mut seen);
-                    wrong.map_or(Ok(line), |why| Err(lines.damaged(&why)))
+                    let problem = self.rejection_reason(part.shard, &check.test, None, &mut seen);
+                    problem.map_or(Ok(line), |reason| Err(lines.damaged(&reason)))
                 }
-                Some(Line::End(end)) if !end.interrupted => match lacks(&seen, end) {
-                    Some(why) => Err(part.error(&format!("is damaged: it {why}"))),
+                Some(Line::End(end)) if !end.interrupted => match missing_runs(&seen, end) {
+                    Some(reason) => Err(part.error(&format!("is damaged: it {reason}"))),
                     None => Ok(line),
                 },
                 Some(Line::End(_)) | None => Ok(line),
             });
             let is_last = !matches!(line, Ok(Some(Line::Run(_) | Line::Check(_))));
-            to.send(line).ok()?;
+            sender.send(line).ok()?;
             if is_last {
                 return Some(());
             }
         }
     }
 
-    /// Why a part of `shard` cannot have run `iteration` of `test`, or if there is no iteration, a
-    /// look at the sources for it.
-    fn mistake(
+    /// Checks that the part file of `shard` may contain run `iteration` of `test`, and adds the run
+    /// to `seen`. An `iteration` of `None` means a source check. Returns the reason for rejecting
+    /// the run, or `None` if the run is valid.
+    fn rejection_reason(
         &self,
         shard: Shard,
         test: &str,
@@ -238,9 +251,11 @@ impl Planned {
         seen: &mut BTreeSet<(usize, u64)>,
     ) -> Option<String> {
         let run = iteration.unwrap_or(0);
-        let why = match self.tests.get(test) {
+        let reason = match self.tests.get(test) {
             None => "is not in the plan",
-            Some((SuiteKind::Runs, place, _)) if !shard.has(*place, run) || run >= self.count => {
+            Some((SuiteKind::Runs, position, _))
+                if !shard.has(*position, run) || run >= self.count =>
+            {
                 "belongs to another shard"
             }
             Some((kind, ..)) if (*kind == SuiteKind::Reads) != iteration.is_none() => {
@@ -253,27 +268,33 @@ impl Planned {
             }
             Some(_) => return None,
         };
-        Some(format!("run {run} of `{test}` {why}"))
+        Some(format!("run {run} of `{test}` {reason}"))
     }
 
-    /// Takes over how many scenarios were to be explored: one shard explores for all.
-    fn add_scenarios(&self, planned: BTreeMap<String, u64>, to: &mut Aggregate) {
+    /// Copies the planned number of scenarios of each exploration test into `aggregate`. A single
+    /// shard runs the exploration for the whole session.
+    fn add_scenarios(&self, planned: BTreeMap<String, u64>, aggregate: &mut Aggregate) {
         for (test, planned) in planned {
             if self.tests.get(&test).is_some_and(|(kind, ..)| *kind == SuiteKind::Explores) {
-                to.plan(&test, planned);
+                aggregate.plan(&test, planned);
             }
         }
     }
 }
 
-/// Counts the next part of a reader; returns its end, if it has one.
-fn add(aggregate: &mut Aggregate, lines: &Receiver<Read>) -> Result<Option<End>, PartError> {
+/// Adds the lines of a reader thread's next part file to `aggregate`. Returns the file's `End`
+/// line, or `None` if the file has no such line.
+fn aggregate_next_part(
+    aggregate: &mut Aggregate,
+    lines: &Receiver<LineResult>,
+) -> Result<Option<End>, PartError> {
     loop {
         match lines.recv().expect("a reader ends behind its last part")? {
             Some(Line::Run(mut run)) => {
-                // The log may have stayed on the machine that made the run.
+                // Drop the log path if the file does not exist, because the log may still be on the
+                // machine that executed the run.
                 run.log = run.log.filter(|log| log.is_file());
-                aggregate.add(&run);
+                aggregate.record_sanitized(&run);
             }
             Some(Line::Check(check)) => aggregate.record_check(check),
             Some(Line::End(end)) => return Ok(Some(end)),
@@ -282,19 +303,19 @@ fn add(aggregate: &mut Aggregate, lines: &Receiver<Read>) -> Result<Option<End>,
     }
 }
 
-/// The session as a whole: from the earliest start, with each remark once, and with the weakest of
-/// the sandboxes.
-fn about(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
+/// Combines the session metadata of all shards. The result has the earliest start time, the
+/// deduplicated notes and the weakest sandbox.
+fn merge_sessions(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
     let mut notes: Vec<String> = Vec::new();
-    let of_ends = ends.iter().flat_map(|(_, end)| &end.notes);
-    for note in sessions.iter().flat_map(|session| &session.notes).chain(of_ends) {
+    let end_notes = ends.iter().flat_map(|(_, end)| &end.notes);
+    for note in sessions.iter().flat_map(|session| &session.notes).chain(end_notes) {
         if !notes.contains(note) {
             notes.push(note.clone());
         }
     }
     let mut subjects: Vec<Note> = Vec::new();
-    let of_ends = ends.iter().flat_map(|(_, end)| &end.subjects);
-    for note in sessions.iter().flat_map(|session| &session.subjects).chain(of_ends) {
+    let end_subjects = ends.iter().flat_map(|(_, end)| &end.subjects);
+    for note in sessions.iter().flat_map(|session| &session.subjects).chain(end_subjects) {
         if !subjects.contains(note) {
             subjects.push(note.clone());
         }
@@ -306,18 +327,20 @@ fn about(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
     Session { sandbox: weakest.cloned(), logs: None, notes, subjects, ..first.clone() }
 }
 
-/// From the earliest start to the latest end.
-fn wall(about: &Session, ends: &[(Timestamp, End)]) -> Duration {
-    let after = ends.iter().map(|(started, end)| {
-        let start = started.duration_since(about.started).as_secs_f64();
+/// Returns the wall-clock time from the earliest start to the latest end of any shard.
+fn total_wall_time(session: &Session, ends: &[(Timestamp, End)]) -> Duration {
+    let end_offsets = ends.iter().map(|(started, end)| {
+        let start = started.duration_since(session.started).as_secs_f64();
         Duration::try_from_secs_f64(start + end.wall_s).unwrap_or_default()
     });
-    after.max().unwrap_or_default()
+    end_offsets.max().unwrap_or_default()
 }
 
-/// Names the timelines of the runs that `test` tells of, where they have come along.
+/// Sets the timeline paths of the runs that `test` reports on, if the timeline files exist on this
+/// machine.
 fn add_timelines(test: &mut TestReport, timelines: &[&RunTimeline]) {
-    // The earliest, whatever order the parts are in.
+    // Search in the order of `seeds`, so that the earliest run is chosen regardless of the order of
+    // the part files.
     let find = |passed: bool, mut seeds: &mut dyn Iterator<Item = Seed>| {
         (&mut seeds).find_map(|seed| {
             let mut runs = timelines.iter().filter(|run| run.passed == passed && run.seed == seed);

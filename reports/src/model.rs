@@ -1,9 +1,11 @@
-//! The report: what a grading session found, in a form that every format is rendered from.
+//! Defines the report of a grading session, from which every output format is rendered.
 //!
-//! Units are last in a name: `_s` is seconds. "Virtual" seconds are seconds on the clock in use:
-//! simulated time on the simulated clock, wall time on the real one. Rates are fractions, 0 to 1.
-//! Seconds are rounded to microseconds, rates to six significant digits, so that a report holds no
-//! noise and no `NaN`. The order of the fields is the order in the file.
+//! A field's unit is the suffix of its name, and `_s` means seconds. "Virtual" seconds are measured
+//! on the run's clock, so they are simulated time on the simulated clock and wall-clock time on the
+//! real clock. Rates are fractions from 0 to 1.
+//!
+//! Seconds are rounded to microseconds and rates to six significant digits, so that a report
+//! contains no floating-point noise and no `NaN`. Fields are serialized in declaration order.
 
 mod suite;
 mod test;
@@ -27,80 +29,84 @@ use crate::verdict::{NOT_RUN, TestVerdict};
 /// Name of the report's schema, without its version.
 pub const SCHEMA_NAME: &str = "lab-report";
 
-/// Version of the report's schema. Within a version fields may be added; none is removed, renamed
-/// or changes its meaning.
+/// Version of the report's schema. Within a version, fields may be added, but existing fields keep
+/// their name and meaning and are never removed.
 pub const SCHEMA_VERSION: u32 = 1;
 
-/// The value of [`Report::schema`] that this crate writes.
+/// Returns the value that this crate writes to [`Report::schema`], such as `lab-report/1`.
 pub fn schema_id() -> String {
     format!("{SCHEMA_NAME}/{SCHEMA_VERSION}")
 }
 
-/// Report of a grading session. Seconds are rounded to microseconds, and rates to six significant
-/// digits.
+/// The report of a grading session. Seconds are rounded to microseconds, and rates are rounded to
+/// six significant digits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Report {
-    /// Name and version of the schema: `lab-report/1`.
+    /// Name and version of the JSON schema. The value is `lab-report/1`.
     pub schema: String,
-    /// The tool that wrote the report.
+    /// Name and version of the program that wrote the report.
     pub tool: Tool,
     /// The base seed, from which the seed of each run is derived.
     pub seed: Seed,
-    /// The clock that the runs were on, but for suites that have one of their own.
+    /// The clock (simulated or real) that the runs used. Individual suites may override it.
     #[cfg_attr(test, schemars(with = "crate::schema::Names<Clock>"))]
     pub clock: Clock,
-    /// The scheduling policy; `None` on the real clock.
+    /// The scheduling policy of the simulation. `None` if the runs used the real clock.
     #[cfg_attr(test, schemars(with = "Option<crate::schema::Policy>"))]
     pub policy: Option<Policy>,
     /// The submission that was graded.
     pub submission: SubmissionInfo,
-    /// When the first run started, to the second, UTC.
-    #[cfg_attr(test, schemars(extend("pattern" = crate::schema::UTC_SECOND)))]
+    /// Start time of the first run, in UTC with a precision of one second.
+    #[cfg_attr(test, schemars(extend("pattern" = crate::schema::UTC_TIMESTAMP_PATTERN)))]
     pub started: Timestamp,
-    /// Whether the session ended before every planned run was done.
+    /// Whether the session ended before all planned runs had finished.
     pub interrupted: bool,
-    /// Sums over all suites.
+    /// Test counts, run counts and times, summed over all suites.
     pub totals: Totals,
-    /// Points of the submission, where points are given.
+    /// The score of the submission, if points are awarded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Marks>,
-    /// The suites, in the order in which they were run.
+    /// The results of each suite, in the order in which the suites were run.
     pub suites: Vec<SuiteReport>,
-    /// How long the iterations of suites took that have a time limit as a whole.
+    /// The iteration times of each group of suites that share a time limit.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default))]
     pub iterations: Vec<IterationReport>,
-    /// How far the runs were confined; none where a report does not say.
+    /// The sandbox protections that applied to the runs. `None` if the report does not record them.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default))]
     pub sandbox: Option<Sandbox>,
-    /// Remarks on the session as a whole.
+    /// Notes about the whole session.
     pub notes: Vec<String>,
-    /// The subjects of `notes`, and of the notes below the errors of a lab that does not build.
+    /// The subject of each entry in `notes`, and of each note that follows the compiler errors of a
+    /// lab that does not build.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<crate::remarks::Note>,
-    /// Folder of the logs of failing runs, where there is one.
+    /// The folder that contains the logs of failed runs, if it exists.
     pub logs: Option<String>,
 }
 
 impl Report {
-    /// All tests, suite by suite.
+    /// Returns the tests of all suites, in suite order.
     pub fn tests(&self) -> impl Iterator<Item = &TestReport> {
         self.suites.iter().flat_map(|suite| &suite.tests)
     }
 
-    /// The failures that `grader replay --failure` counts, with their tests. Checks of the sources
-    /// and labs that do not build have no run to replay.
+    /// Returns the failures that `grader replay --failure` can select by number, each with its
+    /// test. Source checks and labs that do not build are skipped, because they have no run to
+    /// replay.
     pub fn replayable(&self) -> impl Iterator<Item = (&TestReport, &FailureGroup)> {
-        let tests = self.suites.iter().filter(|suite| suite.has_runs()).flat_map(|of| &of.tests);
-        let built = tests.filter(|test| !test.is_unbuilt());
-        built.flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
+        let tests =
+            self.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests);
+        let built_tests = tests.filter(|test| !test.is_unbuilt());
+        built_tests.flat_map(|test| test.failures.iter().map(move |failure| (test, failure)))
     }
 
-    /// Names its logs and timelines in `folder`, to which they have been moved.
+    /// Updates the log and timeline paths in the report after the files have been moved to
+    /// `folder`.
     pub fn move_logs(&mut self, folder: &Path) {
-        let moved = |file: &mut String| {
+        let update_path = |file: &mut String| {
             let name = Path::new(&*file).file_name().unwrap_or_default().to_owned();
             *file = folder.join(name).to_string_lossy().into_owned();
         };
@@ -108,12 +114,16 @@ impl Report {
             *logs = folder.to_string_lossy().into_owned();
         }
         for test in self.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
-            test.failures.iter_mut().filter_map(|failure| failure.log.as_mut()).for_each(moved);
-            test.timelines_mut().flatten().for_each(moved);
+            test.failures
+                .iter_mut()
+                .filter_map(|failure| failure.log.as_mut())
+                .for_each(update_path);
+            test.timelines_mut().flatten().for_each(update_path);
         }
     }
 
-    /// The files of its timelines: those of failures first, then those to compare them with.
+    /// Returns the paths of all timeline files. The timelines of failures come first, followed by
+    /// the timelines of the runs that they are compared with.
     pub fn timelines(&self) -> impl Iterator<Item = &String> {
         let failures = || self.tests().flat_map(|test| &test.failures);
         let passed = self.tests().filter_map(|test| test.passed_run.as_ref());
@@ -122,27 +132,29 @@ impl Report {
         failures.chain(compared.filter_map(|run| run.timeline.as_ref()))
     }
 
-    /// The tests of which nothing is known because the grader itself failed in runs of theirs.
+    /// Returns the tests whose verdict is undetermined because the grader itself failed in some of
+    /// their runs.
     pub fn not_judged(&self) -> impl Iterator<Item = &TestReport> {
         self.tests().filter(|test| test.verdict == TestVerdict::Undetermined && test.errors > 0)
     }
 }
 
-/// The tool that wrote a report.
+/// Name and version of the program that wrote a report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Tool {
-    /// Name of the command.
+    /// Name of the program that wrote the report.
     pub name: String,
-    /// Version of the command.
+    /// Version of the program that wrote the report.
     pub version: String,
-    /// The commit that the command was built from; `None` where that is not known.
+    /// The Git commit that the program was built from. `None` if the commit is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
 }
 
 impl Tool {
-    /// The version, with the first 12 digits of the commit if it is known: `1.0.0 (47d6c30f12ab)`.
+    /// Returns the version, followed by the first 12 digits of the commit if the commit is known.
+    /// An example is `1.0.0 (47d6c30f12ab)`.
     pub fn long_version(&self) -> String {
         match &self.commit {
             Some(commit) => format!("{} ({commit:.12})", self.version),
@@ -157,22 +169,22 @@ impl fmt::Display for Tool {
     }
 }
 
-// Versions before 1.0 have this name.
+// This alias keeps the name that `SubmissionInfo` had before version 1.0.
 #[doc(hidden)]
 pub use SubmissionInfo as Submission;
 
-/// Name and place of the submission that was graded.
+/// Name and path of the submission that was graded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SubmissionInfo {
-    /// Name of the submission, as it calls itself.
+    /// The name that the submission declares for itself.
     pub name: String,
-    /// Folder of its package; `None` for the built-in reference.
+    /// Path of the submission's package folder. `None` for the built-in reference solution.
     pub path: Option<String>,
 }
 
-/// A seed. In JSON it is a string of decimal digits, because a JSON number keeps only 53 of its 64
-/// bits in most readers.
+/// A 64-bit random seed. It is serialized as a string of decimal digits, because most JSON parsers
+/// preserve only 53 bits of a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(with = "String", extend("pattern" = "^(0|[1-9][0-9]{0,19})$")))]
@@ -200,45 +212,50 @@ impl<'de> Deserialize<'de> for Seed {
     }
 }
 
-/// Sums over all tests of a report.
+/// Test counts, run counts and times, summed over all tests of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Totals {
-    /// Tests of what the submission has; the sum of the five counts that follow.
+    /// Number of tests for the contracts that the submission provides. It is the sum of `pass`,
+    /// `flaky`, `fail`, `not_implemented` and `undetermined`.
     pub tests: u64,
-    /// Tests that passed in every run.
+    /// Number of tests that passed in every run.
     pub pass: u64,
-    /// Tests that passed in some runs and failed in others.
+    /// Number of tests that passed in some runs and failed in others.
     pub flaky: u64,
-    /// Tests that failed in every run.
+    /// Number of tests that failed in every run.
     pub fail: u64,
-    /// Tests of code that is not written yet.
+    /// Number of tests that reached code that is not implemented yet.
     pub not_implemented: u64,
-    /// Tests that nothing can be said about, because no run of theirs counts.
+    /// Number of tests whose verdict could not be determined from their runs.
     pub undetermined: u64,
-    /// Those of them of which no run ended.
+    /// Number of undetermined tests for which no run finished.
     #[serde(default)]
     pub not_run: u64,
-    /// Tests of contracts that the submission does not have; they are in none of the other counts.
+    /// Number of tests for contracts that the submission does not provide. These tests are not
+    /// included in any other count.
     #[serde(default)]
     pub absent: u64,
-    /// Runs that passed or failed.
+    /// Number of runs that passed or failed.
     pub runs: u64,
-    /// Runs that failed.
+    /// Number of runs that failed.
     pub failed_runs: u64,
-    /// Runs in which the toolkit itself failed: neither passed nor failed.
+    /// Number of runs in which the toolkit itself failed. These runs count as neither passed nor
+    /// failed.
     pub errors: u64,
-    /// Wall seconds from the first start to the last end.
+    /// Wall-clock time in seconds from the start of the first run to the end of the last run.
     pub wall_s: f64,
-    /// CPU seconds of all runs.
+    /// Total CPU time of all runs, in seconds.
     pub cpu_s: f64,
-    /// Seconds on the session's clock, of all runs that were on it.
+    /// Total time in seconds on the session's clock (simulated or real), summed over the runs that
+    /// used this clock.
     pub virtual_s: f64,
 }
 
 impl Totals {
-    /// Counts `test` and its runs; times are not added.
-    pub(crate) fn count(&mut self, test: &TestReport) {
+    /// Adds the verdict and the run counts of `test` to the totals. The time fields are not
+    /// updated.
+    pub(crate) fn add_test(&mut self, test: &TestReport) {
         self.tests += u64::from(!test.is_absent());
         *match test.verdict {
             TestVerdict::NotImplemented if test.is_absent() => &mut self.absent,
@@ -254,15 +271,16 @@ impl Totals {
         self.errors += test.errors;
     }
 
-    /// How many tests have each verdict, and the verdict in words, those that none has left out.
+    /// Returns the number of tests, the verdict and its label for each verdict that at least one
+    /// test has. Undetermined tests that were not run get a separate entry.
     pub fn verdicts(&self) -> impl Iterator<Item = (u64, TestVerdict, &'static str)> {
-        let of = |tests, verdict: TestVerdict| (tests, verdict, verdict.words());
+        let entry = |tests, verdict: TestVerdict| (tests, verdict, verdict.words());
         let counts = [
-            of(self.pass, TestVerdict::Pass),
-            of(self.flaky, TestVerdict::Flaky),
-            of(self.fail, TestVerdict::Fail),
-            of(self.not_implemented, TestVerdict::NotImplemented),
-            of(self.undetermined.saturating_sub(self.not_run), TestVerdict::Undetermined),
+            entry(self.pass, TestVerdict::Pass),
+            entry(self.flaky, TestVerdict::Flaky),
+            entry(self.fail, TestVerdict::Fail),
+            entry(self.not_implemented, TestVerdict::NotImplemented),
+            entry(self.undetermined.saturating_sub(self.not_run), TestVerdict::Undetermined),
             (self.not_run, TestVerdict::Undetermined, NOT_RUN),
         ];
         counts.into_iter().filter(|(tests, ..)| *tests > 0)

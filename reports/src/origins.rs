@@ -1,4 +1,5 @@
-//! Which file each piece of a merge comes from, so that none is counted twice or overlooked.
+//! Tracks which file each shard or audit entry comes from during a merge, to detect duplicates and
+//! missing shards.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,15 +7,15 @@ use std::path::{Path, PathBuf};
 use crate::part::PartError;
 use crate::shard::Shard;
 
-/// The file of each piece: of a shard, or of an entry of an audit.
+/// Maps each merged item (a shard or an audit entry) to the file that contains it.
 #[derive(Debug, Default)]
 pub struct Origins<K>(BTreeMap<K, PathBuf>);
 
 impl<K: Ord> Origins<K> {
-    /// Records that `file` has the piece `key`, which messages call `name`.
+    /// Records that `file` contains the item `key`. Error messages refer to the item as `name`.
     ///
     /// # Errors
-    /// When the piece was recorded before.
+    /// Returns an error if the item was already recorded.
     pub fn add(&mut self, key: K, name: &str, file: &Path) -> Result<(), PartError> {
         let Some(first) = self.0.insert(key, file.to_owned()) else { return Ok(()) };
         Err(PartError::new(file, format!("has {name}, which {} has already", first.display())))
@@ -22,21 +23,22 @@ impl<K: Ord> Origins<K> {
 }
 
 impl Origins<Shard> {
-    /// Records that `file` has `shard`.
+    /// Records that `file` contains `shard`.
     ///
     /// # Errors
-    /// When the shard was recorded before, or the others divide the work by another number.
+    /// Returns an error if the shard was already recorded, or if its total number of shards differs
+    /// from the recorded shards.
     pub fn add_shard(&mut self, shard: Shard, file: &Path) -> Result<(), PartError> {
         if let Some(other) = self.0.keys().next().filter(|other| other.of() != shard.of()) {
-            let why = format!("it is shard {shard}, and there is one of {}", other.of());
-            return Err(PartError::mismatch(file, &why));
+            let reason = format!("it is shard {shard}, and there is one of {}", other.of());
+            return Err(PartError::mismatch(file, &reason));
         }
         self.add(shard, &format!("shard {shard}"), file)
     }
 
-    /// The siblings of the recorded shards that no file has.
+    /// Returns the shards of the session that have not been recorded for any file.
     pub fn missing(&self) -> Vec<Shard> {
-        let all = self.0.keys().take(1).flat_map(|shard| shard.siblings());
-        all.filter(|shard| !self.0.contains_key(shard)).collect()
+        let all_shards = self.0.keys().take(1).flat_map(|shard| shard.siblings());
+        all_shards.filter(|shard| !self.0.contains_key(shard)).collect()
     }
 }

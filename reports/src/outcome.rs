@@ -1,19 +1,19 @@
-//! One run that ended, as it is taken in.
+//! The outcome of a finished run, and the result of adding that outcome to a report.
 
 pub use protocol::RunOutcome;
 
-/// Result of taking in a run: enough to tell a new failure as it happens and to keep only the logs
-/// that the report will name.
+/// The result of adding a run to an `Aggregate`. The caller uses it to print new failures
+/// immediately, and to keep only the logs that the report will refer to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Noted {
     /// Whether the run passed.
     pub passed: bool,
-    /// Whether it failed in a way that no run before it did.
+    /// Whether the run failed in a way that no earlier run did.
     pub new_failure: bool,
-    /// Whether it is, for now, the run that its failure is told by: its log and its replay line
-    /// stand in the report unless a run of an earlier iteration fails in the same way.
+    /// Whether the run currently represents its failure group. The report shows this run's log and
+    /// replay command, unless a run with a lower iteration number fails in the same way.
     pub told: bool,
-    /// The iteration that with this run went over the time limit of its suites.
+    /// Set if this run made its iteration exceed the shared time limit of its suites.
     pub overrun: Option<Overrun>,
 }
 
@@ -22,20 +22,21 @@ impl Noted {
         Self { passed: true, new_failure: false, told: false, overrun: None }
     }
 
-    pub(crate) fn failed(new_failure: bool, told: bool) -> Self {
-        Self { passed: false, new_failure, told, overrun: None }
+    pub(crate) fn failed(new_failure: bool, is_representative: bool) -> Self {
+        Self { passed: false, new_failure, told: is_representative, overrun: None }
     }
 }
 
-/// An iteration took longer than its suites may take as a whole.
+/// An iteration that exceeded the time limit that a group of suites shares.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Overrun {
-    /// Name of the suites as a whole.
+    /// Name of the group of suites that share the time limit.
     pub name: String,
-    /// Number of the iteration, from 0.
+    /// Zero-based index of the iteration.
     pub iteration: u64,
-    /// Seconds on the clock in use that its runs took so far.
+    /// Total time in seconds of the iteration's finished runs, measured on the runs' clock
+    /// (simulated or real).
     pub time_s: f64,
-    /// Seconds that it may take.
+    /// Time limit for one iteration, in seconds.
     pub limit_s: f64,
 }

@@ -1,9 +1,11 @@
-//! The file with the runs of one shard, from which the report on the whole session is made.
+//! Reads and writes part files. A part file stores the runs of one shard, and the part files of all
+//! shards are merged into the session's report.
 //!
-//! It has a line of JSON for each run, written as the run ends; a shard that is stopped from
-//! outside leaves behind what it has. The first line is a [`Head`], the second the [`Plan`], the
-//! last an [`End`]. Paths in it are relative to its folder where they lead into it, so that the
-//! folder can be moved.
+//! The file contains one line of JSON for each run. Each line is written as soon as its run
+//! finishes, so a shard that is killed still leaves its finished runs. The first line is a
+//! [`Head`], the second is the [`Plan`], and the last is an [`End`].
+//!
+//! Paths inside the file's folder are stored as relative paths, so that the folder can be moved.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -23,121 +25,126 @@ use crate::source_check::SourceCheck;
 use crate::tally::Session;
 use crate::writer::WriteError;
 
-/// Schema of the file.
+/// Name and version of the schema of a part file.
 pub const SCHEMA: &str = "lab-part/2";
 
-/// Most bytes of a line: a run's record and its log have less.
-const LINE_CAP: u64 = 32 << 20;
+/// Maximum length of a line in a part file, in bytes. A run's record and log together are smaller
+/// than this limit.
+const MAX_LINE_BYTES: u64 = 32 << 20;
 
-/// Keys of what is used as a path.
-const PATHS: [&str; 4] = ["path", "logs", "log", "file"];
+/// Names of the JSON fields that contain file paths.
+const PATH_FIELDS: [&str; 4] = ["path", "logs", "log", "file"];
 
-/// The subject of a part.
+/// The first line of a part file, which identifies the shard and the session.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Head {
-    /// [`SCHEMA`].
+    /// Name and version of the file's schema. The value is [`SCHEMA`].
     pub schema: String,
-    /// The shard whose runs these are.
+    /// The shard whose runs the part file contains.
     pub shard: Shard,
-    /// The session that it belongs to.
+    /// Metadata of the session that the shard belongs to.
     pub session: Session,
 }
 
-/// The runs of a session, over all its shards. Its line is the same in every part, so that whoever
-/// merges thousands of them has to understand only one.
+/// The planned runs of a session, across all its shards.
+///
+/// The plan's line is identical in every part file, so merging thousands of files requires parsing
+/// only one plan.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
-    /// The selected suites and tests, with the limits in force.
+    /// The selected suites and tests, with their effective limits.
     pub suites: Vec<SuiteInfo>,
-    /// Runs of each test.
+    /// Number of runs of each test.
     pub count: u64,
-    /// Whether the suites were asked for by name, so that one that is not implemented fails.
+    /// Whether the user selected the suites by name. If so, a suite that is not implemented fails.
     pub is_named: bool,
-    /// All that the runs are made with, each under its name: the submission's sources, the toolkit.
+    /// The inputs of the runs by name, such as the submission's sources and the toolkit.
     pub made_with: BTreeMap<String, String>,
 }
 
-/// A line after the first two.
+/// A line of a part file after the head and the plan.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Line {
-    /// A run that ended.
+    /// The outcome of a finished run.
     Run(Box<RunOutcome>),
-    /// A check of the sources.
+    /// The result of a test that checks the source code.
     #[serde(rename = "reading")]
     Check(SourceCheck),
-    /// All runs of the shard are made.
+    /// The last line of the file, written after the shard's last run.
     End(End),
 }
 
 impl Line {
     pub(crate) fn from_json(json: &[u8]) -> Result<Self, serde_json::Error> {
-        // Nearly all lines are runs, so these are read in the fastest way.
+        // Use a fast path for runs, because nearly all lines are runs.
         let mut line =
             match json.strip_prefix(br#"{"run":"#).and_then(|rest| rest.strip_suffix(b"}")) {
                 Some(run) => RunOutcome::from_json(run).map(|run| Self::Run(Box::new(run))),
                 None => from_json(json),
             }?;
         if let Self::Run(run) = &mut line {
-            crate::legacy::complete(run);
+            crate::legacy::infer_disturbed(run);
         }
         Ok(line)
     }
 }
 
-/// The results of a shard as a whole, when its last run has ended.
+/// The last line of a part file, which summarizes the shard after its last run has finished.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct End {
-    /// Wall seconds from its first start to its last end.
+    /// Wall-clock time in seconds from the start of the shard's first run to the end of its last
+    /// run.
     pub wall_s: f64,
-    /// Whether it ended before all of its runs were made.
+    /// Whether the shard stopped before all its planned runs had finished.
     pub interrupted: bool,
-    /// Runs that were planned here, by the full ids of tests.
+    /// Number of runs that were planned for this shard, keyed by full test ID.
     pub planned: BTreeMap<String, u64>,
-    /// Full ids of the tests that it gave up.
+    /// Full IDs of the tests that the shard abandoned because their runs hung.
     pub given_up: Vec<String>,
-    /// Runs in whose place a second run counts, by the full ids of the tests that have any.
+    /// Number of runs whose result was replaced by a second run, keyed by full test ID. Tests
+    /// without such runs are omitted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disturbed: BTreeMap<String, u64>,
-    /// Remarks on the shard as a whole.
+    /// Notes about the whole shard.
     pub notes: Vec<String>,
-    /// See [`Report::subjects`].
+    /// The subject of each note. See [`Report::subjects`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<crate::remarks::Note>,
-    /// Timelines of some of its runs.
+    /// The timeline files that were written for some of the shard's runs.
     pub timelines: Vec<RunTimeline>,
 }
 
-/// The timeline of a run.
+/// Identifies a run and the file that contains its timeline.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunTimeline {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
     /// Seed of the run.
     pub seed: Seed,
-    /// Whether it passed.
+    /// Whether the run passed.
     pub passed: bool,
-    /// The file.
+    /// Path of the timeline file.
     pub file: PathBuf,
 }
 
 impl End {
-    /// The end of the shard that `report` is about.
+    /// Builds the last line of a part file from the shard's `report`.
     pub fn of(report: &Report) -> Self {
         let timelines = report.tests().flat_map(|test| {
             let timeline = |seed: Seed, passed: bool, file: &Option<String>| {
                 let file = PathBuf::from(file.as_ref()?);
                 Some(RunTimeline { test: test.id.clone(), seed, passed, file })
             };
-            let compared = move |run: &Option<ComparedRun>, passed: bool| {
+            let compared_timeline = move |run: &Option<ComparedRun>, passed: bool| {
                 run.as_ref().and_then(|run| timeline(run.seed, passed, &run.timeline))
             };
             let failed = test.failures.iter().flat_map(move |group| {
                 let first = group.seeds.first();
                 let first = first.and_then(|seed| timeline(*seed, false, &group.timeline));
-                [first, compared(&group.other_run, false)]
+                [first, compared_timeline(&group.other_run, false)]
             });
-            failed.chain([compared(&test.passed_run, true)]).flatten()
+            failed.chain([compared_timeline(&test.passed_run, true)]).flatten()
         });
         Self {
             wall_s: report.totals.wall_s,
@@ -160,7 +167,7 @@ impl End {
     }
 }
 
-/// Writes a part, line by line.
+/// Writes a part file line by line.
 #[derive(Debug)]
 pub struct PartWriter {
     path: PathBuf,
@@ -168,36 +175,38 @@ pub struct PartWriter {
 }
 
 impl PartWriter {
-    /// Begins the file at `path`; one that was there is replaced.
+    /// Creates the part file at `path`, and writes its head and its plan. An existing file is
+    /// replaced.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Returns an error if the file cannot be written.
     pub fn create(path: &Path, head: &Head, plan: &Plan) -> Result<Self, WriteError> {
-        let failed = |reason| WriteError { path: path.to_owned(), reason };
-        let absolute = std::path::absolute(path).map_err(failed)?;
-        let writer = Self { file: File::create(&absolute).map_err(failed)?, path: absolute };
-        // Both at once: one without the other is no part.
+        let write_error = |reason| WriteError { path: path.to_owned(), reason };
+        let absolute = std::path::absolute(path).map_err(write_error)?;
+        let writer = Self { file: File::create(&absolute).map_err(write_error)?, path: absolute };
+        // Write the head and the plan in one call, because a file with only the head is not a valid
+        // part file.
         writer.write(&[json_line(head), json_line(plan)].concat())?;
         Ok(writer)
     }
 
-    /// Adds a line.
+    /// Appends `line` to the file. Paths inside the file's folder are made relative.
     ///
     /// # Errors
-    /// When the file does not take it.
+    /// Returns an error if the write fails.
     pub fn add(&self, mut line: Line) -> Result<(), WriteError> {
         let folder = self.path.parent().unwrap_or(Path::new(""));
-        each_path(&mut line, |path| {
-            if let Ok(inside) = path.strip_prefix(folder) {
-                *path = inside.to_owned();
+        for_each_path(&mut line, |path| {
+            if let Ok(relative) = path.strip_prefix(folder) {
+                *path = relative.to_owned();
             }
         });
         self.write(&json_line(&line))
     }
 
     fn write(&self, lines: &[u8]) -> Result<(), WriteError> {
-        let written = (&self.file).write_all(lines);
-        written.map_err(|reason| WriteError { path: self.path.clone(), reason })
+        let result = (&self.file).write_all(lines);
+        result.map_err(|reason| WriteError { path: self.path.clone(), reason })
     }
 }
 
@@ -207,8 +216,8 @@ fn json_line(value: &impl Serialize) -> Vec<u8> {
     line
 }
 
-/// Lets `change` see each path in `line`.
-fn each_path(line: &mut Line, change: impl Fn(&mut PathBuf)) {
+/// Calls `change` on each file path in `line`.
+fn for_each_path(line: &mut Line, change: impl Fn(&mut PathBuf)) {
     match line {
         Line::Run(run) => run.log.iter_mut().for_each(change),
         Line::End(end) => end.timelines.iter_mut().for_each(|timeline| change(&mut timeline.file)),
@@ -216,102 +225,108 @@ fn each_path(line: &mut Line, change: impl Fn(&mut PathBuf)) {
     }
 }
 
-/// A part whose head was read. Its file is closed: of thousands, not all can be open.
+/// A part file whose head has been read. The file is not kept open, because a merge may involve
+/// thousands of files.
 #[derive(Debug)]
 pub struct Part {
-    /// The file.
+    /// Path of the part file.
     pub path: PathBuf,
-    /// The shard whose runs these are.
+    /// The shard whose runs the part file contains.
     pub shard: Shard,
-    /// The session, as this shard saw it.
+    /// The session metadata that this shard recorded.
     pub session: Session,
-    /// Bytes of the head and the plan.
-    start: u64,
+    /// Byte offset of the first line after the head and the plan.
+    body_offset: u64,
 }
 
-/// The lines of a part after its head.
+/// A reader for the lines of a part file that follow the head and the plan.
 #[derive(Debug)]
 pub struct Lines {
     path: PathBuf,
-    /// The folder that paths in it start from, absolute.
+    /// Absolute path of the folder against which relative paths in the file are resolved.
     folder: PathBuf,
-    from: BufReader<File>,
-    /// Lines that were read, the first two included.
-    count: u64,
+    reader: BufReader<File>,
+    /// Number of lines that have been read, including the head and the plan.
+    line_count: u64,
 }
 
-/// A file cannot be read as a part, or does not fit the other parts.
+/// The error for a file that cannot be read as a part file, or that is incompatible with the other
+/// merged files.
 #[derive(Debug, Error)]
 #[error("{} {why}", path.display())]
 pub struct PartError {
-    /// The file.
+    /// Path of the file that caused the error.
     pub path: PathBuf,
-    /// Why, as the rest of a sentence that begins with the path.
+    /// The reason for the error, phrased as the rest of a sentence that starts with the file's
+    /// path.
     pub why: String,
 }
 
 impl PartError {
-    /// Creates an error about `file`; `why` continues a sentence that begins with its path.
+    /// Creates an error about `file`. `why` is the rest of a sentence that starts with the file's
+    /// path.
     pub fn new(file: &Path, why: impl Into<String>) -> Self {
         Self { path: file.to_owned(), why: why.into() }
     }
 
-    /// Creates the error for a file that does not fit the others of a merge.
-    pub(crate) fn mismatch(file: &Path, why: &str) -> Self {
-        Self::new(file, format!("was made in another way: {why}"))
+    /// Creates the error for a file that is incompatible with the other files of a merge.
+    pub(crate) fn mismatch(file: &Path, reason: &str) -> Self {
+        Self::new(file, format!("was made in another way: {reason}"))
     }
 }
 
 impl Part {
-    /// Reads the head of the part at `path`, and the line with its plan.
+    /// Reads the head of the part file at `path`. Returns the part and the unparsed line that
+    /// contains its plan.
     ///
     /// # Errors
-    /// When it cannot be read, or is no part, or one of another schema.
+    /// Returns an error if the file cannot be read, is not a part file, or uses another schema.
     pub fn open(path: &Path) -> Result<(Self, Vec<u8>), PartError> {
         let error = |why: String| PartError::new(path, why);
-        let cannot = |reason: io::Error| error(format!("cannot be read: {reason}"));
-        // A pipe may have nobody who writes to it.
-        if !path.metadata().map_err(cannot)?.is_file() {
+        let read_error = |reason: io::Error| error(format!("cannot be read: {reason}"));
+        // Reject pipes and other special files, because a pipe without a writer would block
+        // forever.
+        if !path.metadata().map_err(read_error)?.is_file() {
             return Err(error("is not a regular file".to_owned()));
         }
-        let mut from = BufReader::new(File::open(path).map_err(cannot)?);
-        let head = line(&mut from).map_err(cannot)?.unwrap_or_default();
+        let mut reader = BufReader::new(File::open(path).map_err(read_error)?);
+        let head = read_line(&mut reader).map_err(read_error)?.unwrap_or_default();
         let Head { schema, shard, session } = from_json(&head).map_err(|_| {
             error("is no part of a session: `grader run --shard` writes them".to_owned())
         })?;
         if schema != SCHEMA {
             return Err(error(format!("has the schema {schema}, and this version reads {SCHEMA}")));
         }
-        let plan = line(&mut from).map_err(cannot)?.unwrap_or_default();
-        let start = (head.len() + plan.len()) as u64 + 2;
-        Ok((Self { path: path.to_owned(), shard, session, start }, plan))
+        let plan = read_line(&mut reader).map_err(read_error)?.unwrap_or_default();
+        let body_offset = (head.len() + plan.len()) as u64 + 2;
+        Ok((Self { path: path.to_owned(), shard, session, body_offset }, plan))
     }
 
-    /// Reads the line with its plan.
+    /// Parses the plan from `line`, which is the second line of the part file.
     ///
     /// # Errors
-    /// When it is none.
+    /// Returns an error if the line is not a valid plan.
     pub fn plan(&self, line: &[u8]) -> Result<Plan, PartError> {
         from_json(line).map_err(|reason| self.error(&format!("is damaged in line 2: {reason}")))
     }
 
-    /// Opens the file again, to read what follows its head.
+    /// Reopens the file, and returns a reader for the lines after the head and the plan.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// Returns an error if the file cannot be read.
     pub fn lines(&self) -> Result<Lines, PartError> {
         let opened = File::open(&self.path).and_then(|mut file| {
-            file.seek(SeekFrom::Start(self.start))?;
+            file.seek(SeekFrom::Start(self.body_offset))?;
             Ok(BufReader::new(file))
         });
-        let from = opened.map_err(|reason| self.error(&format!("cannot be read: {reason}")))?;
+        let reader = opened.map_err(|reason| self.error(&format!("cannot be read: {reason}")))?;
         let folder = self.path.parent().unwrap_or(Path::new(""));
-        // The report may be read from elsewhere.
+        // Make the folder absolute, because the report may be read from another working directory.
         let folder = std::path::absolute(folder.join(".")).unwrap_or_else(|_| folder.to_owned());
-        Ok(Lines { path: self.path.clone(), folder, from, count: 2 })
+        Ok(Lines { path: self.path.clone(), folder, reader, line_count: 2 })
     }
 
-    /// Whether it has all runs of its shard.
+    /// Returns whether the file contains all runs of its shard.
     pub fn is_whole(&self) -> bool {
         let Ok(mut lines) = self.lines() else { return false };
         loop {
@@ -323,31 +338,32 @@ impl Part {
         }
     }
 
-    /// An error about the file.
+    /// Creates an error about this part file. `why` is the rest of a sentence that starts with the
+    /// file's path.
     pub fn error(&self, why: &str) -> PartError {
         PartError { path: self.path.clone(), why: why.to_owned() }
     }
 }
 
 impl Lines {
-    /// The next line; none after the last whole one.
+    /// Reads and parses the next line. Returns `None` after the last complete line.
     ///
     /// # Errors
-    /// When it cannot be read or is damaged.
+    /// Returns an error if the line cannot be read or is damaged.
     pub fn read(&mut self) -> Result<Option<Line>, PartError> {
-        let next = line(&mut self.from);
+        let next = read_line(&mut self.reader);
         let next = next.map_err(|reason| self.error(format!("cannot be read: {reason}")))?;
         let Some(next) = next else { return Ok(None) };
-        self.count += 1;
+        self.line_count += 1;
         let mut line =
             Line::from_json(&next).map_err(|reason| self.damaged(&reason.to_string()))?;
-        each_path(&mut line, |path| *path = self.folder.join(&*path));
+        for_each_path(&mut line, |path| *path = self.folder.join(&*path));
         Ok(Some(line))
     }
 
-    /// The error that the line that was read last cannot be right.
+    /// Creates an error that reports the most recently read line as damaged.
     pub fn damaged(&self, why: &str) -> PartError {
-        self.error(format!("is damaged in line {}: {why}", self.count))
+        self.error(format!("is damaged in line {}: {why}", self.line_count))
     }
 
     fn error(&self, why: String) -> PartError {
@@ -355,22 +371,24 @@ impl Lines {
     }
 }
 
-/// As [`harmless::from_json`], but the text is parsed three times as fast: by code that is compiled
-/// with `serde_json`, which is optimized, as this crate is not.
+/// Parses and sanitizes JSON like [`harmless::from_json`], but three times as fast. The speedup
+/// comes from using a parser that is compiled as part of `serde_json`, which is optimized while
+/// this crate is not.
 fn from_json<T: DeserializeOwned>(json: &[u8]) -> Result<T, serde_json::Error> {
     let text = std::str::from_utf8(json).map_err(serde_json::Error::custom)?;
     let mut value: Value = text.parse()?;
-    harmless::clean_json(&mut value, &PATHS);
+    harmless::clean_json(&mut value, &PATH_FIELDS);
     T::deserialize(value)
 }
 
-/// The next line of `from`; none where the file ends, or was cut off within a line.
-fn line(from: &mut BufReader<File>) -> io::Result<Option<Vec<u8>>> {
+/// Reads the next line from `reader`, without its newline. Returns `None` at the end of the file,
+/// or if the file ends in the middle of the line.
+fn read_line(reader: &mut BufReader<File>) -> io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
-    from.take(LINE_CAP).read_until(b'\n', &mut line)?;
+    reader.take(MAX_LINE_BYTES).read_until(b'\n', &mut line)?;
     match line.pop() {
         Some(b'\n') => Ok(Some(line)),
-        Some(_) if line.len() as u64 + 1 == LINE_CAP => {
+        Some(_) if line.len() as u64 + 1 == MAX_LINE_BYTES => {
             Err(io::Error::other("it has a line that is too long"))
         }
         _ => Ok(None),

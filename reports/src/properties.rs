@@ -1,4 +1,4 @@
-//! Results of the runs of a test for the properties that must hold at every moment.
+//! Aggregates, over the runs of a test, the results for the properties that must always hold.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,21 +8,23 @@ use crate::distinct::Distinct;
 use crate::model::{PropertyReport, Reason};
 use crate::verdict::PropertyVerdict;
 
-/// Most properties of a test that are kept.
+/// Maximum number of properties that are stored for one test.
 pub(crate) const PROPERTY_CAP: usize = 50;
 
-/// Why runs say nothing that left no record, or one without the property.
-pub(crate) const NO_WORD: &str = "the run ended before it could report this";
+/// The reason that is shown for an unobserved property if a run wrote no record, or wrote a record
+/// without that property.
+pub(crate) const NOT_REPORTED_REASON: &str = "the run ended before it could report this";
 
-/// The properties of a test.
+/// The accumulated results of each property over the runs of one test.
 #[derive(Clone, Debug, Default)]
-pub struct Properties(BTreeMap<String, Tally>);
+pub struct Properties(BTreeMap<String, PropertyTally>);
 
-/// The runs of a test, by what they say about one property.
+/// Counts the runs of a test in which one property held, was not observed or was violated.
 #[derive(Clone, Debug, Default)]
-struct Tally {
-    /// The least place that it has in a record, so that reports list properties as records do.
-    place: usize,
+struct PropertyTally {
+    /// The lowest index that the property has in any run's record. Reports sort by this index, so
+    /// that they list properties in the same order as the records.
+    position: usize,
     held: u64,
     not_observed: u64,
     violated: u64,
@@ -32,15 +34,16 @@ struct Tally {
 }
 
 impl Properties {
-    /// Takes in what run number `run`, which passed or failed, says by its record, if it left one.
+    /// Adds the property results of the run with index `run`, which passed or failed. `record` is
+    /// `None` if the run wrote no record.
     pub fn add(&mut self, run: u64, record: Option<&Record>, failure: Option<&Failure>) {
         let watched = record.map_or(&[][..], |record| &record.watched);
         let mut seen = BTreeSet::new();
-        for (place, watched) in watched.iter().enumerate() {
+        for (position, watched) in watched.iter().enumerate() {
             let property = watched.property.as_str();
             if seen.insert(property) {
                 let observation = watched.observation(failure);
-                self.count(property, place, observation, watched.checks, run);
+                self.add_observation(property, position, observation, watched.checks, run);
                 if let Observation::NotObserved(reason) = observation
                     && watched.avoidable
                     && let Some(tally) = self.0.get_mut(property)
@@ -51,19 +54,19 @@ impl Properties {
         }
         let violated = failure.and_then(Failure::violated);
         if let Some(property) = violated.filter(|property| !seen.contains(property)) {
-            self.count(property, usize::MAX, Observation::Violated, 0, run);
+            self.add_observation(property, usize::MAX, Observation::Violated, 0, run);
         }
     }
 
-    fn count(
+    fn add_observation(
         &mut self,
         property: &str,
-        place: usize,
+        position: usize,
         observation: Observation<'_>,
         checks: u64,
         iteration: u64,
     ) {
-        let Some(tally) = self.tally(property, place) else { return };
+        let Some(tally) = self.tally_mut(property, position) else { return };
         tally.checks = tally.checks.saturating_add(checks);
         match observation {
             Observation::Held => tally.held += 1,
@@ -75,10 +78,11 @@ impl Properties {
         }
     }
 
-    /// Takes in what the runs of part number `part` say, as [`listed`](Self::listed) gave it there.
+    /// Merges the property results of the shard with index `part`. `listed` is the value that
+    /// [`listed`](Self::listed) returned for that shard.
     pub fn join(&mut self, part: u64, listed: &[PropertyReport]) {
-        for (place, report) in listed.iter().enumerate() {
-            let Some(tally) = self.tally(&report.property, place) else { continue };
+        for (position, report) in listed.iter().enumerate() {
+            let Some(tally) = self.tally_mut(&report.property, position) else { continue };
             let add = |sum: &mut u64, more: u64| *sum = sum.saturating_add(more);
             add(&mut tally.held, report.held);
             add(&mut tally.violated, report.violated);
@@ -86,8 +90,9 @@ impl Properties {
             add(&mut tally.not_observed, report.not_observed);
             report.avoidable.iter().for_each(|reason| tally.add_avoidable(reason));
             for Reason { reason, runs } in &report.reasons {
-                if reason == NO_WORD {
-                    // They are counted when all are listed.
+                if reason == NOT_REPORTED_REASON {
+                    // Subtract the runs that did not report the property, because `listed` counts
+                    // them again from the total number of runs.
                     tally.not_observed = tally.not_observed.saturating_sub(*runs);
                 } else {
                     tally.reasons.add_runs(part, reason, *runs);
@@ -96,45 +101,51 @@ impl Properties {
         }
     }
 
-    /// The tally of `property`, which has this place in a record; none where there are too many.
-    fn tally(&mut self, property: &str, place: usize) -> Option<&mut Tally> {
+    /// Returns the tally of `property`, and creates it if necessary. `position` is the property's
+    /// index in a run's record. Returns `None` if a new tally would exceed `PROPERTY_CAP`.
+    fn tally_mut(&mut self, property: &str, position: usize) -> Option<&mut PropertyTally> {
         if !self.0.contains_key(property) {
             if self.0.len() == PROPERTY_CAP {
                 return None;
             }
-            self.0.insert(property.to_owned(), Tally { place, ..Tally::default() });
+            self.0.insert(
+                property.to_owned(),
+                PropertyTally { position, ..PropertyTally::default() },
+            );
         }
         let tally = self.0.get_mut(property)?;
-        tally.place = tally.place.min(place);
+        tally.position = tally.position.min(position);
         Some(tally)
     }
 
-    /// The properties, in the order of the records. A run of the test's `runs` that did not speak
-    /// of a property did not observe it.
+    /// Returns a report for each property, in the order of the runs' records. `runs` is the test's
+    /// total number of runs. Runs that did not report a property are counted as not observing it.
     pub fn listed(&self, runs: u64) -> Vec<PropertyReport> {
         let mut properties: Vec<_> = self.0.iter().collect();
-        properties.sort_by_key(|(_, tally)| tally.place);
-        properties.into_iter().map(|(property, tally)| tally.listed(property, runs)).collect()
+        properties.sort_by_key(|(_, tally)| tally.position);
+        properties.into_iter().map(|(property, tally)| tally.to_report(property, runs)).collect()
     }
 }
 
-impl Tally {
-    /// Keeps the first reason in the alphabet, which does not depend on the order of runs.
+impl PropertyTally {
+    /// Records a reason why the submission's design left the property unobserved. Only the
+    /// alphabetically first reason is stored, so that the result does not depend on the order of
+    /// the runs.
     fn add_avoidable(&mut self, reason: &str) {
-        if self.avoidable.as_deref().is_none_or(|known| reason < known) {
+        if self.avoidable.as_deref().is_none_or(|current| reason < current) {
             self.avoidable = Some(reason.to_owned());
         }
     }
 
-    fn listed(&self, property: &str, runs: u64) -> PropertyReport {
+    fn to_report(&self, property: &str, runs: u64) -> PropertyReport {
         let Self { held, violated, checks, .. } = *self;
-        let spoke = [held, self.not_observed, violated].into_iter().fold(0, u64::saturating_add);
-        let silent = runs.saturating_sub(spoke);
-        let not_observed = self.not_observed + silent;
+        let reported = [held, self.not_observed, violated].into_iter().fold(0, u64::saturating_add);
+        let unreported = runs.saturating_sub(reported);
+        let not_observed = self.not_observed + unreported;
         let mut reasons: Vec<Reason> =
             self.reasons.listed().into_iter().map(Reason::from).collect();
-        if silent > 0 {
-            reasons.push(Reason { reason: NO_WORD.to_owned(), runs: silent });
+        if unreported > 0 {
+            reasons.push(Reason { reason: NOT_REPORTED_REASON.to_owned(), runs: unreported });
             reasons.sort_by_key(|reason| std::cmp::Reverse(reason.runs));
         }
         PropertyReport {
@@ -156,7 +167,8 @@ mod tests {
 
     use super::*;
 
-    /// The record of a run that tells of two properties, or of none.
+    /// Returns a sample record with two properties for run number `run`. Returns `None` for every
+    /// fifth run.
     fn record(run: u64) -> Option<Record> {
         let watched = |property: &str, not_observed: Option<String>| Watched {
             violated: false,
@@ -175,15 +187,15 @@ mod tests {
     fn parts_say_together_what_all_runs_say() {
         let property = Some("log matching".into());
         let violated = Failure { property, ..Failure::new(FailureKind::Safety, "two entries") };
-        let add = |to: &mut Properties, run: u64| {
-            to.add(run, record(run).as_ref(), run.is_multiple_of(7).then_some(&violated));
+        let add = |properties: &mut Properties, run: u64| {
+            properties.add(run, record(run).as_ref(), run.is_multiple_of(7).then_some(&violated));
         };
         let (mut whole, mut joined) = (Properties::default(), Properties::default());
         (0..60).for_each(|run| add(&mut whole, run));
         for part in 0..3 {
-            let mut own = Properties::default();
-            (part * 20..part * 20 + 20).for_each(|run| add(&mut own, run));
-            joined.join(part, &own.listed(20));
+            let mut shard = Properties::default();
+            (part * 20..part * 20 + 20).for_each(|run| add(&mut shard, run));
+            joined.join(part, &shard.listed(20));
         }
         assert_eq!(joined.listed(60), whole.listed(60));
     }

@@ -1,130 +1,143 @@
-//! Remarks on a session as a whole, for its readers.
+//! Builds the notes and warnings that a report shows about the whole session.
 
 use protocol::harmless;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Report, TestReport};
-use crate::{account, legacy};
+use crate::{legacy, plain_text};
 
-/// A note, and what it is about.
+/// A note in a report, together with its subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct Note {
-    /// The note's line.
+    /// The text of the note, as a single line.
     pub text: String,
-    /// The subject, which decides where the note is shown.
+    /// The subject of the note, which determines where the note is shown.
     pub subject: Subject,
 }
 
 impl Note {
-    /// The note `text`, made one harmless line.
+    /// Creates a note. `text` is sanitized and converted to a single line.
     pub fn new(text: &str, subject: Subject) -> Self {
         Self { text: harmless::line(text), subject }
     }
 }
 
-/// The subject of a note.
+/// The subject of a note, which determines where the note is shown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Subject {
-    /// The session as a whole.
+    /// The note is about the whole session.
     Session,
-    /// A weakness of the submission that costs no points.
+    /// The note warns about a weakness of the submission that costs no points.
     Warning,
-    /// Parts of the submission that were not graded as they were handed in.
+    /// The note is about parts of the submission that were not graded in their uploaded form.
     Files,
-    /// The runs of any test. The note is hidden if some test is.
+    /// The note may concern the runs of any test. It is hidden if any test is hidden.
     Runs,
-    /// The tests with these ids. The note is hidden if one of them is.
+    /// The note is about the tests with these IDs. It is hidden if any of these tests is hidden.
     Tests(Vec<String>),
-    /// The suites with these ids. The note is hidden if all tests of one of them are.
+    /// The note is about the suites with these IDs. It is hidden if any of these suites contains
+    /// only hidden tests.
     Suites(Vec<String>),
 }
 
-/// How the notes begin that name the files of a submission that did not count.
+/// Prefix of the note that lists the submitted files that were replaced by the course's versions.
 pub const REPLACED: &str = "the course's files are used in place of changed ones";
-/// See [`REPLACED`].
+/// Prefix of the note that lists the submitted files that were ignored. See also [`REPLACED`].
 pub const LEFT_OUT: &str = "files that are not the course's are left out";
 
-/// How the note begins that names a lock which the runtime does not see. It is a warning.
+/// Prefix of the warning about a lock that bypasses the runtime.
 #[doc(hidden)]
 pub const UNSEEN_LOCK: &str = "races are not looked for at a lock that bypasses the runtime";
 
-/// Those notes among `lines`, each once. Below a compiler's errors, they begin with `note: `.
+/// Returns the distinct notes about replaced or ignored files among `lines`. The prefix `note: `,
+/// which such notes have after compiler errors, is removed.
 #[deprecated = "it reads the wording of old releases; use `Report::subjects`"]
 pub fn on_files<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    legacy::on_files(lines)
+    legacy::file_notes(lines)
 }
 
-/// Most tests that a remark lists by their names.
-const LISTED: usize = 5;
+/// Number of names that a remark shows when it shortens a long list of tests.
+const NAMES_SHOWN: usize = 5;
 
-/// Some names, and how many more there are; nothing where there is none.
+/// Joins `names` with commas, and shortens a long list to the form "a, b, c, d, e and 3 more".
+/// Returns `None` if `names` is empty.
 pub fn listed(names: &[&str]) -> Option<String> {
-    // Two more are no longer than a count of them.
+    // Allow two extra names, because they take no more space than "and 2 more".
     match names.len() {
         0 => None,
-        few if few <= LISTED + 2 => Some(names.join(", ")),
-        all => Some(format!("{} and {} more", names[..LISTED].join(", "), all - LISTED)),
+        count if count <= NAMES_SHOWN + 2 => Some(names.join(", ")),
+        count => {
+            Some(format!("{} and {} more", names[..NAMES_SHOWN].join(", "), count - NAMES_SHOWN))
+        }
     }
 }
 
 impl Report {
-    /// All that is to be said, a line each.
+    /// Returns all notes and warnings about the session, one line each.
     pub fn remarks(&self) -> impl Iterator<Item = String> {
-        let shared = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
+        let isolation_note = self.sandbox.as_ref().and_then(crate::Sandbox::shared_process);
         let notes = self.notes.iter().cloned().chain(self.disputes());
         let notes = notes.chain(self.disturbed());
-        notes.chain(self.given_up()).chain(self.unobserved()).chain(shared)
+        notes.chain(self.given_up()).chain(self.unobserved()).chain(isolation_note)
     }
 
-    /// The [remarks](Self::remarks) as lines of plain text, each with its label.
+    /// Returns the [remarks](Self::remarks) as lines of plain text, each prefixed with `note: ` or
+    /// `warning: `.
     pub(crate) fn labelled_remarks(&self) -> impl Iterator<Item = String> {
-        self.remarks().map(|remark| self.labelled(&remark))
+        self.remarks().map(|remark| self.label_remark(&remark))
     }
 
-    /// One of the [remarks](Self::remarks), after `note: ` or `warning: `.
-    pub(crate) fn labelled(&self, remark: &str) -> String {
+    /// Prefixes `remark`, which is one of the [remarks](Self::remarks), with `note: ` or
+    /// `warning: `.
+    pub(crate) fn label_remark(&self, remark: &str) -> String {
         let is_note = self.notes.iter().any(|note| note == remark);
-        let is_warning = is_note && self.subject(remark) == Subject::Warning;
+        let is_warning = is_note && self.note_subject(remark) == Subject::Warning;
         format!("{}: {remark}", if is_warning { "warning" } else { "note" })
     }
 
-    /// Adds a note.
+    /// Adds a note with the given subject to the report.
     pub fn add_note(&mut self, text: &str, subject: Subject) {
         let note = Note::new(text, subject);
         self.notes.push(note.text.clone());
         self.subjects.push(note);
     }
 
-    /// The subject of one of its notes.
-    pub(crate) fn subject(&self, note: &str) -> Subject {
-        let known = self.subjects.iter().find(|known| known.text == note);
-        known.map_or_else(|| legacy::subject(note, self), |known| known.subject.clone())
+    /// Returns the subject of `note`. If the report stores no subject for the note, the subject is
+    /// inferred from the text.
+    pub(crate) fn note_subject(&self, note: &str) -> Subject {
+        let stored = self.subjects.iter().find(|stored| stored.text == note);
+        stored.map_or_else(|| legacy::infer_subject(note, self), |stored| stored.subject.clone())
     }
 
-    /// The parts of the submission that were not graded as they were handed in, a line each.
+    /// Returns one line for each part of the submission that was not graded in its uploaded form.
     pub(crate) fn notes_on_files(&self) -> Vec<String> {
         if !self.subjects.is_empty() {
             let mut seen = std::collections::BTreeSet::new();
             let notes = self.subjects.iter().filter(|note| note.subject == Subject::Files);
-            return notes.filter(|it| seen.insert(&it.text)).map(|it| it.text.clone()).collect();
+            return notes
+                .filter(|note| seen.insert(&note.text))
+                .map(|note| note.text.clone())
+                .collect();
         }
         let unbuilt = self.unbuilt();
         let details = unbuilt.iter().flat_map(|lab| &lab.failure.details);
-        let notes = legacy::on_files(self.notes.iter().chain(details).map(String::as_str));
+        let notes = legacy::file_notes(self.notes.iter().chain(details).map(String::as_str));
         unbuilt.iter().map(|lab| lab.failure.message.clone()).chain(notes).collect()
     }
 
-    /// The suites that took too long as a whole, and how often: a sentence each.
+    /// Returns one sentence for each group of suites that exceeded its shared time limit. The
+    /// sentence reports how many iterations took too long.
     pub fn overruns(&self) -> Vec<String> {
-        account::overruns(self).into_iter().map(|(_, words)| words).collect()
+        plain_text::describe_overruns(self).into_iter().map(|(_, message)| message).collect()
     }
 
-    /// Which tests were given up, and why; none where none were.
+    /// Returns a remark that lists the tests that were abandoned because runs hung. Returns `None`
+    /// if no test was abandoned.
     pub fn given_up(&self) -> Option<String> {
         let given_up = self.tests().filter(|test| test.given_up);
         let (not_run, hung): (Vec<&TestReport>, Vec<_>) =
@@ -133,8 +146,8 @@ impl Report {
             listed(&tests.iter().map(|test| test.id.as_str()).collect::<Vec<_>>())
         };
         let hung = names(&hung).map(|tests| {
-            let why = "several runs hung and none passed, so fewer runs were made";
-            format!("given up, because {why}: {tests}")
+            let reason = "several runs hung and none passed, so fewer runs were made";
+            format!("given up, because {reason}: {tests}")
         });
         let not_run = names(&not_run)
             .map(|tests| format!("not run, because many runs hung and none passed: {tests}"));

@@ -1,9 +1,11 @@
-//! The command that repeats a run, as a line for a shell.
+//! Formats and parses the shell command that repeats a run.
 //!
-//! A report has it once, complete: `/opt/grader replay -S /home/me/my-raft --test part2/x --seed 7
-//! …`. It works on the machine on which the run was made, from any folder. What is read elsewhere
-//! (on a course platform, in a CI log) shows [`elsewhere`]: the same line without the paths of that
-//! machine, for the folder of the submission.
+//! A report stores the complete command, such as `/opt/grader replay -S /home/me/my-raft --test
+//! part2/x --seed 7 …`. This command works from any folder on the machine that executed the run.
+//!
+//! Output that is read on other machines (on a course platform or in a CI log) uses [`elsewhere`]
+//! to remove the machine-specific paths. The resulting command must be run in the submission's
+//! folder.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt::Write;
@@ -15,30 +17,33 @@ use protocol::mark::Mark;
 
 use crate::terminal::text::plain;
 
-/// The name of the command, where it is found by its name.
+/// Name of the grader's executable, for commands that look it up in `PATH`.
 pub const COMMAND: &str = "grader";
 
-/// The option with the mark of the failed run. It comes last in a line.
+/// The option whose value (a `Mark`) describes the original failed run. It is the last option of a
+/// replay command.
 #[doc(hidden)]
 pub const WAS: &str = "--was";
 
-/// Where a starter has its course's settings. That path holds in each student's folder.
+/// Relative path of the course's settings file in a starter. The path is the same in every
+/// student's folder.
 #[doc(hidden)]
 pub const COURSE_SETTINGS: &str = "ci/course/grader.toml";
 
-/// Options whose values are paths of one machine.
-const PLACES: &[&str] =
+/// The command-line options whose values are machine-specific paths.
+const PATH_OPTIONS: &[&str] =
     &["-S", "--submission", "--tests", "--harness", "--toolkit", "--config", "--history"];
 
-/// `words` as a line that can be pasted into a shell. A word in which something is not a character,
-/// or would not be seen, is written as `$'…'`, which `bash`, `zsh` and `ksh` read.
+/// Quotes and joins `words` into a command line that can be pasted into a shell. A word with
+/// invalid UTF-8 or invisible characters is written as `$'…'`, which `bash`, `zsh` and `ksh`
+/// support.
 pub fn line<W: AsRef<OsStr>>(words: impl IntoIterator<Item = W>) -> String {
-    let words: Vec<String> = words.into_iter().map(|word| quoted(word.as_ref())).collect();
+    let words: Vec<String> = words.into_iter().map(|word| quote_word(word.as_ref())).collect();
     words.join(" ")
 }
 
-/// The words of `line`; none when it is not a line of words alone, because a quotation mark is
-/// missing say.
+/// Splits the shell command `line` into unquoted words. Returns `None` if the line cannot be
+/// parsed, for example because a closing quote is missing.
 pub fn words(line: &str) -> Option<Vec<OsString>> {
     let mut rest = line.as_bytes().iter().peekable();
     let mut words = Vec::new();
@@ -47,51 +52,54 @@ pub fn words(line: &str) -> Option<Vec<OsString>> {
         if rest.peek().is_none() {
             return Some(words);
         }
-        words.push(OsString::from_vec(word(&mut rest)?));
+        words.push(OsString::from_vec(parse_word(&mut rest)?));
     }
 }
 
-/// `line` for the folder of the submission on whatever machine; as it is where it cannot be read.
+/// Removes the machine-specific paths from the command `line`, so that it works in the submission's
+/// folder on any machine. Returns `line` unchanged if it cannot be parsed.
 pub fn elsewhere(line: &str) -> String {
     let Some(words) = words(line) else { return line.to_owned() };
     let mut rest = words.into_iter().skip(1);
-    let mut kept = vec![OsString::from(COMMAND)];
+    let mut portable = vec![OsString::from(COMMAND)];
     while let Some(word) = rest.next() {
-        if PLACES.iter().any(|place| word == *place) {
+        if PATH_OPTIONS.iter().any(|option| word == *option) {
             if rest
                 .next()
                 .is_some_and(|path| std::path::Path::new(&path).ends_with(COURSE_SETTINGS))
             {
-                kept.extend([word, COURSE_SETTINGS.into()]);
+                portable.extend([word, COURSE_SETTINGS.into()]);
             }
         } else {
-            kept.push(word);
+            portable.push(word);
         }
     }
-    self::line(kept)
+    self::line(portable)
 }
 
-/// `line` without the submission's path, if that is `folder`, where the line will be typed.
+/// Removes the option `-S folder` from the command `line`. The option is unnecessary if the user
+/// runs the command in `folder`.
 #[doc(hidden)]
 pub fn within(line: &str, folder: &std::path::Path) -> String {
     let Some(mut words) = words(line) else { return line.to_owned() };
-    if let Some(at) = words.windows(2).position(|pair| pair[0] == "-S" && pair[1] == folder) {
-        words.drain(at..at + 2);
+    if let Some(index) = words.windows(2).position(|pair| pair[0] == "-S" && pair[1] == folder) {
+        words.drain(index..index + 2);
     }
     self::line(words)
 }
 
-/// Adds to the mark of `line`, if it has one, that `failed` of `runs` runs failed in its way.
-pub(crate) fn add_rate(line: &mut String, failed: u64, runs: u64) {
+/// Records in the command's `--was` value that `failed` of `runs` runs had this failure. Does
+/// nothing if `line` does not end with that option.
+pub(crate) fn add_failure_rate(line: &mut String, failed: u64, runs: u64) {
     let Some((start, mark)) = line.rsplit_once(' ') else { return };
     if let Some(mark) = mark.parse::<Mark>().ok().filter(|_| start.ends_with(WAS)) {
         *line = format!("{start} {}", mark.seen_in(failed, runs));
     }
 }
 
-/// The command that shrinks the failure which `line` repeats. Only a test of drawn scenarios has
-/// one, and only on the simulated clock.
-pub(crate) fn shrinking(line: &str) -> Option<String> {
+/// Converts the replay command `line` into the `explore` command that shrinks the same failure.
+/// Returns `None` unless the test is a `drawn-scenarios` test on the simulated clock.
+pub(crate) fn shrink_command(line: &str) -> Option<String> {
     let words = words(line)?;
     let ([command, _], options) = words.split_first_chunk()?;
     let options = options.as_chunks::<2>().0;
@@ -99,32 +107,35 @@ pub(crate) fn shrinking(line: &str) -> Option<String> {
     if !value("--test")?.ends_with("/drawn-scenarios") || value("--clock") == Some("real") {
         return None;
     }
-    // An exploration has one clock, and its own limits.
+    // Drop the clock and limit options, because an exploration supports only one clock and sets its
+    // limits itself.
     let is_kept = |[option, _]: &&[OsString; 2]| {
         option != "--clock" && option != WAS && !option.as_bytes().ends_with(b"-limit")
     };
-    let verb = OsString::from("explore");
-    // A replay is isolated by default, and an exploration is not.
-    let isolated = value("--isolation").is_none().then(|| ["--isolation".into(), "full".into()]);
-    let options = options.iter().filter(is_kept).chain(&isolated).flatten();
-    Some(self::line([command, &verb].into_iter().chain(options)))
+    let subcommand = OsString::from("explore");
+    // Add `--isolation full` if no isolation is specified, because that is the default for `replay`
+    // but not for `explore`.
+    let isolation_args =
+        value("--isolation").is_none().then(|| ["--isolation".into(), "full".into()]);
+    let options = options.iter().filter(is_kept).chain(&isolation_args).flatten();
+    Some(self::line([command, &subcommand].into_iter().chain(options)))
 }
 
-fn quoted(word: &OsStr) -> String {
+fn quote_word(word: &OsStr) -> String {
     let text = word.to_str().filter(|text| plain(text) == *text);
     match text.map(shlex::try_quote) {
         Some(Ok(quoted)) => quoted.into_owned(),
-        _ => spelt_out(word.as_bytes()),
+        _ => quote_with_escapes(word.as_bytes()),
     }
 }
 
-/// `$'…'`: all that would not be seen as it is becomes an escape. One in octal digits has three of
-/// them and ends there, whatever follows.
-fn spelt_out(bytes: &[u8]) -> String {
+/// Quotes `bytes` as `$'…'`, and escapes all invisible characters and invalid bytes. Octal escapes
+/// always have three digits, so a following digit cannot become part of the escape.
+fn quote_with_escapes(bytes: &[u8]) -> String {
     let mut text = String::from("$'");
-    let octal = |text: &mut String, bytes: &[u8]| {
+    let push_octal = |text: &mut String, bytes: &[u8]| {
         for byte in bytes {
-            // Writing to a string cannot fail.
+            // The result is ignored, because writing to a `String` cannot fail.
             let _ = write!(text, "\\{byte:03o}");
         }
     };
@@ -133,34 +144,38 @@ fn spelt_out(bytes: &[u8]) -> String {
         for c in chunk.valid().chars() {
             let mut buffer = [0; 4];
             let encoded = &*c.encode_utf8(&mut buffer);
-            // Two of them are a command for some readers.
+            // Escape the second character of `::` and `##`, because some programs that read logs
+            // treat these sequences as commands.
             let is_doubled = matches!(c, ':' | '#') && last.replace(c) == Some(c);
             last = Some(c);
             match c {
-                _ if is_doubled => octal(&mut text, encoded.as_bytes()),
+                _ if is_doubled => push_octal(&mut text, encoded.as_bytes()),
                 '\n' => text.push_str("\\n"),
                 '\t' => text.push_str("\\t"),
                 '\'' | '\\' => text.extend(['\\', c]),
                 _ if plain(encoded) == encoded => text.push(c),
-                _ => octal(&mut text, encoded.as_bytes()),
+                _ => push_octal(&mut text, encoded.as_bytes()),
             }
         }
-        octal(&mut text, chunk.invalid());
+        push_octal(&mut text, chunk.invalid());
     }
     text + "'"
 }
 
-/// The bytes of a line that are still to be read.
-type Rest<'a> = Peekable<Iter<'a, u8>>;
+/// An iterator over the bytes of a command line that have not been parsed yet.
+type RemainingBytes<'a> = Peekable<Iter<'a, u8>>;
 
-/// One word, up to a space.
-fn word(rest: &mut Rest<'_>) -> Option<Vec<u8>> {
+/// Parses one shell word, up to the next unquoted whitespace. Returns `None` if a quote or an
+/// escape is malformed.
+fn parse_word(rest: &mut RemainingBytes<'_>) -> Option<Vec<u8>> {
     let mut word = Vec::new();
     while let Some(&byte) = rest.next_if(|byte| !byte.is_ascii_whitespace()) {
         match byte {
-            b'\'' => until_quote(rest, &mut word)?,
-            b'"' => in_double_quotes(rest, &mut word)?,
-            b'$' if rest.next_if(|byte| **byte == b'\'').is_some() => escapes(rest, &mut word)?,
+            b'\'' => parse_single_quoted(rest, &mut word)?,
+            b'"' => parse_double_quoted(rest, &mut word)?,
+            b'$' if rest.next_if(|byte| **byte == b'\'').is_some() => {
+                parse_dollar_quoted(rest, &mut word)?;
+            }
             b'\\' => word.push(*rest.next()?),
             byte => word.push(byte),
         }
@@ -168,8 +183,9 @@ fn word(rest: &mut Rest<'_>) -> Option<Vec<u8>> {
     Some(word)
 }
 
-/// `…'`
-fn until_quote(rest: &mut Rest<'_>, word: &mut Vec<u8>) -> Option<()> {
+/// Parses the rest of a single-quoted string, and appends its content to `word`. Returns `None` if
+/// the closing quote is missing.
+fn parse_single_quoted(rest: &mut RemainingBytes<'_>, word: &mut Vec<u8>) -> Option<()> {
     loop {
         match *rest.next()? {
             b'\'' => return Some(()),
@@ -178,8 +194,9 @@ fn until_quote(rest: &mut Rest<'_>, word: &mut Vec<u8>) -> Option<()> {
     }
 }
 
-/// `…"`
-fn in_double_quotes(rest: &mut Rest<'_>, word: &mut Vec<u8>) -> Option<()> {
+/// Parses the rest of a double-quoted string, and appends its content to `word`. Returns `None` if
+/// the closing quote is missing.
+fn parse_double_quoted(rest: &mut RemainingBytes<'_>, word: &mut Vec<u8>) -> Option<()> {
     loop {
         match *rest.next()? {
             b'"' => return Some(()),
@@ -192,8 +209,9 @@ fn in_double_quotes(rest: &mut Rest<'_>, word: &mut Vec<u8>) -> Option<()> {
     }
 }
 
-/// The rest of `$'…'`, with the escapes that [`spelt_out`] writes.
-fn escapes(rest: &mut Rest<'_>, word: &mut Vec<u8>) -> Option<()> {
+/// Parses the rest of a `$'…'` string, and appends its content to `word`. Only the escapes that
+/// [`quote_with_escapes`] writes are supported.
+fn parse_dollar_quoted(rest: &mut RemainingBytes<'_>, word: &mut Vec<u8>) -> Option<()> {
     loop {
         match *rest.next()? {
             b'\'' => return Some(()),
@@ -219,13 +237,14 @@ mod tests {
 
     use super::*;
 
-    fn bytes(words: &[&[u8]]) -> Vec<OsString> {
+    fn os_strings(words: &[&[u8]]) -> Vec<OsString> {
         words.iter().map(|word| OsString::from_vec(word.to_vec())).collect()
     }
 
     #[test]
     fn what_cannot_be_seen_is_spelt_out() {
-        let words = bytes(&[b"a b", b"it's", b"", b"two\nlines", b"\xff1", b"\x1b[31m", b"x ::y"]);
+        let words =
+            os_strings(&[b"a b", b"it's", b"", b"two\nlines", b"\xff1", b"\x1b[31m", b"x ::y"]);
         let line = line(&words);
         assert_eq!(line, r#"'a b' "it's" '' $'two\nlines' $'\3771' $'\033[31m' $'x :\072y'"#);
         assert_eq!(self::words(&line), Some(words));
@@ -233,28 +252,28 @@ mod tests {
 
     #[test]
     fn elsewhere_there_are_no_paths() {
-        let here = "/opt/grader replay -S '/home/a b' --toolkit /opt/kit --config $'/x\\n' --test \
-                    part2/x --seed 7 --clock sim --rpc-limit 9";
-        let line = elsewhere(here);
+        let local_line = "/opt/grader replay -S '/home/a b' --toolkit /opt/kit --config $'/x\\n' \
+                    --test part2/x --seed 7 --clock sim --rpc-limit 9";
+        let line = elsewhere(local_line);
         assert_eq!(line, "grader replay --test part2/x --seed 7 --clock sim --rpc-limit 9");
         assert_eq!(elsewhere("no 'line"), "no 'line");
     }
 
     #[test]
     fn what_is_no_line_has_no_words() {
-        for wrong in ["'", "\"", "$'", "$'\\", "$'\\z'", "$'\\9'", "$'\\777'", "\\"] {
-            assert_eq!(words(wrong), None, "{wrong}");
+        for malformed in ["'", "\"", "$'", "$'\\", "$'\\z'", "$'\\9'", "$'\\777'", "\\"] {
+            assert_eq!(words(malformed), None, "{malformed}");
         }
         assert_eq!(words(" "), Some(Vec::new()));
     }
 
-    /// The words of a line, as `bash` reads them.
-    fn as_bash_reads(line: &str) -> Vec<OsString> {
+    /// Runs `bash` to split `line` into words.
+    fn split_with_bash(line: &str) -> Vec<OsString> {
         let script = format!("printf '%s\\0' {line}");
         let shell = std::process::Command::new("bash").arg("-c").arg(script).output();
-        let printed = shell.expect("a shell").stdout;
-        let words: Vec<&[u8]> = printed.split(|byte| *byte == 0).collect();
-        bytes(&words[..words.len() - 1])
+        let stdout = shell.expect("a shell").stdout;
+        let words: Vec<&[u8]> = stdout.split(|byte| *byte == 0).collect();
+        os_strings(&words[..words.len() - 1])
     }
 
     proptest! {
@@ -283,7 +302,7 @@ mod tests {
             words in prop::collection::vec("[ -~\n\u{e9}\u{202e}]{0,8}", 1..4)
         ) {
             let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();
-            prop_assert_eq!(as_bash_reads(&line(&words)), words);
+            prop_assert_eq!(split_with_bash(&line(&words)), words);
         }
     }
 }

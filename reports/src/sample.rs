@@ -1,12 +1,13 @@
-//! Minimum, median and maximum of many runs, in bounded memory and whatever their order.
+//! Computes the minimum, median and maximum of the measurements of many runs. Memory use is
+//! bounded, and the result does not depend on the order of the runs.
 //!
-//! Minima, maxima and sums are exact. Medians are taken of the runs kept: all of them up to
-//! [`SAMPLE_CAP`], beyond that a fair sample of so many: those whose iterations have the least
-//! hash. Every run is as likely to be kept as any other, and which ones are does not depend on the
-//! order in which they ended.
+//! Minima, maxima and sums are exact. Medians are computed from a sample of at most [`SAMPLE_CAP`]
+//! runs. If there are more runs, the sample contains the runs whose iteration numbers have the
+//! lowest hashes. Every run is therefore equally likely to be sampled, regardless of when it
+//! finished.
 //!
-//! Figures are whole numbers throughout (microseconds for times), so that sums do not depend on
-//! order either.
+//! All measurements are integers (microseconds for times), so that sums do not depend on the order
+//! either.
 
 use std::collections::BTreeMap;
 
@@ -15,31 +16,31 @@ use protocol::Clock;
 use crate::model::{SampledRun, Seed, Spread};
 use crate::outcome::RunOutcome;
 
-/// Most runs of a test that are kept one by one.
+/// Maximum number of runs of one test that are stored individually.
 pub const SAMPLE_CAP: usize = 1_000;
 
-/// A figure that is measured of each run, as a column of [`Sample`].
+/// A metric that is measured for each run. Each metric is a column of a [`Sample`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
-    /// Microseconds on the clock in use.
+    /// Duration of the run in microseconds, on the run's clock (simulated or real).
     Virtual,
-    /// Microseconds on the simulated clock; none of a run on the real one.
+    /// Simulated time of the run in microseconds. A run on the real clock has no value.
     Simulated,
-    /// Wall microseconds.
+    /// Wall-clock time of the run in microseconds.
     Wall,
-    /// CPU microseconds.
+    /// CPU time of the run in microseconds.
     Cpu,
-    /// RPCs sent.
+    /// Number of RPCs that were sent.
     Rpcs,
-    /// Bytes, encoded.
+    /// Total size in bytes of the encoded RPC requests and delivered replies.
     Bytes,
-    /// Log entries committed.
+    /// Number of log entries that were committed.
     Commits,
 }
 
 impl Column {
-    /// The time of runs that are meant to be on `clock`.
-    pub(crate) fn time_on(clock: Clock) -> Self {
+    /// Returns the column that contains the duration of runs that are configured to use `clock`.
+    pub(crate) fn for_clock(clock: Clock) -> Self {
         match clock {
             Clock::Sim => Self::Simulated,
             Clock::Real => Self::Virtual,
@@ -47,173 +48,190 @@ impl Column {
     }
 }
 
-const COLUMNS: usize = 7;
+const COLUMN_COUNT: usize = 7;
 
-/// One run that is kept.
+/// The result and the measurements of one run in the sample.
 #[derive(Clone, Debug)]
-struct KeptRun {
+struct StoredRun {
     iteration: u64,
     seed: Seed,
     passed: bool,
-    /// Arrival number of its failure's group.
+    /// Index of the run's failure group, in the order in which the groups were created.
     group: Option<usize>,
-    figures: [Option<u64>; COLUMNS],
+    measurements: [Option<u64>; COLUMN_COUNT],
 }
 
-/// Exact extremes and sum of a column.
+/// The exact minimum, maximum and sum of one metric over all runs.
 #[derive(Clone, Copy, Debug)]
-struct Extremes {
+struct MetricStats {
     min: u64,
     max: u64,
     sum: u128,
 }
 
-/// The figures of a test's runs.
+/// The measurements of a test's runs, stored as exact statistics and a bounded sample of individual
+/// runs.
 #[derive(Clone, Debug, Default)]
 pub struct Sample {
-    extremes: [Option<Extremes>; COLUMNS],
-    /// By the hash of the iteration, at most [`SAMPLE_CAP`].
-    kept: BTreeMap<u64, KeptRun>,
+    stats: [Option<MetricStats>; COLUMN_COUNT],
+    /// The sampled runs, keyed by the hash of their iteration number. Contains at most
+    /// [`SAMPLE_CAP`] runs.
+    runs: BTreeMap<u64, StoredRun>,
 }
 
 impl Sample {
-    /// Takes in a run; `group` is the arrival number of its failure's group.
+    /// Adds a finished run. `group` is the index of the run's failure group, in the order in which
+    /// the groups were created.
     pub fn add(&mut self, outcome: &RunOutcome, passed: bool, group: Option<usize>) {
-        let figures = figures(outcome);
-        for (extremes, figure) in self.extremes.iter_mut().zip(figures) {
-            if let Some(figure) = figure {
-                *extremes = Some(Extremes::with(*extremes, figure));
+        let measurements = run_measurements(outcome);
+        for (stats, value) in self.stats.iter_mut().zip(measurements) {
+            if let Some(value) = value {
+                *stats = Some(MetricStats::with_value(*stats, value));
             }
         }
         let (iteration, seed) = (outcome.iteration, Seed(outcome.seed));
-        self.kept.insert(mix(iteration), KeptRun { iteration, seed, passed, group, figures });
-        if self.kept.len() > SAMPLE_CAP {
-            self.kept.pop_last();
+        self.runs.insert(
+            hash_iteration(iteration),
+            StoredRun { iteration, seed, passed, group, measurements },
+        );
+        if self.runs.len() > SAMPLE_CAP {
+            self.runs.pop_last();
         }
     }
 
-    /// Spread of a column that counts; `None` where no run has a figure.
+    /// Returns the minimum, median and maximum of `column` as integers. Returns `None` if no run
+    /// has a value in that column.
     pub fn counts(&self, column: Column) -> Option<Spread<u64>> {
-        let extremes = self.extremes[column as usize]?;
-        Some(extremes.spread(self.kept.values().filter_map(|run| run.figures[column as usize])))
+        let stats = self.stats[column as usize]?;
+        Some(stats.spread(self.runs.values().filter_map(|run| run.measurements[column as usize])))
     }
 
-    /// Spread of a column of times, in seconds.
+    /// Returns the minimum, median and maximum of a time column, in seconds.
     pub fn seconds(&self, column: Column) -> Option<Spread<f64>> {
-        self.counts(column).map(in_seconds)
+        self.counts(column).map(spread_in_seconds)
     }
 
-    /// Sum of a column over all runs.
+    /// Returns the sum of `column` over all runs.
     pub fn sum(&self, column: Column) -> u128 {
-        self.extremes[column as usize].map_or(0, |extremes| extremes.sum)
+        self.stats[column as usize].map_or(0, |stats| stats.sum)
     }
 
-    /// The runs kept, in the order of their iterations; `places` gives the index of a failure by
-    /// its arrival number, and `time` is the column of their virtual seconds.
-    pub fn listed(&self, places: &[usize], time: Column) -> Vec<SampledRun> {
+    /// Returns the sampled runs, ordered by iteration.
+    ///
+    /// `positions` maps the creation index of each failure group to its position in the report.
+    /// `time` selects the column that is reported as `virtual_s`.
+    pub fn listed(&self, positions: &[usize], time: Column) -> Vec<SampledRun> {
         let mut runs: Vec<SampledRun> =
-            self.kept.values().map(|run| run.listed(places, time)).collect();
+            self.runs.values().map(|run| run.to_report(positions, time)).collect();
         runs.sort_unstable_by_key(|run| run.iteration);
         runs
     }
 }
 
-impl KeptRun {
-    fn listed(&self, places: &[usize], time: Column) -> SampledRun {
-        let figure = |column: Column| self.figures[column as usize];
+impl StoredRun {
+    fn to_report(&self, positions: &[usize], time: Column) -> SampledRun {
+        let value = |column: Column| self.measurements[column as usize];
         SampledRun {
             iteration: self.iteration,
             seed: self.seed,
             passed: self.passed,
-            failure: self.group.map(|group| places[group]),
-            virtual_s: figure(time).map(seconds),
-            wall_s: figure(Column::Wall).map_or(0.0, seconds),
-            cpu_s: figure(Column::Cpu).map(seconds),
-            rpcs: figure(Column::Rpcs),
-            bytes: figure(Column::Bytes),
-            commits: figure(Column::Commits),
+            failure: self.group.map(|group| positions[group]),
+            virtual_s: value(time).map(micros_to_seconds),
+            wall_s: value(Column::Wall).map_or(0.0, micros_to_seconds),
+            cpu_s: value(Column::Cpu).map(micros_to_seconds),
+            rpcs: value(Column::Rpcs),
+            bytes: value(Column::Bytes),
+            commits: value(Column::Commits),
         }
     }
 }
 
-impl Extremes {
-    fn with(so_far: Option<Self>, figure: u64) -> Self {
-        let Self { min, max, sum } = so_far.unwrap_or(Self { min: figure, max: figure, sum: 0 });
-        Self { min: min.min(figure), max: max.max(figure), sum: sum + u128::from(figure) }
+impl MetricStats {
+    fn with_value(so_far: Option<Self>, value: u64) -> Self {
+        let Self { min, max, sum } = so_far.unwrap_or(Self { min: value, max: value, sum: 0 });
+        Self { min: min.min(value), max: max.max(value), sum: sum + u128::from(value) }
     }
 
-    /// With the median of the figures that were kept.
-    fn spread(self, kept: impl Iterator<Item = u64>) -> Spread<u64> {
+    /// Returns the exact minimum and maximum, together with the median of the `sampled` values.
+    fn spread(self, sampled: impl Iterator<Item = u64>) -> Spread<u64> {
         let Self { min, max, .. } = self;
-        let mut figures: Vec<u64> = kept.collect();
-        if figures.is_empty() {
-            // So few runs have a figure that none was kept: better their middle than nothing.
+        let mut values: Vec<u64> = sampled.collect();
+        if values.is_empty() {
+            // So few runs have this metric that none of them is in the sample. Use the midpoint of
+            // the range as an estimate of the median.
             return Spread { min, median: u64::midpoint(min, max), max };
         }
-        let middle = (figures.len() - 1) / 2;
-        let (_, &mut median, _) = figures.select_nth_unstable(middle);
+        let middle = (values.len() - 1) / 2;
+        let (_, &mut median, _) = values.select_nth_unstable(middle);
         Spread { min, median, max }
     }
 }
 
-/// One figure of each iteration.
+/// Collects one measurement per iteration, as exact statistics and a bounded sample.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Series {
-    extremes: Option<Extremes>,
-    /// By the hash of the iteration, at most [`SAMPLE_CAP`].
-    kept: BTreeMap<u64, u64>,
+    stats: Option<MetricStats>,
+    /// The sampled values, keyed by the hash of their iteration number. Contains at most
+    /// [`SAMPLE_CAP`] values.
+    values: BTreeMap<u64, u64>,
 }
 
 impl Series {
-    /// Takes in the figure of an iteration.
-    pub(crate) fn add(&mut self, iteration: u64, figure: u64) {
-        self.extremes = Some(Extremes::with(self.extremes, figure));
-        self.kept.insert(mix(iteration), figure);
-        if self.kept.len() > SAMPLE_CAP {
-            self.kept.pop_last();
+    /// Adds the measured value of one iteration.
+    pub(crate) fn add(&mut self, iteration: u64, value: u64) {
+        self.stats = Some(MetricStats::with_value(self.stats, value));
+        self.values.insert(hash_iteration(iteration), value);
+        if self.values.len() > SAMPLE_CAP {
+            self.values.pop_last();
         }
     }
 
-    /// The spread; `None` of no figure.
+    /// Returns the minimum, median and maximum of the values, or `None` if no value was added.
     pub(crate) fn spread(&self) -> Option<Spread<u64>> {
-        self.extremes.map(|extremes| extremes.spread(self.kept.values().copied()))
+        self.stats.map(|stats| stats.spread(self.values.values().copied()))
     }
 }
 
-/// The run's figures, by [`Column`].
-fn figures(outcome: &RunOutcome) -> [Option<u64>; COLUMNS] {
+/// Returns the measurements of a run, indexed by [`Column`].
+fn run_measurements(outcome: &RunOutcome) -> [Option<u64>; COLUMN_COUNT] {
     let record = outcome.record.as_ref();
     let traffic = record.map(|record| record.figures().traffic());
     let [rpcs, bytes, commits] = traffic.unwrap_or_default();
     [
-        record.map(|record| micros(record.virtual_s)),
-        record.filter(|record| record.clock == Clock::Sim).map(|record| micros(record.virtual_s)),
-        Some(micros(outcome.wall_s)),
-        outcome.cpu_s.or(record.map(|record| record.cpu_s)).map(micros),
+        record.map(|record| seconds_to_micros(record.virtual_s)),
+        record
+            .filter(|record| record.clock == Clock::Sim)
+            .map(|record| seconds_to_micros(record.virtual_s)),
+        Some(seconds_to_micros(outcome.wall_s)),
+        outcome.cpu_s.or(record.map(|record| record.cpu_s)).map(seconds_to_micros),
         rpcs,
         bytes,
         commits,
     ]
 }
 
-/// Whole microseconds; what is no duration (negative, `NaN`) is none.
-pub(crate) fn micros(seconds: f64) -> u64 {
+/// Converts seconds to whole microseconds. Negative values and `NaN` become 0.
+pub(crate) fn seconds_to_micros(seconds: f64) -> u64 {
     (seconds * 1e6).round() as u64
 }
 
-/// Seconds from microseconds.
-pub(crate) fn seconds(micros: u64) -> f64 {
+/// Converts microseconds to seconds.
+pub(crate) fn micros_to_seconds(micros: u64) -> f64 {
     micros as f64 / 1e6
 }
 
-/// A spread of microseconds in seconds.
-pub(crate) fn in_seconds(spread: Spread<u64>) -> Spread<f64> {
+/// Converts the minimum, median and maximum from microseconds to seconds.
+pub(crate) fn spread_in_seconds(spread: Spread<u64>) -> Spread<f64> {
     let Spread { min, median, max } = spread;
-    Spread { min: seconds(min), median: seconds(median), max: seconds(max) }
+    Spread {
+        min: micros_to_seconds(min),
+        median: micros_to_seconds(median),
+        max: micros_to_seconds(max),
+    }
 }
 
-/// Scatters iterations over all 64 bits, one to one (the finaliser of `SplitMix64`).
-fn mix(iteration: u64) -> u64 {
+/// Hashes an iteration number to 64 bits without collisions, using the finalizer of `SplitMix64`.
+fn hash_iteration(iteration: u64) -> u64 {
     let mut z = iteration.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

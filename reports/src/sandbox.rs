@@ -1,4 +1,4 @@
-//! How far the runs were confined.
+//! Describes the sandbox protections that applied to the runs.
 
 use std::fmt::Display;
 
@@ -7,51 +7,51 @@ use serde::{Deserialize, Serialize};
 
 use crate::units::plural;
 
-/// How far the runs were confined.
+/// The sandbox mode and the protections that applied to the runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Sandbox {
-    /// The mode that was asked for: `require`, `auto` or `off`.
+    /// The requested sandbox mode, which is `require`, `auto` or `off`.
     #[cfg_attr(test, schemars(extend("enum" = ["require", "auto", "off"])))]
     pub mode: String,
-    /// Whether each server had a process of its own: in all runs (`full`), in no run (`none`), or
-    /// in each test's first (`auto`). It is `None` in a report of an earlier version, and where
-    /// there is no choice.
+    /// The runs in which each server had a separate process. The value is `full` for all runs,
+    /// `none` for no run, and `auto` for the first run of each test. `None` in reports of earlier
+    /// versions, and if the isolation cannot be chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Option<crate::schema::Names<Isolation>>"))]
     pub isolation: Option<Isolation>,
-    /// Each protection, in force or not.
+    /// All sandbox protections, including the inactive protections.
     pub protections: Vec<Protection>,
 }
 
-/// One protection.
+/// One protection of the sandbox, and whether it was active.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Protection {
-    /// Name of the protection, which says what it protects: `network`.
+    /// Name of the protection, which identifies the protected resource. An example is `network`.
     pub name: String,
-    /// Whether it was in force.
+    /// Whether the protection was active.
     pub in_force: bool,
-    /// By what it was enforced; none where it was not in force.
+    /// The mechanism that enforced the protection. `None` if the protection was not active.
     pub by: Option<String>,
-    /// Why it was not in force; none where it was.
+    /// The reason why the protection was not active. `None` if the protection was active.
     pub why_not: Option<String>,
 }
 
 impl Sandbox {
-    /// The protections that were not in force.
+    /// Returns the protections that were not active.
     pub fn missing(&self) -> impl Iterator<Item = &Protection> {
         self.protections.iter().filter(|protection| !protection.in_force)
     }
 
-    /// Whether all of them were.
+    /// Returns whether the sandbox was enabled and all its protections were active.
     pub fn is_whole(&self) -> bool {
         self.mode != "off" && self.missing().next().is_none()
     }
 
-    /// In a line: `confined: 8 protections, all in force`.
+    /// Describes the sandbox in one line, such as `confined: 8 protections, all in force`.
     pub fn words(&self) -> String {
-        let missing: Vec<String> = self.missing().map(Protection::absence).collect();
+        let missing: Vec<String> = self.missing().map(Protection::describe_absence).collect();
         let protections = plural(self.protections.len() as u64, "protection");
         let confined = match missing[..] {
             _ if self.mode == "off" => {
@@ -61,29 +61,32 @@ impl Sandbox {
             [] => format!("confined: {protections}, all in force"),
             _ => format!("confined only in part: {}", missing.join("; ")),
         };
-        self.isolation.map_or(confined.clone(), |it| format!("{confined}; runs {}", it.words()))
+        self.isolation.map_or(confined.clone(), |mode| format!("{confined}; runs {}", mode.words()))
     }
 
-    /// A remark on runs whose passes a submission could have forged.
+    /// Returns a remark if servers shared a process in some runs, which would allow a submission to
+    /// forge a pass. Returns `None` if the isolation was full or is not recorded.
     pub fn shared_process(&self) -> Option<String> {
-        let isolation = self.isolation.filter(|it| *it != Isolation::Full)?;
+        let isolation = self.isolation.filter(|mode| *mode != Isolation::Full)?;
         Some(format!("runs were made {}; a grade needs --isolation full", isolation.words()))
     }
 }
 
 impl Protection {
-    /// The protection `name`, enforced by something, or not in force for a reason.
-    pub fn new(name: impl Into<String>, standing: Result<String, impl Display>) -> Self {
-        let (by, why_not) = match standing {
+    /// Creates the protection `name`. `status` contains either the mechanism that enforces the
+    /// protection, or the reason why it is not active.
+    pub fn new(name: impl Into<String>, status: Result<String, impl Display>) -> Self {
+        let (by, why_not) = match status {
             Ok(by) => (Some(by), None),
-            Err(why) => (None, Some(why.to_string())),
+            Err(reason) => (None, Some(reason.to_string())),
         };
         Self { name: name.into(), in_force: by.is_some(), by, why_not }
     }
 
-    /// `no network (why not)`.
-    fn absence(&self) -> String {
-        let why = self.why_not.as_ref().map_or_else(String::new, |why| format!(" ({why})"));
-        format!("no {}{why}", self.name)
+    /// Describes an inactive protection in the form `no network (reason)`.
+    fn describe_absence(&self) -> String {
+        let reason =
+            self.why_not.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
+        format!("no {}{reason}", self.name)
     }
 }

@@ -1,9 +1,10 @@
-//! Derives the schemas of our formats from the types, and compares them with the files in
-//! `reports/schema`. `SNAPSHOTS=overwrite` rewrites the files. Only tests compile `schemars`.
+//! Derives the JSON schemas of the report formats from the Rust types, and compares them with the
+//! files in `reports/schema`. Set `SNAPSHOTS=overwrite` to rewrite the files. `schemars` is
+//! compiled only for tests.
 //!
-//! A schema describes what any release has written. So a field with `#[serde(default)]` is
-//! optional, unless `schemars(!default)` says that every release wrote it. Doc comments become
-//! descriptions.
+//! A schema must accept the files of every release. A field with `#[serde(default)]` is therefore
+//! optional, unless `schemars(!default)` declares that every release wrote the field. Doc comments
+//! become the descriptions in the schema.
 
 mod remote;
 
@@ -19,48 +20,49 @@ use snapbox::{Data, assert_data_eq};
 pub(crate) use self::remote::{Failure, Limits, Names, Policy};
 use crate::{audit, class, compare, exploration, model};
 
-/// Pattern of a rule for flaky tests.
-pub(crate) const FLAKY: &str = "^(all-or-nothing|proportional|at-least [1-9][0-9]*)$";
+/// Regular expression for the serialized form of the scoring rule for flaky tests.
+pub(crate) const FLAKY_RULE_PATTERN: &str = "^(all-or-nothing|proportional|at-least [1-9][0-9]*)$";
 
-/// Pattern of a time in UTC, to the second.
-pub(crate) const UTC_SECOND: &str = r"^-?\d{4,6}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$";
+/// Regular expression for a UTC timestamp with a precision of one second.
+pub(crate) const UTC_TIMESTAMP_PATTERN: &str = r"^-?\d{4,6}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$";
 
-/// Description of the field `schema`, which every format has.
-const VERSION: &str = "Name and version of this schema. Within a version fields may be added, so a \
-                       reader should ignore those that it does not know. None is removed, renamed \
-                       or changes its meaning.";
+/// Description of the `schema` field, which every JSON format contains.
+const SCHEMA_FIELD_DESCRIPTION: &str = "Name and version of this schema. Within a version fields \
+                       may be added, so a reader should ignore those that it does not know. None \
+                       is removed, renamed or changes its meaning.";
 
 #[test]
 fn the_files_follow_from_the_types() {
-    check::<model::Report>(&model::schema_id());
-    check::<class::Class>(class::SCHEMA);
-    check::<audit::Audit>(audit::SCHEMA);
-    check::<exploration::Exploration>(exploration::SCHEMA);
-    check::<compare::Comparison>(compare::SCHEMA);
-    check::<class::compare::Classes>(class::compare::SCHEMA);
+    assert_matches_file::<model::Report>(&model::schema_id());
+    assert_matches_file::<class::Class>(class::SCHEMA);
+    assert_matches_file::<audit::Audit>(audit::SCHEMA);
+    assert_matches_file::<exploration::Exploration>(exploration::SCHEMA);
+    assert_matches_file::<compare::Comparison>(compare::SCHEMA);
+    assert_matches_file::<class::compare::Classes>(class::compare::SCHEMA);
 }
 
-/// Compares the schema of `T` with the file of the format `id`, such as `lab-report/1`.
-fn check<T: JsonSchema>(id: &str) {
+/// Asserts that the schema derived from `T` equals the stored schema file of the format `id`, such
+/// as `lab-report/1`.
+fn assert_matches_file<T: JsonSchema>(id: &str) {
     let name = format!("{}.schema.json", id.trim_start_matches("lab-").replace('/', "-"));
     let mut schema = SchemaSettings::draft2020_12()
         .for_serialize()
         .with_transform(RecursiveTransform(constrain_fields))
         .with_transform(RecursiveTransform(constrain_number))
-        .with_transform(RecursiveTransform(reword))
+        .with_transform(RecursiveTransform(rewrite_description))
         .into_generator()
         .into_root_schema_for::<T>();
     schema.insert("$id".to_owned(), json!(name));
     schema.insert("title".to_owned(), json!(id));
     *schema.pointer_mut("/properties/schema").unwrap() =
-        json!({ "description": VERSION, "const": id });
+        json!({ "description": SCHEMA_FIELD_DESCRIPTION, "const": id });
 
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("schema").join(name);
     let derived = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     assert_data_eq!(derived, Data::read_from(&file, Some(DataFormat::Text)).raw());
 }
 
-/// Forbids unknown fields, and makes those with a default optional.
+/// Changes `schema` to forbid unknown fields, and to make fields with a default value optional.
 fn constrain_fields(schema: &mut Schema) {
     let always_written = schema.get("required").and_then(Value::as_array).cloned();
     let mut required = always_written.unwrap_or_default();
@@ -76,7 +78,8 @@ fn constrain_fields(schema: &mut Schema) {
     schema.insert("additionalProperties".to_owned(), json!(false));
 }
 
-/// Corrects the schema of a field that is left out when it is `None`.
+/// Removes `null` from the allowed types of a field that is omitted when it is `None`, and updates
+/// the field's description to match.
 fn forbid_null(field: &mut Value) {
     for key in ["type", "anyOf"] {
         if let Some(Value::Array(choices)) = field.get_mut(key) {
@@ -88,7 +91,8 @@ fn forbid_null(field: &mut Value) {
     }
 }
 
-/// Forbids negative numbers, and drops formats such as `uint64`, which are not in the standard.
+/// Changes `schema` to forbid negative numbers. Also removes formats such as `uint64`, which are
+/// not part of the JSON Schema standard.
 fn constrain_number(schema: &mut Schema) {
     let format = schema.get("format").and_then(Value::as_str);
     if format.is_some_and(|format| format == "double" || format.starts_with("uint")) {
@@ -97,8 +101,9 @@ fn constrain_number(schema: &mut Schema) {
     }
 }
 
-/// Turns a doc comment into one line for a reader of JSON.
-fn reword(schema: &mut Schema) {
+/// Converts a description from a Rust doc comment to a single line for JSON users. Replaces `None`
+/// with `null`, and removes the brackets of links.
+fn rewrite_description(schema: &mut Schema) {
     if let Some(Value::String(text)) = schema.get_mut("description") {
         let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
         *text = line.replace("`None`", "`null`").replace("[`", "`").replace("`]", "`");

@@ -1,4 +1,4 @@
-//! From the runs of tests to points, and what is said of them.
+//! Computes points from the results of tests, and explains the points in words.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,17 +13,18 @@ use crate::units::{count, plural};
 use crate::unobserved::Unobserved;
 use crate::verdict::TestVerdict;
 
-/// Rule for the points of a test that passed in some of its runs only.
+/// The rule that decides how many points a flaky test earns. A test is flaky if it passed in only
+/// some of its runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[cfg_attr(test, schemars(with = "String", extend("pattern" = crate::schema::FLAKY)))]
+#[cfg_attr(test, schemars(with = "String", extend("pattern" = crate::schema::FLAKY_RULE_PATTERN)))]
 pub enum Flaky {
-    /// Nothing: a test passes in all of its runs, or not.
+    /// A test earns points only if all its runs passed.
     #[default]
     AllOrNothing,
-    /// The part of its runs that passed.
+    /// A test earns points in proportion to the runs that passed.
     Proportional,
-    /// All of its points where at least so many runs passed, else nothing.
+    /// A test earns all its points if at least this many runs passed, and otherwise no points.
     AtLeast(u64),
 }
 
@@ -37,7 +38,7 @@ impl fmt::Display for Flaky {
     }
 }
 
-/// A text that names no rule for flaky tests.
+/// The error for a string that is not a valid scoring rule for flaky tests.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("expected `all-or-nothing`, `proportional` or `at-least N` (runs), not {0:?}")]
 pub struct UnknownRule(String);
@@ -69,40 +70,43 @@ impl<'de> Deserialize<'de> for Flaky {
     }
 }
 
-/// How points are given.
+/// The scoring rules that convert test results to points.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Scheme {
-    /// Rule for the points of flaky tests.
+    /// The rule that decides how many points a flaky test earns.
     pub flaky: Flaky,
-    /// Rule for the points of tests with properties that the submission left unobserved.
+    /// The scoring rule for tests in which a property could not be observed because of the
+    /// submission's design.
     pub unobserved: Unobserved,
-    /// Points of a suite, by id, shared among its tests by their weights. Without an entry a test
-    /// has its own weight in points.
+    /// Total points of each suite, keyed by suite ID. The points are divided among the suite's
+    /// tests by weight. In a suite without an entry, each test is worth its weight.
     pub suites: BTreeMap<String, f64>,
-    /// Points of a test, by full id; these come first.
+    /// Points of individual tests, keyed by full test ID. An entry here overrides the points from
+    /// `suites`.
     pub tests: BTreeMap<String, f64>,
 }
 
-/// Points that were reached, of those that there were.
+/// The points earned and the maximum possible points.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Score {
-    /// Points reached.
+    /// The points that were earned.
     pub points: f64,
-    /// Points that there are.
+    /// The maximum possible points.
     pub of: f64,
 }
 
 impl Score {
-    /// None, of `of`.
-    pub fn none_of(of: f64) -> Self {
-        Self { points: 0.0, of }
+    /// Returns a score of zero points out of `max_points`.
+    pub fn none_of(max_points: f64) -> Self {
+        Self { points: 0.0, of: max_points }
     }
 
-    /// Rounded to hundredths, as scores are published.
+    /// Returns the score rounded to two decimal places, which is the precision of published scores.
     #[must_use]
     pub fn rounded(self) -> Self {
-        // A sum of thirds may be a hair less than the half that is rounded up.
+        // Add a small epsilon, because a floating-point sum can fall just below a value that should
+        // be rounded up.
         let round = |points: f64| (points * 100.0 + 1e-6).round() / 100.0;
         Self { points: round(self.points), of: round(self.of) }
     }
@@ -117,31 +121,31 @@ impl std::iter::Sum for Score {
     }
 }
 
-/// The points of a report, and by which rule they are given.
+/// The total score of a report, and the scoring rule that was used.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Marks {
-    /// The points that its tests give.
+    /// The total points that the tests awarded, before any adjustment by the course.
     #[serde(flatten)]
     pub score: Score,
-    /// Rule for the points of flaky tests.
+    /// The rule that decides how many points a flaky test earns.
     pub flaky: Flaky,
-    /// Whether tests give points that are not in the report.
+    /// Whether further points come from tests that this report does not show.
     pub partial: bool,
-    /// The points after changes by the course, if it made any.
+    /// The course's adjustment of the points, if the course made one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adjusted: Option<Adjusted>,
 }
 
-/// The points after a course changed those that tests gave: fewer for late submissions, others by
-/// hand.
+/// An adjustment that the course applied to the points from the tests, such as a late penalty or a
+/// manual grade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Adjusted {
-    /// The points that count; none where the reader is not to know the sum.
+    /// The final points after the adjustment. `None` if the total is hidden from the reader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub points: Option<f64>,
-    /// Reason for the change, in one line.
+    /// One-line reason for the adjustment.
     pub why: String,
 }
 
@@ -155,13 +159,14 @@ impl fmt::Display for Adjusted {
 }
 
 impl Scheme {
-    /// Writes points into the report, and into each of its tests.
+    /// Computes the score of each test and the total score, and stores them in `report`.
     pub fn mark(&self, report: &mut Report) {
         let counts = SuiteCounts::of(report);
         for (suite, counts) in report.suites.iter_mut().zip(&counts) {
-            for (test, counts_of_test) in suite.tests.iter_mut().zip(&counts.tests) {
-                // Not rounded, since readers add up those that they see.
-                test.score = Some(self.test(counts, counts_of_test));
+            for (test, test_counts) in suite.tests.iter_mut().zip(&counts.tests) {
+                // Do not round the score of a test, because programs that read the report add up
+                // these scores.
+                test.score = Some(self.test(counts, test_counts));
             }
         }
         let score = self.score(&counts).rounded();
@@ -169,42 +174,44 @@ impl Scheme {
         report.score = Some(Marks { score, flaky, partial: false, adjusted: None });
     }
 
-    /// Why tests that pass give fewer points than that promises; often nothing.
+    /// Returns messages that explain why passed tests did not earn their full points. The list is
+    /// usually empty.
     pub fn unearned(&self, suites: &[SuiteCounts]) -> Vec<String> {
         let scored = suites.iter().flat_map(|suite| {
             suite.tests.iter().map(|test| (test.clone(), self.test(suite, test).rounded()))
         });
-        unearned(&scored.collect::<Vec<_>>())
+        explain_passed_tests(&scored.collect::<Vec<_>>())
     }
 
-    /// The score of a submission.
+    /// Computes the total score of a submission over all `suites`.
     pub fn score(&self, suites: &[SuiteCounts]) -> Score {
         suites.iter().map(|suite| self.suite(suite)).sum()
     }
 
-    /// The score of one suite.
+    /// Computes the score of one suite.
     pub fn suite(&self, suite: &SuiteCounts) -> Score {
         suite.tests.iter().map(|test| self.test(suite, test)).sum()
     }
 
-    /// The score of one test of `suite`.
+    /// Computes the score of one test of `suite`.
     pub fn test(&self, suite: &SuiteCounts, test: &TestCounts) -> Score {
-        let of = self.points(suite, test);
+        let max_points = self.max_points(suite, test);
         if test.unobserved && self.unobserved == Unobserved::Withhold {
-            return Score::none_of(of);
+            return Score::none_of(max_points);
         }
-        Score { points: of * self.flaky.credit(test), of }
+        Score { points: max_points * self.flaky.earned_fraction(test), of: max_points }
     }
 
-    /// The points that the test is worth.
-    fn points(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
+    /// Returns the maximum points that `test` can earn.
+    fn max_points(&self, suite: &SuiteCounts, test: &TestCounts) -> f64 {
         if let Some(points) = self.tests.get(&test.test) {
             return *points;
         }
         let Some(points) = self.suites.get(&suite.suite) else { return f64::from(test.weight) };
         let others = suite.tests.iter().filter(|test| !self.tests.contains_key(&test.test));
         let weights: u32 = others.map(|test| test.weight).sum();
-        // In Go, the exploration is a suite's only test, and has no weight.
+        // Give all the suite's points to an exploration that is the suite's only test. In labs in
+        // Go, this test has no weight.
         if let [_] = suite.tests[..]
             && suite.suite == "explore"
         {
@@ -215,24 +222,25 @@ impl Scheme {
 }
 
 impl Flaky {
-    /// The part of its points that the test gets, from 0 to 1. Runs that were planned and not made
-    /// count as failed, and runs in which the toolkit failed as neither. Of fewer planned runs than
-    /// a rule asks for, all must pass.
-    fn credit(self, test: &TestCounts) -> f64 {
-        let counted = test.planned.saturating_sub(test.errors);
-        let all = test.verdict == TestVerdict::Pass && test.passed() >= counted;
+    /// Returns the fraction of its points that `test` earns, from 0 to 1.
+    ///
+    /// Planned runs that were not executed count as failed. Runs in which the toolkit failed are
+    /// ignored. If fewer runs were planned than `AtLeast` requires, all runs must pass.
+    fn earned_fraction(self, test: &TestCounts) -> f64 {
+        let graded_runs = test.planned.saturating_sub(test.errors);
+        let all_passed = test.verdict == TestVerdict::Pass && test.passed() >= graded_runs;
         match self {
             _ if test.passes_on_real_clock => 1.0,
-            _ if counted == 0 || test.runs == 0 || test.verdict == TestVerdict::Fail => 0.0,
-            _ if all => 1.0,
+            _ if graded_runs == 0 || test.runs == 0 || test.verdict == TestVerdict::Fail => 0.0,
+            _ if all_passed => 1.0,
             Self::AllOrNothing => 0.0,
-            Self::Proportional => test.passed() as f64 / counted as f64,
+            Self::Proportional => test.passed() as f64 / graded_runs as f64,
             Self::AtLeast(runs) => f64::from(u8::from(test.passed() >= runs.min(test.planned))),
         }
     }
 
-    /// The condition on which a flaky test gets its points, in words.
-    fn demand(self) -> String {
+    /// Describes the condition under which a flaky test earns its points.
+    fn describe_condition(self) -> String {
         match self {
             Self::AllOrNothing => "every run must pass".to_owned(),
             Self::Proportional => "points are in proportion to the runs that passed".to_owned(),
@@ -241,37 +249,39 @@ impl Flaky {
     }
 }
 
-/// The points of a report in words, the same wherever they are shown: how many, and why there are
-/// fewer than its verdicts promise. None where points are not given.
+/// Returns the lines that all output formats use to describe the score. They show the points, and
+/// explain why points are lower than the verdicts suggest. Returns no lines if the report has no
+/// score.
 pub fn story(report: &Report) -> Vec<String> {
-    let Some(Marks { score: Score { points, of }, flaky, partial, adjusted }) = &report.score
+    let Some(Marks { score: Score { points, of: max_points }, flaky, partial, adjusted }) =
+        &report.score
     else {
         return Vec::new();
     };
-    let rest = if *partial { " for the tests shown; others give points, too" } else { "" };
-    let mut lines = vec![format!("{points} of {of} points{rest}")];
+    let suffix = if *partial { " for the tests shown; others give points, too" } else { "" };
+    let mut lines = vec![format!("{points} of {max_points} points{suffix}")];
     lines.extend(adjusted.as_ref().map(Adjusted::to_string));
-    lines.extend(why(report, *flaky));
+    lines.extend(explain_lost_points(report, *flaky));
     lines
 }
 
-/// Reasons why tests give fewer points than their verdicts promise.
-fn why(report: &Report, flaky: Flaky) -> Vec<String> {
+/// Returns messages that explain why tests earned fewer points than their verdicts suggest.
+fn explain_lost_points(report: &Report, flaky: Flaky) -> Vec<String> {
     let scored = report.tests().filter_map(|test| Some((test.into(), test.score?)));
     let scored: Vec<(TestCounts, Score)> = scored.collect();
-    let mut lines = unearned(&scored);
-    let short = |(test, score): &&(TestCounts, Score)| {
+    let mut lines = explain_passed_tests(&scored);
+    let lost_points = |(test, score): &&(TestCounts, Score)| {
         test.verdict == TestVerdict::Flaky && score.points < score.of
     };
-    if let some @ 1.. = scored.iter().filter(short).count() as u64 {
-        let fewer =
+    if let n_tests @ 1.. = scored.iter().filter(lost_points).count() as u64 {
+        let effect =
             if flaky == Flaky::Proportional { "gave fewer points" } else { "gave no points" };
-        let tests = plural(some, "flaky test");
-        lines.push(format!("{tests} {fewer}: {}", flaky.demand()));
+        let tests = plural(n_tests, "flaky test");
+        lines.push(format!("{tests} {effect}: {}", flaky.describe_condition()));
     }
     let planned = scored.iter().map(|(test, _)| test.planned).max().unwrap_or(0);
-    if let Flaky::AtLeast(asked) = flaky
-        && (1..asked).contains(&planned)
+    if let Flaky::AtLeast(required) = flaky
+        && (1..required).contains(&planned)
     {
         let planned = plural(planned, "run");
         lines.push(format!("{flaky}, but no test has more than {planned}, so all runs must pass"));
@@ -279,39 +289,40 @@ fn why(report: &Report, flaky: Flaky) -> Vec<String> {
     lines
 }
 
-/// Why tests that pass give fewer points than they are worth, or are worth none although there are
-/// no others.
-fn unearned(scored: &[(TestCounts, Score)]) -> Vec<String> {
+/// Returns messages that explain why passed tests earned less than their maximum. If the submission
+/// earned no points at all, a message also reports the passed tests that are worth no points.
+fn explain_passed_tests(scored: &[(TestCounts, Score)]) -> Vec<String> {
     let passed = || scored.iter().filter(|(test, _)| test.verdict == TestVerdict::Pass);
     let mut lines = Vec::new();
-    let short = passed().filter(|(_, score)| score.points < score.of);
-    let (withheld, short): (Vec<_>, Vec<_>) =
-        short.partition(|(test, _)| test.unobserved && test.runs + test.errors >= test.planned);
-    if let some @ 1.. = withheld.len() as u64 {
+    let reduced = passed().filter(|(_, score)| score.points < score.of);
+    let (withheld, incomplete): (Vec<_>, Vec<_>) =
+        reduced.partition(|(test, _)| test.unobserved && test.runs + test.errors >= test.planned);
+    if let n_tests @ 1.. = withheld.len() as u64 {
         lines.push(format!(
             "{} passed and {} no points, because the submission's own messages hide properties \
              from the checkers",
-            plural(some, "test"),
-            if some == 1 { "gives" } else { "give" },
+            plural(n_tests, "test"),
+            if n_tests == 1 { "gives" } else { "give" },
         ));
     }
-    let mut short = short.into_iter();
-    if let Some((first, _)) = short.next() {
-        let tests = 1 + short.count() as u64;
-        let (id, made, planned) = (&first.test, count(first.runs), plural(first.planned, "run"));
+    let mut incomplete = incomplete.into_iter();
+    if let Some((first, _)) = incomplete.next() {
+        let tests = 1 + incomplete.count() as u64;
+        let (id, finished, planned) =
+            (&first.test, count(first.runs), plural(first.planned, "run"));
         lines.push(format!(
-            "{} passed and {} fewer points or none, because not all runs were made ({id}: {made} \
-             of {planned})",
+            "{} passed and {} fewer points or none, because not all runs were made ({id}: \
+             {finished} of {planned})",
             plural(tests, "test"),
             if tests == 1 { "gives" } else { "give" },
         ));
     }
-    let earned = scored.iter().any(|(_, score)| score.points > 0.0);
-    if let some @ 1.. = passed().filter(|(_, score)| score.of <= 0.0).count() as u64
-        && !earned
+    let has_points = scored.iter().any(|(_, score)| score.points > 0.0);
+    if let n_tests @ 1.. = passed().filter(|(_, score)| score.of <= 0.0).count() as u64
+        && !has_points
     {
-        let are = if some == 1 { "is" } else { "are" };
-        lines.push(format!("{} passed and {are} worth no points", plural(some, "test")));
+        let are = if n_tests == 1 { "is" } else { "are" };
+        lines.push(format!("{} passed and {are} worth no points", plural(n_tests, "test")));
     }
     lines
 }

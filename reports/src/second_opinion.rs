@@ -1,66 +1,75 @@
-//! Disputes: tests in which a pass has replaced a simulated failure.
+//! Handles disputed tests. A test is disputed if its simulated runs failed, but a pass on the real
+//! clock or in a second attempt replaced the failure.
 
 use serde::{Deserialize, Serialize};
 
-use crate::account::words;
 use crate::groups::shape;
 use crate::interval::Rate;
 use crate::model::{Report, TestReport, Totals};
+use crate::plain_text::sanitize_line;
 use crate::remarks::listed;
 use crate::terminal::text::plain;
 use crate::units::plural;
 use crate::verdict::{Counts, TestVerdict};
 
-/// The runs of a test on the real clock, which end with the first one that fails.
+/// The result of rerunning a test on the real clock to confirm a simulated failure. The reruns stop
+/// at the first failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SecondOpinion {
-    /// Runs that passed.
+    /// Number of real-clock runs that passed.
     pub passed: u64,
-    /// The message of the run that failed. Without one, and without a pass, no run gave a verdict.
+    /// The failure message of the real-clock run that failed. If this is `None` and `passed` is 0,
+    /// no real-clock run produced a verdict.
     pub failure: Option<String>,
-    /// Whether the instructor has decided that the simulated runs count all the same.
+    /// Whether the instructor decided to grade the simulated runs, regardless of the result on the
+    /// real clock.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_overruled: bool,
 }
 
 impl SecondOpinion {
-    /// Whether a run passed and none failed.
+    /// Returns whether at least one real-clock run passed and no real-clock run failed.
     pub fn passes(&self) -> bool {
         self.passed > 0 && self.failure.is_none()
     }
 }
 
-/// The verdict on a test that is implemented.
-pub(crate) fn verdict_of(runs: u64, failed: u64, errors: u64) -> TestVerdict {
+/// Computes the verdict of an implemented test from its run counts.
+pub(crate) fn verdict_from_counts(runs: u64, failed: u64, errors: u64) -> TestVerdict {
     TestVerdict::of(Counts { runs, failed, errors, ..Counts::default() })
 }
 
 impl TestReport {
-    /// Whether points are at stake, and a pass has replaced a simulated run that did not pass.
+    /// Returns whether the test is disputed, which means that a pass replaced a failed simulated
+    /// run in a session that awards points.
     pub fn is_disputed(&self) -> bool {
-        let replaces = |opinion: &SecondOpinion| opinion.passes() || self.replaced_runs > 0;
-        self.second_opinion.as_ref().is_some_and(replaces)
+        let has_replacement = |opinion: &SecondOpinion| opinion.passes() || self.replaced_runs > 0;
+        self.second_opinion.as_ref().is_some_and(has_replacement)
     }
 
-    /// Whether it gets the real clock's pass in place of its simulated runs' verdict.
+    /// Returns whether the test is graded as passed because it passed on the real clock, regardless
+    /// of its simulated runs.
     pub fn passes_on_real_clock(&self) -> bool {
         self.second_opinion.as_ref().is_some_and(SecondOpinion::passes) && !self.is_overruled()
     }
 
-    /// Whether it was to be tried on the real clock, and no run there gave a verdict.
+    /// Returns whether the test should have been rerun on the real clock, but no such run produced
+    /// a verdict.
     pub fn is_unconfirmed(&self) -> bool {
         let lacks_failure = |opinion: &SecondOpinion| opinion.failure.is_none();
         self.second_opinion.as_ref().is_some_and(lacks_failure) && !self.is_disputed()
     }
 
-    /// Whether the instructor has decided that its simulated runs count.
+    /// Returns whether the instructor decided to grade this test by its simulated runs.
     pub(crate) fn is_overruled(&self) -> bool {
         self.second_opinion.as_ref().is_some_and(|opinion| opinion.is_overruled)
     }
 
-    /// Counts its replaced runs as failed, or takes that back.
-    fn count_replaced(&mut self, as_failed: bool) {
+    /// Adds the test's replaced runs (runs that passed only in a second attempt) to its failed
+    /// runs. If `as_failed` is false, subtracts them again. Also updates the verdict and the
+    /// failure rate.
+    fn recount_replaced_runs(&mut self, as_failed: bool) {
         if self.replaced_runs == 0 {
             return;
         }
@@ -69,24 +78,26 @@ impl TestReport {
         } else {
             self.failed.saturating_sub(self.replaced_runs)
         };
-        self.verdict = verdict_of(self.runs, self.failed, self.errors);
+        self.verdict = verdict_from_counts(self.runs, self.failed, self.errors);
         self.failure_rate = Rate::of(self.failed, self.runs);
     }
 
-    /// A text that tests share whose most frequent failure is the same but for its numbers.
+    /// Returns a key for the test's most frequent failure, or `None` if the test has no failures.
+    /// Two tests have the same key if these failures differ only in the numbers in their messages.
     pub fn failure_key(&self) -> Option<String> {
         let failure = self.failures.first()?;
         Some(format!("{:?} {:?} {}", failure.kind, failure.location, shape(&failure.message)))
     }
 
-    /// The sentence on its runs on the real clock, if any were to be made.
-    pub(crate) fn second_opinion_words(&self) -> Option<String> {
+    /// Describes the result of the test's real-clock reruns and second attempts. Returns `None` if
+    /// no rerun was requested.
+    pub(crate) fn describe_second_opinion(&self) -> Option<String> {
         let SecondOpinion { passed, failure, is_overruled } = self.second_opinion.as_ref()?;
         let runs = plural(*passed, "run");
         let replaced =
             format!("Only a second attempt passed in {}", plural(self.replaced_runs, "run"));
         Some(match failure {
-            Some(why) => format!("On the real clock it fails, too: {}", words(why)),
+            Some(message) => format!("On the real clock it fails, too: {}", sanitize_line(message)),
             None if self.replaced_runs > 0 && *is_overruled => {
                 format!("{replaced}, and the first attempts count.")
             }
@@ -106,34 +117,36 @@ impl TestReport {
 }
 
 impl Report {
-    /// The remark on disputed tests, and on failures that could not be tried on the real clock.
+    /// Returns a remark that lists the disputed tests, and the tests whose failure could not be
+    /// checked on the real clock. Returns `None` if there are no such tests.
     pub fn disputes(&self) -> Option<String> {
-        let remark = |is_meant: fn(&TestReport) -> bool, what: &str| {
-            let tests = self.tests().filter(|test| is_meant(test)).map(|test| test.id.as_str());
-            Some(format!("{what}: {}", listed(&tests.collect::<Vec<_>>())?))
+        let remark = |is_selected: fn(&TestReport) -> bool, label: &str| {
+            let tests = self.tests().filter(|test| is_selected(test)).map(|test| test.id.as_str());
+            Some(format!("{label}: {}", listed(&tests.collect::<Vec<_>>())?))
         };
-        let all = [
+        let remarks = [
             remark(TestReport::is_disputed, "disputed, since only the simulated runs fail"),
             remark(
                 TestReport::is_unconfirmed,
                 "not confirmed on the real clock, for lack of a run",
             ),
         ];
-        let all: Vec<String> = all.into_iter().flatten().collect();
-        (!all.is_empty()).then(|| all.join("; "))
+        let remarks: Vec<String> = remarks.into_iter().flatten().collect();
+        (!remarks.is_empty()).then(|| remarks.join("; "))
     }
 
-    /// Lets the simulated runs of all disputed tests count, or else the real clock's.
+    /// Selects which runs are graded in all disputed tests. The simulated runs are graded if
+    /// `is_overruled` is true, and the real-clock runs otherwise.
     pub fn overrule_real_clock(&mut self, is_overruled: bool) {
         self.amend_tests(|test| {
             if test.is_disputed() && test.is_overruled() != is_overruled {
-                test.count_replaced(is_overruled);
+                test.recount_replaced_runs(is_overruled);
                 test.second_opinion.get_or_insert_default().is_overruled = is_overruled;
             }
         });
     }
 
-    /// Marks every test with a replaced run as disputed.
+    /// Marks a test as disputed if any of its runs passed only in a second attempt.
     pub fn dispute_replaced_runs(&mut self) {
         self.amend_tests(|test| {
             if test.replaced_runs > 0 {
@@ -142,29 +155,31 @@ impl Report {
         });
     }
 
-    /// Counts the replaced runs as failed for good, in the tests whose simulation `stands`.
-    pub fn fail_replaced_runs(&mut self, stands: impl Fn(&TestReport) -> bool) {
+    /// Permanently counts the runs that passed only in a second attempt as failed, in each test for
+    /// which `should_fail` returns true.
+    pub fn fail_replaced_runs(&mut self, should_fail: impl Fn(&TestReport) -> bool) {
         self.amend_tests(|test| {
-            if stands(test) {
-                test.count_replaced(true);
+            if should_fail(test) {
+                test.recount_replaced_runs(true);
                 test.replaced_runs = 0;
             }
         });
     }
 
-    /// Applies `amend` to each test, and counts the verdicts anew.
+    /// Applies `amend` to each test, and recomputes the totals.
     fn amend_tests(&mut self, amend: impl Fn(&mut TestReport)) {
         let Totals { wall_s, cpu_s, virtual_s, .. } = self.totals;
         self.totals = Totals { wall_s, cpu_s, virtual_s, ..Totals::default() };
         for test in self.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             amend(test);
-            self.totals.count(test);
+            self.totals.add_test(test);
         }
     }
 }
 
-/// The name and the text of the row that marks disputes on a platform, if there are any.
-pub(crate) fn for_staff(report: &Report) -> Option<(String, String)> {
+/// Returns the name and the text of the row that alerts course staff to disputed tests on a course
+/// platform. Returns `None` if no test is disputed or unconfirmed.
+pub(crate) fn dispute_row(report: &Report) -> Option<(String, String)> {
     let text = format!("Some failures are {}.", report.disputes()?);
     Some(("disputed: for the staff to review".to_owned(), plain(&text)))
 }

@@ -1,4 +1,5 @@
-//! A test that checks the sources and runs nothing, as those of the suite `style` do.
+//! Reports on tests that only check the source code and execute no runs, such as the tests of the
+//! `style` suite.
 
 use protocol::{Failure, TestInfo};
 use serde::{Deserialize, Serialize};
@@ -6,21 +7,22 @@ use serde::{Deserialize, Serialize};
 use crate::model::{FailureGroup, TestReport};
 use crate::verdict::{Counts, TestVerdict};
 
-/// The result of such a test. It has no seed and no cost, and would be the same another time.
+/// The result of a test that only checks the source code. The check is deterministic, and has no
+/// seed and no measurements.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SourceCheck {
-    /// Full id of the test: `style/formatting`.
+    /// Full ID of the test, such as `style/formatting`.
     pub test: String,
-    /// The finding; `None` when everything was checked and nothing was found.
+    /// The problem that the check found. `None` if the check was complete and found no problem.
     pub failure: Option<Failure>,
-    /// The command that checks once more.
+    /// The shell command that repeats the check.
     pub replay: String,
 }
 
 impl SourceCheck {
-    /// The report on `test`, which was checked with this result, or not yet. Reports have one set
-    /// of counts for all tests, in which a check counts as 1.
-    pub(crate) fn report(check: Option<&Self>, test: &TestInfo) -> TestReport {
+    /// Builds the report for `test` from the result `check`, which is `None` if the check has not
+    /// run yet. A check counts as one run, because reports use the same counters for all tests.
+    pub(crate) fn test_report(check: Option<&Self>, test: &TestInfo) -> TestReport {
         let counts = check.map_or_else(Counts::default, Self::counts);
         let Counts { runs, failed, errors, .. } = counts;
         TestReport {
@@ -28,7 +30,7 @@ impl SourceCheck {
             runs,
             failed,
             errors,
-            failures: check.and_then(Self::finding).into_iter().collect(),
+            failures: check.and_then(Self::failure_group).into_iter().collect(),
             ..TestReport::planned(test, 1)
         }
     }
@@ -39,9 +41,9 @@ impl SourceCheck {
         counts
     }
 
-    fn finding(&self) -> Option<FailureGroup> {
-        // It quotes what stands in the sources.
+    fn failure_group(&self) -> Option<FailureGroup> {
+        // Sanitize the failure, because it quotes the submission's source code.
         let failure = self.failure.clone()?.harmless();
-        Some(FailureGroup::of(failure, self.replay.clone()))
+        Some(FailureGroup::from_failure(failure, self.replay.clone()))
     }
 }

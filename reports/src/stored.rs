@@ -1,4 +1,4 @@
-//! Why a stored report, timeline or class summary cannot be read.
+//! Builds the errors for a stored report, timeline or class summary that cannot be read.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -6,40 +6,43 @@ use std::path::Path;
 use confine::files::Unreadable;
 use thiserror::Error;
 
-/// A file is not what it should be. The message names the file and the fault.
+/// The error for a stored file that is unreadable or invalid. The message contains the path and the
+/// reason.
 #[derive(Debug, Error)]
 #[error("{0}")]
 pub struct ReadError(String);
 
-/// A file that is being read.
-pub(crate) struct Stored<'a> {
-    /// The expected kind of file: "report".
+/// The kind and the path of a stored file that is being read, for use in error messages.
+pub(crate) struct StoredFile<'a> {
+    /// The expected kind of file as it appears in error messages, such as "report".
     pub(crate) kind: &'static str,
     pub(crate) path: &'a Path,
 }
 
-impl Stored<'_> {
-    /// Creates the error for a file whose bytes cannot be read.
-    pub(crate) fn unreadable(&self, why: Unreadable) -> ReadError {
-        ReadError(format!("the {} {} {why}", self.kind, self.path.display()))
+impl StoredFile<'_> {
+    /// Creates the error for a file that cannot be read.
+    pub(crate) fn unreadable(&self, reason: Unreadable) -> ReadError {
+        ReadError(format!("the {} {} {reason}", self.kind, self.path.display()))
     }
 
-    /// Creates the error for a file that is damaged or holds something else.
-    pub(crate) fn invalid(&self, why: impl Display) -> ReadError {
-        ReadError(format!("{} is not a {}: {why}", self.path.display(), self.kind))
+    /// Creates the error for a file that is damaged or is not of the expected kind.
+    pub(crate) fn invalid(&self, reason: impl Display) -> ReadError {
+        ReadError(format!("{} is not a {}: {reason}", self.path.display(), self.kind))
     }
 
-    /// Parses the version in a `schema` such as `lab-report/1`; none if it has another `name`.
+    /// Parses the version number from a `schema` ID such as `lab-report/1`. Returns `None` if the
+    /// ID does not have the form `<name>/<number>`.
     ///
     /// # Errors
-    /// When the version is later than `newest`.
-    pub(crate) fn version(
+    /// Returns an error if the version is greater than `newest`.
+    pub(crate) fn parse_version(
         &self,
         schema: &str,
         name: &str,
         newest: u32,
     ) -> Result<Option<u32>, ReadError> {
-        let version = schema.strip_prefix(name).and_then(|it| it.strip_prefix('/')?.parse().ok());
+        let version =
+            schema.strip_prefix(name).and_then(|tail| tail.strip_prefix('/')?.parse().ok());
         if version <= Some(newest) {
             return Ok(version);
         }

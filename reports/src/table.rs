@@ -1,25 +1,25 @@
-//! Columns that line up.
+//! Formats text tables with aligned columns.
 
 use unicode_width::UnicodeWidthStr;
 
 use crate::terminal::text::{Painter, TextStyle};
 
-/// Spaces between two columns.
-const GAP: usize = 2;
+/// Number of spaces between two columns.
+const COLUMN_GAP: usize = 2;
 
-/// Text of a cell in which there is nothing to tell.
-pub(crate) const NOTHING: &str = "–";
+/// The placeholder text for a table cell that has no value.
+pub(crate) const EMPTY_CELL: &str = "–";
 
-/// Which side of a column is straight.
+/// The horizontal alignment of a table column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Align {
-    /// Words.
+    /// Left-aligned, which is used for text.
     Left,
-    /// Figures.
+    /// Right-aligned, which is used for numbers.
     Right,
 }
 
-/// A cell: text and its style.
+/// A table cell, which consists of text and a style.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Cell {
     text: String,
@@ -27,7 +27,7 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    /// A cell in `style`.
+    /// Creates a cell that displays `text` in `style`.
     pub(crate) fn new(text: impl Into<String>, style: TextStyle) -> Self {
         Self { text: text.into(), style }
     }
@@ -41,13 +41,14 @@ impl<T: Into<String>> From<T> for Cell {
 
 #[derive(Clone, Debug)]
 enum Row {
-    /// One cell for each column.
+    /// A normal row with one cell for each column.
     Cells(Vec<Cell>),
-    /// A cell that may run over all columns and does not widen the first.
+    /// A row with a single cell that may span all columns. The cell does not affect the column
+    /// widths.
     Span(Cell),
 }
 
-/// Rows of cells under a line of headings.
+/// A text table with a header line and aligned columns.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Table {
     columns: Vec<(String, Align)>,
@@ -55,24 +56,24 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// A table without rows.
+    /// Creates an empty table from the heading and the alignment of each column.
     pub(crate) fn new<H: Into<String>>(columns: impl IntoIterator<Item = (H, Align)>) -> Self {
         let columns = columns.into_iter().map(|(heading, align)| (heading.into(), align)).collect();
         Self { columns, rows: Vec::new() }
     }
 
-    /// Adds a row: one cell for each column.
-    pub(crate) fn row(&mut self, cells: Vec<Cell>) {
+    /// Appends a row. Panics unless `cells` contains exactly one cell for each column.
+    pub(crate) fn push_row(&mut self, cells: Vec<Cell>) {
         assert_eq!(cells.len(), self.columns.len(), "one cell for each column");
         self.rows.push(Row::Cells(cells));
     }
 
-    /// Adds a cell that stands on a line of its own.
-    pub(crate) fn span(&mut self, cell: impl Into<Cell>) {
+    /// Appends a row with a single cell that may span all columns.
+    pub(crate) fn push_span(&mut self, cell: impl Into<Cell>) {
         self.rows.push(Row::Span(cell.into()));
     }
 
-    /// Leaves out the columns in which there is nothing to tell of any row.
+    /// Removes the columns in which every cell is `EMPTY_CELL`.
     pub(crate) fn without_empty_columns(mut self) -> Self {
         let rows = self.rows.iter_mut().filter_map(|row| match row {
             Row::Cells(cells) => Some(cells),
@@ -80,7 +81,7 @@ impl Table {
         });
         let mut rows: Vec<&mut Vec<Cell>> = rows.collect();
         for column in (0..self.columns.len()).rev() {
-            if rows.iter().all(|cells| cells[column].text == NOTHING) {
+            if rows.iter().all(|cells| cells[column].text == EMPTY_CELL) {
                 self.columns.remove(column);
                 for cells in &mut rows {
                     cells.remove(column);
@@ -90,31 +91,31 @@ impl Table {
         self
     }
 
-    /// Columns of the window that the table takes.
+    /// Returns the display width of the table, in terminal columns.
     pub(crate) fn width(&self) -> usize {
-        let columns = self.widths().iter().map(|width| width + GAP).sum::<usize>();
+        let columns = self.column_widths().iter().map(|width| width + COLUMN_GAP).sum::<usize>();
         let spans = self.rows.iter().map(|row| match row {
             Row::Cells(_) => 0,
             Row::Span(cell) => cell.text.width(),
         });
-        spans.max().unwrap_or(0).max(columns.saturating_sub(GAP))
+        spans.max().unwrap_or(0).max(columns.saturating_sub(COLUMN_GAP))
     }
 
-    /// The lines of the table, headings first.
+    /// Renders the table as lines of text, starting with the header line.
     pub(crate) fn lines(&self, painter: Painter) -> Vec<String> {
         let headings =
             self.columns.iter().map(|(heading, _)| Cell::new(heading, TextStyle::Dim)).collect();
-        let widths = self.widths();
+        let widths = self.column_widths();
         std::iter::once(&Row::Cells(headings))
             .chain(&self.rows)
             .map(|row| match row {
-                Row::Cells(cells) => self.line(cells, &widths, painter),
+                Row::Cells(cells) => self.render_row(cells, &widths, painter),
                 Row::Span(cell) => painter.paint(cell.style, &cell.text),
             })
             .collect()
     }
 
-    fn widths(&self) -> Vec<usize> {
+    fn column_widths(&self) -> Vec<usize> {
         let mut widths: Vec<usize> =
             self.columns.iter().map(|(heading, _)| heading.width()).collect();
         for row in &self.rows {
@@ -127,23 +128,24 @@ impl Table {
         widths
     }
 
-    /// The cells, padded to the `widths` of their columns; no spaces at the end.
-    fn line(&self, cells: &[Cell], widths: &[usize], painter: Painter) -> String {
+    /// Renders one row, with each cell padded to the width of its column. The line has no trailing
+    /// spaces.
+    fn render_row(&self, cells: &[Cell], widths: &[usize], painter: Painter) -> String {
         let mut line = String::new();
-        let mut pending = 0;
+        let mut pending_spaces = 0;
         for ((cell, width), (_, align)) in cells.iter().zip(widths).zip(&self.columns) {
             let padding = width - cell.text.width();
             let (before, after) = match align {
                 Align::Left => (0, padding),
                 Align::Right => (padding, 0),
             };
-            pending += before;
+            pending_spaces += before;
             if !cell.text.is_empty() {
-                line.extend(std::iter::repeat_n(' ', pending));
+                line.extend(std::iter::repeat_n(' ', pending_spaces));
                 line.push_str(&painter.paint(cell.style, &cell.text));
-                pending = 0;
+                pending_spaces = 0;
             }
-            pending += after + GAP;
+            pending_spaces += after + COLUMN_GAP;
         }
         line
     }
@@ -156,9 +158,9 @@ mod tests {
     #[test]
     fn lines_up_words_left_and_figures_right() {
         let mut table = Table::new([("name", Align::Left), ("n", Align::Right), ("", Align::Left)]);
-        table.row(vec!["größer".into(), "7".into(), "".into()]);
-        table.span("a line of its own");
-        table.row(vec!["b".into(), "1 000".into(), "x".into()]);
+        table.push_row(vec!["größer".into(), "7".into(), "".into()]);
+        table.push_span("a line of its own");
+        table.push_row(vec!["b".into(), "1 000".into(), "x".into()]);
         let lines = table.lines(Painter { color: false });
         assert_eq!(
             lines,
@@ -170,9 +172,9 @@ mod tests {
     #[test]
     fn a_column_that_tells_nothing_is_left_out() {
         let mut table = Table::new(["a", "b", "c"].map(|heading| (heading, Align::Left)));
-        table.span("x");
-        table.row(vec!["1".into(), NOTHING.into(), NOTHING.into()]);
-        table.row(vec!["2".into(), NOTHING.into(), "3".into()]);
+        table.push_span("x");
+        table.push_row(vec!["1".into(), EMPTY_CELL.into(), EMPTY_CELL.into()]);
+        table.push_row(vec!["2".into(), EMPTY_CELL.into(), "3".into()]);
         let lines = table.without_empty_columns().lines(Painter { color: false });
         assert_eq!(lines, ["a  c", "x", "1  –", "2  3"]);
     }
@@ -180,7 +182,7 @@ mod tests {
     #[test]
     fn colour_does_not_move_columns() {
         let mut table = Table::new([("a", Align::Right), ("b", Align::Right)]);
-        table.row(vec![Cell::new("1", TextStyle::Bad), "22".into()]);
+        table.push_row(vec![Cell::new("1", TextStyle::Bad), "22".into()]);
         let plain = table.lines(Painter { color: false });
         let coloured = table.lines(Painter { color: true });
         assert!(coloured[1].contains('\u{1b}'));

@@ -1,8 +1,8 @@
-//! From outcomes to the report, in bounded memory.
+//! Aggregates run outcomes into a report, in bounded memory.
 //!
-//! The content of a report does not depend on the order in which runs end, except for the wall and
-//! CPU seconds, which are what they are, and for which failures are listed when a test has more
-//! distinct ones than are kept.
+//! The report does not depend on the order in which the runs finish, with two exceptions. The
+//! measured wall-clock and CPU times vary. Also, if a test has more distinct failures than are
+//! stored, the order decides which failures are listed.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::distinct::{DISTINCT_CAP, Distinct};
 use crate::groups::{Groups, shape};
 use crate::interval::Rate;
-use crate::iterations::Iterations;
+use crate::iterations::IterationTimes;
 use crate::model::{
     Evidence, Report, Seed, SubmissionInfo, SuiteReport, TestReport, Tool, Totals, Warning,
     schema_id,
@@ -25,101 +25,107 @@ use crate::model::{
 use crate::outcome::{Noted, RunOutcome};
 use crate::properties::Properties;
 use crate::remarks::Note;
-use crate::sample::{Column, Sample, micros, seconds};
+use crate::sample::{Column, Sample, micros_to_seconds, seconds_to_micros};
 use crate::sandbox::Sandbox;
 use crate::source_check::SourceCheck;
 use crate::verdict::{Counts, TestVerdict};
 
-/// Facts about a session that are known before its first run.
+/// The metadata of a grading session, which is known before its first run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Session {
-    /// The tool that writes the report.
+    /// Name and version of the program that writes the report.
     pub tool: Tool,
-    /// The base seed.
+    /// The base seed, from which the seed of each run is derived.
     pub seed: u64,
-    /// The clock in use.
+    /// The clock (simulated or real) that the runs use.
     pub clock: Clock,
-    /// The scheduling policy; left out of the report on the real clock.
+    /// The scheduling policy of the simulation. It is omitted from the report if the session uses
+    /// the real clock.
     pub policy: Policy,
-    /// The submission that is graded.
+    /// The submission that is being graded.
     pub submission: SubmissionInfo,
-    /// When the first run starts.
+    /// Start time of the session's first run.
     pub started: Timestamp,
-    /// Folder of the logs of failing runs.
+    /// The folder that contains the logs of failed runs.
     pub logs: Option<PathBuf>,
-    /// How far the runs are confined.
+    /// The sandbox protections that apply to the runs.
     pub sandbox: Option<Sandbox>,
-    /// Remarks on the session as a whole.
+    /// Notes about the whole session.
     pub notes: Vec<String>,
-    /// See [`Report::subjects`].
+    /// The subject of each note. See [`Report::subjects`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<Note>,
 }
 
-/// All runs so far.
+/// Accumulates the outcomes of a session's runs, and builds reports from them.
 #[derive(Clone, Debug)]
 pub struct Aggregate {
     suites: Vec<SuiteInfo>,
-    /// The tests that are run, by full id.
-    tests: BTreeMap<String, Tally>,
-    /// The tests that check the sources, each with its result once it is there.
+    /// The accumulated runs of each executed test, keyed by full test ID.
+    tests: BTreeMap<String, TestTally>,
+    /// The result of each test that checks the source code, keyed by full test ID. The value is
+    /// `None` until the check has run.
     checks: BTreeMap<String, Option<SourceCheck>>,
-    iterations: Vec<Iterations>,
+    iterations: Vec<IterationTimes>,
 }
 
 impl Aggregate {
-    /// No run yet of the selected `suites` (with only their selected tests, and with the limits in
-    /// force), each test of which is to be run `planned` times; where sources are read, once, and
-    /// where scenarios are explored, as often as it is.
+    /// Creates an empty aggregate. `suites` must contain only the selected tests, with their
+    /// effective limits.
+    ///
+    /// Each test is planned to run `planned` times, with two exceptions. A source check runs once.
+    /// For an exploration test, the planned count follows the number of runs that were executed.
     pub fn new(suites: Vec<SuiteInfo>, planned: u64) -> Self {
-        let (iterations, indices) = Iterations::of(&suites);
+        let (iterations, indices) = IterationTimes::from_suites(&suites);
         let (mut tests, mut checks) = (BTreeMap::new(), BTreeMap::new());
-        for (suite, iterations) in suites.iter().zip(indices) {
+        for (suite, limit_index) in suites.iter().zip(indices) {
             if suite.kind == SuiteKind::Reads {
                 checks.extend(suite.tests.iter().map(|test| (test.id.clone(), None)));
                 continue;
             }
-            let explores = suite.kind == SuiteKind::Explores;
-            let planned = if explores { 0 } else { planned };
-            let tally = || Tally { explores, planned, iterations, ..Tally::default() };
+            let is_exploration = suite.kind == SuiteKind::Explores;
+            let planned = if is_exploration { 0 } else { planned };
+            let tally =
+                || TestTally { is_exploration, planned, limit_index, ..TestTally::default() };
             tests.extend(suite.tests.iter().map(|test| (test.id.clone(), tally())));
         }
         Self { suites, tests, checks, iterations }
     }
 
-    /// Sets the number of runs that are planned of `test` (full id), where it is not that of all.
-    /// Of one that explores, it is the least number; what was made beyond it was planned, too.
+    /// Overrides the number of planned runs for the test with the full ID `test`. For an
+    /// exploration test, `runs` is a minimum, and any further runs also count as planned.
     pub fn plan(&mut self, test: &str, runs: u64) {
-        tally(&mut self.tests, test).planned = runs;
+        tally_mut(&mut self.tests, test).planned = runs;
     }
 
-    /// Says whether `test` (full id) explores at the moment, so that one more run is planned than
-    /// there are: whoever is stopped has not done all.
+    /// Sets whether the exploration test with the full ID `test` is still running. While it is
+    /// running, one extra run counts as planned, so that an interrupted exploration is reported as
+    /// incomplete.
     pub fn set_exploring(&mut self, test: &str, is_exploring: bool) {
-        tally(&mut self.tests, test).is_exploring = is_exploring;
+        tally_mut(&mut self.tests, test).is_exploring = is_exploring;
     }
 
-    /// Takes in a run that ended. What it says is made harmless.
+    /// Sanitizes the strings in a finished run's `outcome`, and adds the run to the aggregate.
     ///
     /// # Panics
     ///
-    /// When the run is of a test that was not selected, or that reads.
+    /// Panics if the run's test was not selected or is a source check.
     pub fn record(&mut self, outcome: &RunOutcome) -> Noted {
-        self.add(&outcome.clone().harmless())
+        self.record_sanitized(&outcome.clone().harmless())
     }
 
-    /// The same for a run that was made harmless before.
-    pub(crate) fn add(&mut self, outcome: &RunOutcome) -> Noted {
-        let tally = tally(&mut self.tests, &outcome.test);
-        let overrun = tally.iterations.and_then(|at| self.iterations[at].add(outcome));
+    /// Adds a finished run like `record`, but expects an `outcome` that is already sanitized.
+    pub(crate) fn record_sanitized(&mut self, outcome: &RunOutcome) -> Noted {
+        let tally = tally_mut(&mut self.tests, &outcome.test);
+        let overrun = tally.limit_index.and_then(|index| self.iterations[index].add(outcome));
         Noted { overrun, ..tally.record(outcome) }
     }
 
-    /// Takes in the result of a test that checks the sources.
+    /// Adds the result of a test that checks the source code.
     ///
     /// # Panics
     ///
-    /// When no such test was selected, or it has a result already.
+    /// Panics if the test is not a selected source check, or already has a result.
     pub fn record_check(&mut self, check: SourceCheck) {
         match self.checks.get_mut(&check.test) {
             Some(result @ None) => *result = Some(check),
@@ -128,25 +134,28 @@ impl Aggregate {
         }
     }
 
-    /// Whether `test` (full id) is among the selected tests.
+    /// Returns whether the test with the full ID `test` is selected.
     pub fn has(&self, test: &str) -> bool {
         self.tests.contains_key(test) || self.checks.contains_key(test)
     }
 
-    /// Runs taken in so far of `test` (full id): all, and those that failed. For live counts.
+    /// Returns the current number of runs and of failed runs for the test with the full ID `test`,
+    /// for progress displays. Returns `None` for an unselected test or a source check.
     pub fn progress(&self, test: &str) -> Option<(u64, u64)> {
         self.tests.get(test).map(|tally| (tally.counts.runs, tally.counts.failed))
     }
 
-    /// The verdict on `test` (full id), from the runs taken in so far.
+    /// Returns the verdict of the test with the full ID `test`, based on the runs recorded so far.
+    /// Returns `None` for an unselected test or a source check.
     pub fn verdict(&self, test: &str) -> Option<TestVerdict> {
-        self.tests.get(test).map(Tally::verdict)
+        self.tests.get(test).map(TestTally::verdict)
     }
 
-    /// The figures of `test` (full id) so far, the five that a course asks for: the number of
-    /// servers, and for all else the median of a run. `None` until a run left a record.
+    /// Returns the five statistics that a course prints for the test with the full ID `test`. These
+    /// are the number of servers, and the median time, RPCs, bytes and commits per run. Returns
+    /// `None` until a run has written a result record.
     pub fn figures(&self, test: &str) -> Option<Figures> {
-        let Tally { sample, servers, .. } = self.tests.get(test)?;
+        let TestTally { sample, servers, .. } = self.tests.get(test)?;
         let count = |column| sample.counts(column).map_or(0, |spread| spread.median);
         Some(Figures {
             virtual_s: sample
@@ -160,11 +169,11 @@ impl Aggregate {
         })
     }
 
-    /// The report on the runs so far, after `wall` of the session. `interrupted` says that the rest
-    /// of the planned runs will not come.
+    /// Builds the report from the runs recorded so far. `wall` is the elapsed wall-clock time of
+    /// the session. `interrupted` means that the remaining planned runs will not be executed.
     pub fn report(&self, session: &Session, wall: Duration, interrupted: bool) -> Report {
         let suites: Vec<SuiteReport> =
-            self.suites.iter().map(|suite| self.suite(suite, session.clock)).collect();
+            self.suites.iter().map(|suite| self.suite_report(suite, session.clock)).collect();
         Report {
             schema: schema_id(),
             tool: session.tool.clone(),
@@ -180,7 +189,7 @@ impl Aggregate {
             totals: self.totals(&suites, wall, session.clock),
             score: None,
             suites,
-            iterations: self.iterations.iter().map(Iterations::report).collect(),
+            iterations: self.iterations.iter().map(IterationTimes::report).collect(),
             sandbox: session.sandbox.clone(),
             notes: session.notes.iter().map(|note| harmless::line(note)).collect(),
             subjects: session.subjects.clone(),
@@ -188,18 +197,22 @@ impl Aggregate {
         }
     }
 
-    fn suite(&self, suite: &SuiteInfo, clock: Clock) -> SuiteReport {
-        let own = suite.clock.unwrap_or(clock);
-        let tests: Vec<TestReport> =
-            suite.tests.iter().map(|test| self.test(test, suite.implemented, own)).collect();
+    fn suite_report(&self, suite: &SuiteInfo, clock: Clock) -> SuiteReport {
+        let suite_clock = suite.clock.unwrap_or(clock);
+        let tests: Vec<TestReport> = suite
+            .tests
+            .iter()
+            .map(|test| self.test_report(test, suite.implemented, suite_clock))
+            .collect();
         let medians = tests.iter().map(|test| test.virtual_s.map(|spread| spread.median));
-        // Rounded anew: a sum of rounded numbers is not itself round.
-        let iteration_s = medians.sum::<Option<f64>>().map(|sum| seconds(micros(sum)));
+        // Round to microseconds again, because adding rounded floats introduces small errors.
+        let iteration_s =
+            medians.sum::<Option<f64>>().map(|sum| micros_to_seconds(seconds_to_micros(sum)));
         SuiteReport {
             id: suite.id.clone(),
             title: suite.title.clone(),
             course: suite.course.clone(),
-            clock: suite.clock.filter(|own| *own != clock),
+            clock: suite.clock.filter(|suite_clock| *suite_clock != clock),
             evidence: if suite.kind == SuiteKind::Reads {
                 Evidence::Sources
             } else {
@@ -212,97 +225,104 @@ impl Aggregate {
         }
     }
 
-    fn test(&self, test: &TestInfo, implemented: bool, clock: Clock) -> TestReport {
+    fn test_report(&self, test: &TestInfo, implemented: bool, clock: Clock) -> TestReport {
         let report = match self.checks.get(&test.id) {
-            Some(check) => SourceCheck::report(check.as_ref(), test),
-            None => self.tests[&test.id].report(test, clock).without_runs_if_unbuilt(),
+            Some(check) => SourceCheck::test_report(check.as_ref(), test),
+            None => self.tests[&test.id].report(test, clock).clear_run_data_if_unbuilt(),
         };
         let verdict = if implemented { report.verdict } else { TestVerdict::NotImplemented };
         TestReport { verdict, ..report }
     }
 
     fn totals(&self, suites: &[SuiteReport], wall: Duration, clock: Clock) -> Totals {
-        let mut totals =
-            Totals { wall_s: seconds(micros(wall.as_secs_f64())), ..Totals::default() };
+        let mut totals = Totals {
+            wall_s: micros_to_seconds(seconds_to_micros(wall.as_secs_f64())),
+            ..Totals::default()
+        };
         for test in suites.iter().flat_map(|suite| &suite.tests) {
-            totals.count(test);
+            totals.add_test(test);
         }
-        let sum = |column, counts: fn(&SuiteReport) -> bool| {
-            let tests = suites.iter().filter(|suite| counts(suite)).flat_map(|suite| &suite.tests);
+        let sum = |column, is_included: fn(&SuiteReport) -> bool| {
+            let tests =
+                suites.iter().filter(|suite| is_included(suite)).flat_map(|suite| &suite.tests);
             let tallies = tests.filter_map(|test| self.tests.get(&test.id));
             let micros: u128 = tallies.map(|tally| tally.sample.sum(column)).sum();
             micros as f64 / 1e6
         };
         totals.cpu_s = sum(Column::Cpu, |_| true);
-        totals.virtual_s = sum(Column::time_on(clock), |suite| suite.clock.is_none());
+        totals.virtual_s = sum(Column::for_clock(clock), |suite| suite.clock.is_none());
         totals
     }
 }
 
-/// The runs of `test`.
-fn tally<'a>(tests: &'a mut BTreeMap<String, Tally>, test: &str) -> &'a mut Tally {
+/// Returns the accumulated runs of `test`. Panics if `test` is not among the tests to run.
+fn tally_mut<'a>(tests: &'a mut BTreeMap<String, TestTally>, test: &str) -> &'a mut TestTally {
     match tests.get_mut(test) {
         Some(tally) => tally,
         None => panic!("a run of {test:?}, which is not among the tests to run"),
     }
 }
 
-/// The runs of one test.
+/// The accumulated results of the runs of one test.
 #[derive(Clone, Debug, Default)]
-struct Tally {
-    /// Whether its runs are scenarios that are drawn.
-    explores: bool,
-    /// Runs that are planned; the least where it explores.
+struct TestTally {
+    /// Whether the test is an exploration, whose runs are randomly generated scenarios.
+    is_exploration: bool,
+    /// Number of planned runs. For an exploration test, this number is a minimum.
     planned: u64,
-    /// Whether scenarios are explored at the moment.
+    /// Whether the exploration is currently running.
     is_exploring: bool,
-    /// Whether a run that the machine disturbed is left without a result.
+    /// Whether any run has no result because the machine disturbed it.
     is_disturbed: bool,
     counts: Counts,
     sample: Sample,
     failures: Groups,
     properties: Properties,
     warnings: Distinct,
-    /// The earliest iteration with a warning, and its seed.
-    warned: Option<(u64, u64)>,
-    /// The earliest run that has passed with a warning and a replay line, and that line, by the
-    /// warning's shape.
+    /// The iteration number and the seed of the earliest run that produced a warning.
+    earliest_warning: Option<(u64, u64)>,
+    /// The iteration number and the replay command of the earliest passed run for each warning. The
+    /// key is the warning with its numbers masked by `shape`.
     warning_replays: BTreeMap<String, (u64, String)>,
     servers: u32,
-    /// Runs that count and were on the real clock.
+    /// Number of real-clock runs that passed or failed.
     real_clock_runs: u64,
-    /// Those of them that failed.
+    /// Number of real-clock runs that failed.
     real_clock_failures: u64,
-    /// Runs that passed in place of a simulated attempt that did not.
+    /// Number of runs that passed in a second attempt after the simulated attempt did not pass.
     replaced_runs: u64,
-    /// Index of the iterations that its runs belong to; none without a limit on them.
-    iterations: Option<usize>,
+    /// Index into `Aggregate::iterations` for the time limit that the test's suite shares. `None`
+    /// if the suite has no such limit.
+    limit_index: Option<usize>,
 }
 
-impl Tally {
+impl TestTally {
     fn record(&mut self, outcome: &RunOutcome) -> Noted {
         if let Some(record) = &outcome.record {
             self.servers = self.servers.max(record.servers);
             self.warnings.add(outcome.iteration, record.warnings.iter().map(String::as_str));
-            let violates = record.watched.iter().any(|watched| watched.violated);
+            let has_violation = record.watched.iter().any(|watched| watched.violated);
             let is_explored = !record.history.is_empty() && !outcome.replay.is_empty();
-            let has_replay = outcome.failure.is_none() && (violates || is_explored);
-            // After a violation, the line is for the last warning, which reports it.
-            let replayed = record.warnings.iter().rev().take(if violates { 1 } else { usize::MAX });
+            let has_replay = outcome.failure.is_none() && (has_violation || is_explored);
+            // If the run violated a property, attach the replay command only to the last warning,
+            // because that warning reports the violation.
+            let replayed =
+                record.warnings.iter().rev().take(if has_violation { 1 } else { usize::MAX });
             for warning in replayed.filter(|_| has_replay) {
-                let this = (outcome.iteration, outcome.replay.clone());
+                let candidate = (outcome.iteration, outcome.replay.clone());
                 if self.warning_replays.len() < DISTINCT_CAP {
                     self.warning_replays
                         .entry(shape(&cut(warning)))
-                        .or_insert_with(|| this.clone());
+                        .or_insert_with(|| candidate.clone());
                 }
                 if let Some(earliest) = self.warning_replays.get_mut(&shape(&cut(warning))) {
-                    *earliest = this.min(earliest.clone());
+                    *earliest = candidate.min(earliest.clone());
                 }
             }
             if !record.warnings.is_empty() {
-                let this = (outcome.iteration, outcome.seed);
-                self.warned = Some(self.warned.map_or(this, |earlier| earlier.min(this)));
+                let candidate = (outcome.iteration, outcome.seed);
+                self.earliest_warning =
+                    Some(self.earliest_warning.map_or(candidate, |earlier| earlier.min(candidate)));
             }
         }
         let failure = outcome.verdict();
@@ -315,11 +335,12 @@ impl Tally {
         };
         if !kind.is_some_and(FailureKind::says_nothing) {
             self.properties.add(outcome.iteration, outcome.record.as_ref(), failure.as_ref());
-            let is_real = outcome.record.as_ref().is_some_and(|it| it.clock == Clock::Real);
+            let is_real = outcome.record.as_ref().is_some_and(|record| record.clock == Clock::Real);
             self.real_clock_runs += u64::from(is_real);
             self.real_clock_failures += u64::from(is_real && failure.is_some());
-            let replaces = outcome.record.as_ref().is_some_and(|record| record.is_replacement);
-            self.replaced_runs += u64::from(replaces && failure.is_none());
+            let is_replacement =
+                outcome.record.as_ref().is_some_and(|record| record.is_replacement);
+            self.replaced_runs += u64::from(is_replacement && failure.is_none());
             self.sample.add(outcome, failure.is_none(), group);
         }
         noted
@@ -327,22 +348,24 @@ impl Tally {
 
     fn verdict(&self) -> TestVerdict {
         match TestVerdict::of(self.counts) {
-            // That most scenarios did not show a fault is no merit.
-            TestVerdict::Flaky if self.explores => TestVerdict::Fail,
-            // Its points may depend on how many runs failed.
+            // An exploration fails if any scenario fails, even if most scenarios do not trigger the
+            // bug.
+            TestVerdict::Flaky if self.is_exploration => TestVerdict::Fail,
+            // Leave the verdict undetermined, because a flaky test's points may depend on the
+            // missing result of the disturbed run.
             TestVerdict::Flaky if self.is_disturbed => TestVerdict::Undetermined,
             verdict => verdict,
         }
     }
 
-    /// The report on the test, whose runs were meant to be on `clock`.
+    /// Builds the report for `test`. `clock` is the clock that its runs were configured to use.
     fn report(&self, test: &TestInfo, clock: Clock) -> TestReport {
         let Counts { runs, failed, errors, .. } = self.counts;
         let explored = runs + errors + u64::from(self.is_exploring);
-        let planned = if self.explores { self.planned.max(explored) } else { self.planned };
-        let (mut failures, places) = self.failures.listed();
-        for failure in failures.iter_mut().filter(|_| !self.explores) {
-            crate::replay::add_rate(&mut failure.replay, failure.runs, runs + errors);
+        let planned = if self.is_exploration { self.planned.max(explored) } else { self.planned };
+        let (mut failures, positions) = self.failures.listed();
+        for failure in failures.iter_mut().filter(|_| !self.is_exploration) {
+            crate::replay::add_failure_rate(&mut failure.replay, failure.runs, runs + errors);
         }
         let warning = |(message, runs): (String, u64)| {
             let replay =
@@ -358,7 +381,7 @@ impl Tally {
             real_clock_runs: if clock == Clock::Sim { self.real_clock_runs } else { 0 },
             real_clock_failures: if clock == Clock::Sim { self.real_clock_failures } else { 0 },
             replaced_runs: self.replaced_runs,
-            virtual_s: self.sample.seconds(Column::time_on(clock)),
+            virtual_s: self.sample.seconds(Column::for_clock(clock)),
             wall_s: self.sample.seconds(Column::Wall),
             cpu_s: self.sample.seconds(Column::Cpu),
             rpcs: self.sample.counts(Column::Rpcs),
@@ -367,10 +390,10 @@ impl Tally {
             servers: self.servers,
             properties: self.properties.listed(runs),
             warnings: self.warnings.listed().into_iter().map(warning).collect(),
-            warned_seed: self.warned.map(|(_, seed)| Seed(seed)),
+            warned_seed: self.earliest_warning.map(|(_, seed)| Seed(seed)),
             failures,
             unlisted_failures: self.failures.unlisted(),
-            sampled_runs: self.sample.listed(&places, Column::time_on(clock)),
+            sampled_runs: self.sample.listed(&positions, Column::for_clock(clock)),
             ..TestReport::planned(test, planned)
         }
     }

@@ -1,14 +1,17 @@
-//! The report in the Test Anything Protocol: a line for each test, and what went wrong below it in
-//! YAML. Version 13, because `prove` refuses 14, and readers of 14 accept 13.
+//! Renders the report in the Test Anything Protocol (TAP). Each test gets one line, and a failed
+//! test is followed by a YAML block with details.
+//!
+//! The output uses TAP version 13, because `prove` rejects version 14 and parsers of version 14
+//! accept version 13.
 
 use std::fmt::Write;
 
-use crate::account::{self, words};
 use crate::format::Format;
 use crate::model::{Report, SuiteReport, TestReport};
+use crate::plain_text::{self, sanitize_line};
 use crate::verdict::TestVerdict;
 
-/// The format `--tap`.
+/// The output format that the flag `--tap` selects.
 pub const FORMAT: Format = Format {
     name: "tap",
     help: "Write the Test Anything Protocol, version 13",
@@ -16,43 +19,43 @@ pub const FORMAT: Format = Format {
     render_ungraded: None,
 };
 
-/// Most characters of what is told of a test.
-const TEXT_CHARS: usize = 8_000;
+/// Maximum number of characters in the description of a test's result.
+const MAX_TEXT_CHARS: usize = 8_000;
 
-/// The report as TAP.
+/// Renders the report as TAP.
 pub fn render(report: &Report) -> String {
-    let overruns = account::overruns(report);
+    let overruns = plain_text::describe_overruns(report);
     let tests = report.tests().count();
     let mut tap = format!("TAP version 13\n1..{}\n", tests + overruns.len());
-    let _ = writeln!(tap, "# {}, seed {}", words(&report.submission.name), report.seed);
+    let _ = writeln!(tap, "# {}, seed {}", sanitize_line(&report.submission.name), report.seed);
     if let Some(line) = report.unobserved() {
-        let _ = writeln!(tap, "# {}", words(&line));
+        let _ = writeln!(tap, "# {}", sanitize_line(&line));
     }
-    let all = report.suites.iter();
-    let all = all.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
-    for (number, (suite, test)) in all.enumerate() {
-        point(&mut tap, suite, test, number + 1);
+    let all_tests = report.suites.iter();
+    let all_tests = all_tests.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
+    for (number, (suite, test)) in all_tests.enumerate() {
+        write_test_point(&mut tap, suite, test, number + 1);
     }
-    for (i, (name, words)) in overruns.into_iter().enumerate() {
-        let (number, name) = (tests + 1 + i, escaped(&name));
+    for (i, (name, message)) in overruns.into_iter().enumerate() {
+        let (number, name) = (tests + 1 + i, escape_description(&name));
         let _ = writeln!(tap, "not ok {number} - {name}\n  ---");
-        end_with_message(&mut tap, &words);
+        end_with_message(&mut tap, &message);
     }
     tap
 }
 
-fn point(tap: &mut String, suite: &SuiteReport, test: &TestReport, number: usize) {
+fn write_test_point(tap: &mut String, suite: &SuiteReport, test: &TestReport, number: usize) {
     let ok = match test.verdict {
         TestVerdict::NotImplemented => "ok",
         TestVerdict::Pass if test.is_passed() => "ok",
         _ => "not ok",
     };
-    let name = escaped(&words(&test.id));
+    let name = escape_description(&sanitize_line(&test.id));
     let directive = match test.verdict {
         TestVerdict::NotImplemented => " # SKIP not implemented",
         _ => "",
     };
-    // Writing to a string cannot fail.
+    // The result is ignored, because writing to a `String` cannot fail.
     let _ = writeln!(tap, "{ok} {number} - {name}{directive}");
     if ok == "ok" {
         return;
@@ -61,11 +64,13 @@ fn point(tap: &mut String, suite: &SuiteReport, test: &TestReport, number: usize
     let _ = writeln!(tap, "  verdict: {}", test.words());
     let _ = writeln!(tap, "  runs: {}", test.runs);
     let _ = writeln!(tap, "  failed: {}", test.failed);
-    end_with_message(tap, &account::of_test(suite, test, TEXT_CHARS));
+    end_with_message(tap, &plain_text::describe_test(suite, test, MAX_TEXT_CHARS));
 }
 
-/// Ends a YAML block with `text`. `prove` does not know `|-`, and ends the text at the first line
-/// that is indented less than its first, so empty lines are indented, too.
+/// Writes `text` as the `message` field, and closes the YAML block.
+///
+/// The field uses `|`, because `prove` does not support `|-`. Empty lines are indented too, because
+/// `prove` ends the text at the first line with less indentation.
 fn end_with_message(tap: &mut String, text: &str) {
     let _ = writeln!(tap, "  message: |");
     for line in text.trim().lines() {
@@ -74,7 +79,8 @@ fn end_with_message(tap: &mut String, text: &str) {
     let _ = writeln!(tap, "  ...");
 }
 
-/// A description in which nothing is a directive.
-fn escaped(text: &str) -> String {
+/// Escapes `#` and backslashes in a test description, so that no part of it is parsed as a TAP
+/// directive.
+fn escape_description(text: &str) -> String {
     text.replace('\\', "\\\\").replace('#', "\\#")
 }

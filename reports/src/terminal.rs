@@ -1,5 +1,6 @@
-//! The report as text for a person: tables, then each distinct failure once, then one line that
-//! says it all. It is read at midnight, so it says things in words.
+//! Renders the report as text for the terminal. The output shows the result tables, then each
+//! distinct failure once, and then a one-line summary. Results are explained in words, so that a
+//! tired reader can follow them.
 
 pub mod audit;
 mod brevity;
@@ -24,60 +25,61 @@ use crate::units::{count, duration, plural};
 use crate::verdict::TestVerdict;
 use text::{Painter, TextStyle, plain, wrap};
 
-/// How the text is laid out.
+/// Layout options for terminal output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Columns of the window. Replay commands and paths of logs are never broken; all else keeps to
-    /// it in a window of 80 columns or more.
+    /// Width of the terminal in columns. Replay commands and log paths are never wrapped. All other
+    /// text fits if the width is at least 80.
     pub width: usize,
-    /// Whether to colour, by ANSI escapes. Colour never carries meaning alone.
+    /// Whether to use ANSI colors. No information is conveyed by color alone.
     pub color: bool,
 }
 
-/// The whole report as text, ending in a newline; [`summary`] has it in short.
+/// Renders the full report as text with a trailing newline. See [`summary`] for a short form.
 pub fn render(report: &Report, options: Options) -> String {
     let mut page = Page::new(options);
     for suite in report.suites.iter().filter(|suite| !suite.is_absent()) {
         suite_section(&mut page, suite, suite.clock.unwrap_or(report.clock));
     }
-    absent(&mut page, report);
-    // What stops at code that is not written costs nothing worth telling.
-    let measured = run_tests(report)
-        .any(|test| test.runs > 0 && !unwritten::is_unwritten(test) && !test.is_unbuilt());
-    if measured {
-        page.blank();
-        let has_rates = run_tests(report).any(|test| test.measured_rate().is_some());
+    absent_suites_section(&mut page, report);
+    // Ignore tests that only reached unimplemented code, because their measurements are not useful.
+    let has_measurements = tests_with_runs(report).any(|test| {
+        test.runs > 0 && !unwritten::hit_unimplemented_code(test) && !test.is_unbuilt()
+    });
+    if has_measurements {
+        page.blank_line();
+        let has_rates = tests_with_runs(report).any(|test| test.measured_rate().is_some());
         let rates = if has_rates { "Failure rates come with their 95 % interval. " } else { "" };
         let costs =
             "Costs are those of one run: min/median/max, or one figure where all runs agree.";
         page.styled(TextStyle::Dim, &format!("{rates}{costs}"));
     }
-    if measured || report.iterations.iter().any(|all| all.over > 0) {
-        iterations::section(&mut page, report);
+    if has_measurements || report.iterations.iter().any(|group| group.over > 0) {
+        iterations::print_time_limits(&mut page, report);
     }
-    unwritten::section(&mut page, report);
-    findings::failures(&mut page, report);
-    findings::warnings(&mut page, report);
-    page.blank();
+    unwritten::print_unimplemented(&mut page, report);
+    findings::print_failures(&mut page, report);
+    findings::print_warnings(&mut page, report);
+    page.blank_line();
     for remark in report.labelled_remarks() {
         page.wrapped(0, &remark);
     }
     if let Some(sandbox) = &report.sandbox {
-        confinement(&mut page, sandbox);
+        sandbox_section(&mut page, sandbox);
     }
-    closing(&mut page, report, true);
+    closing_section(&mut page, report, true);
     page.into_text()
 }
 
-/// `text` with its lines broken where they are too long.
+/// Wraps the lines of `text` to the terminal width.
 pub fn wrapped(text: &str, options: Options) -> String {
     let mut page = Page::new(options);
     page.wrapped(0, text);
     page.into_text()
 }
 
-/// `label`, and beside it `text` in lines that all start after so many `columns`; the whole starts
-/// at column `indent`, from 0.
+/// Formats `label` with the wrapped `text` next to it. The label is indented by `indent` columns
+/// and padded to `columns` columns, and all lines of the text are aligned after it.
 pub fn labelled(
     indent: usize,
     columns: usize,
@@ -90,10 +92,10 @@ pub fn labelled(
     page.into_text()
 }
 
-/// Columns by which a text is indented under its label.
-const BELOW: usize = 4;
+/// Additional indentation, in columns, of text that is printed below its label.
+const BELOW_LABEL_INDENT: usize = 4;
 
-/// A page being filled.
+/// A buffer that builds terminal output, with line wrapping and colors.
 #[derive(Debug)]
 pub(crate) struct Page {
     width: usize,
@@ -107,25 +109,25 @@ impl Page {
         Self { width: width.max(20), painter: Painter { color }, text: String::new() }
     }
 
-    /// Paints the text of the page.
+    /// Returns the `Painter` that applies text styles for this page.
     pub(crate) fn painter(&self) -> Painter {
         self.painter
     }
 
-    /// The text of the page.
+    /// Consumes the page and returns its text.
     pub(crate) fn into_text(self) -> String {
         self.text
     }
 
-    /// A table whose lines start at column `indent`, from 0.
+    /// Appends `table`, indented by `indent` columns.
     pub(crate) fn table(&mut self, indent: usize, table: &Table) {
         for line in table.lines(self.painter) {
             self.line(&format!("{:indent$}{line}", ""));
         }
     }
 
-    /// An empty line, but not at the top.
-    pub(crate) fn blank(&mut self) {
+    /// Appends an empty line, unless the page is still empty.
+    pub(crate) fn blank_line(&mut self) {
         if !self.text.is_empty() {
             self.text.push('\n');
         }
@@ -136,15 +138,16 @@ impl Page {
         self.text.push('\n');
     }
 
-    /// `text` in lines that start at column `indent`, from 0.
+    /// Appends `text`, wrapped to the page width and indented by `indent` columns.
     pub(crate) fn wrapped(&mut self, indent: usize, text: &str) {
         for line in wrap(text, self.width.saturating_sub(indent)) {
             self.line(&format!("{:indent$}{line}", ""));
         }
     }
 
-    /// `step    3: reconnect`: a label of `columns` columns and a text wrapped under itself. Where
-    /// that would leave the text less than half of the width, it stands below the label.
+    /// Appends a label that is padded to `columns` columns, with the wrapped `text` next to it, as
+    /// in `step    3: reconnect`. If less than half of the page width would remain for the text,
+    /// the text is placed below the label.
     pub(crate) fn labelled(
         &mut self,
         indent: usize,
@@ -156,7 +159,7 @@ impl Page {
         let (label, style) = label;
         if width < self.width / 2 {
             self.line(&format!("{:indent$}{}", "", self.painter.paint(style, label)));
-            return self.wrapped(indent + BELOW, text);
+            return self.wrapped(indent + BELOW_LABEL_INDENT, text);
         }
         for (i, line) in wrap(text, width).iter().enumerate() {
             let label = if i == 0 { label } else { "" };
@@ -174,10 +177,10 @@ impl Page {
 }
 
 fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
-    page.blank();
+    page.blank_line();
     let id = page.painter.paint(TextStyle::Bold, &plain(&suite.id));
     page.line(&format!("{id}  {} ({})", plain(&suite.title), plain(&suite.course)));
-    if suite.tests.iter().all(unwritten::is_unwritten) {
+    if suite.tests.iter().all(unwritten::hit_unimplemented_code) {
         let tests = plural(suite.tests.len() as u64, "test");
         page.wrapped(2, &format!("not implemented yet: {tests}"));
         return;
@@ -187,30 +190,30 @@ fn suite_section(page: &mut Page, suite: &SuiteReport, clock: Clock) {
         page.wrapped(2, &format!("its lab does not build: {tests}"));
         return;
     }
-    for table in tables::of(suite, clock, page.width - 2) {
-        page.blank();
+    for table in tables::suite_tables(suite, clock, page.width - 2) {
+        page.blank_line();
         page.table(2, &table);
     }
-    properties::section(page, suite);
+    properties::print_properties(page, suite);
     if suite.slow {
-        slowness(page, suite, clock);
+        slow_suite_warning(page, suite, clock);
     }
 }
 
-/// How long a slow suite takes, and how long it should.
-fn slowness(page: &mut Page, suite: &SuiteReport, clock: Clock) {
+/// Appends a warning that compares the duration of a slow suite with its expected duration.
+fn slow_suite_warning(page: &mut Page, suite: &SuiteReport, clock: Clock) {
     let Some(iteration_s) = suite.iteration_s else { return };
-    page.blank();
+    page.blank_line();
     let kind = if clock == Clock::Sim { " of simulated time" } else { "" };
-    let (id, takes, budget) = (&suite.id, duration(iteration_s), duration(suite.budget_s));
+    let (id, actual, budget) = (&suite.id, duration(iteration_s), duration(suite.budget_s));
     let slow = format!(
-        "{id} is slow: one run of each test takes {takes}{kind}, more than the {budget} expected"
+        "{id} is slow: one run of each test takes {actual}{kind}, more than the {budget} expected"
     );
     page.styled(TextStyle::Doubtful, &slow);
 }
 
-/// Suites whose contract the submission does not have, in one line.
-fn absent(page: &mut Page, report: &Report) {
+/// Appends one line that lists the suites whose contract the submission does not provide.
+fn absent_suites_section(page: &mut Page, report: &Report) {
     let suites: Vec<String> = report
         .suites
         .iter()
@@ -218,13 +221,14 @@ fn absent(page: &mut Page, report: &Report) {
         .map(|suite| format!("{} ({})", suite.id, plural(suite.tests.len() as u64, "test")))
         .collect();
     if !suites.is_empty() {
-        page.blank();
+        page.blank_line();
         page.wrapped(0, &format!("not in this package: {}", suites.join(", ")));
     }
 }
 
-/// The last lines: points and verdicts, and `with_figures` also the logs' folder and the times.
-fn closing(page: &mut Page, report: &Report, with_figures: bool) {
+/// Appends the final lines with the points and the verdict counts. If `with_figures` is true, also
+/// appends the log folder and the run times.
+fn closing_section(page: &mut Page, report: &Report, with_figures: bool) {
     if report.interrupted {
         let planned: u64 = report
             .tests()
@@ -232,65 +236,75 @@ fn closing(page: &mut Page, report: &Report, with_figures: bool) {
             .map(|test| test.planned)
             .sum();
         let done = report.totals.runs + report.totals.errors;
-        let words = format!("stopped early: {} of {} done", count(done), plural(planned, "run"));
-        page.styled(TextStyle::Doubtful, &words);
+        let message = format!("stopped early: {} of {} done", count(done), plural(planned, "run"));
+        page.styled(TextStyle::Doubtful, &message);
     }
-    let logged = run_tests(report).any(|test| {
-        !unwritten::is_unwritten(test) && test.failures.iter().any(|failure| failure.log.is_some())
+    let has_logs = tests_with_runs(report).any(|test| {
+        !unwritten::hit_unimplemented_code(test)
+            && test.failures.iter().any(|failure| failure.log.is_some())
     });
-    if let Some(logs) = report.logs.as_ref().filter(|_| logged && with_figures) {
+    if let Some(logs) = report.logs.as_ref().filter(|_| has_logs && with_figures) {
         page.line(&format!("logs of failing runs: {}", plain(logs)));
     }
     for line in score::story(report) {
         page.wrapped(0, &line);
     }
-    let verdicts = verdicts(page.painter, report);
+    let verdicts = verdicts_line(page.painter, report);
     page.line(&verdicts);
     if with_figures {
-        page.wrapped(0, &work(report));
+        page.wrapped(0, &run_statistics(report));
     }
 }
 
-/// How far the runs were confined: in passing when all protections were in force.
-fn confinement(page: &mut Page, sandbox: &Sandbox) {
+/// Appends a line that describes the sandbox. The line is dimmed if all protections were active,
+/// and highlighted otherwise.
+fn sandbox_section(page: &mut Page, sandbox: &Sandbox) {
     let style = if sandbox.is_whole() { TextStyle::Dim } else { TextStyle::Doubtful };
     page.styled(style, &sandbox.words());
 }
 
-/// The tests that are run; those that read have neither rates nor logs.
-fn run_tests(report: &Report) -> impl Iterator<Item = &TestReport> {
+/// Returns the tests that execute runs. Source checks are skipped, because they have no failure
+/// rates and no logs.
+fn tests_with_runs(report: &Report) -> impl Iterator<Item = &TestReport> {
     report.suites.iter().filter(|suite| suite.has_runs()).flat_map(|suite| &suite.tests)
 }
 
-/// `7 tests: 5 pass, 1 flaky, 1 fail; seed 7`
-fn verdicts(painter: Painter, report: &Report) -> String {
+/// Formats the verdict counts and the seed, such as `7 tests: 5 pass, 1 flaky, 1 fail; seed 7`.
+fn verdicts_line(painter: Painter, report: &Report) -> String {
     let totals = &report.totals;
-    let words: Vec<String> = totals
+    let parts: Vec<String> = totals
         .verdicts()
-        .map(|(tests, verdict, words)| {
-            painter.paint(tables::style(verdict), &format!("{} {words}", count(tests)))
+        .map(|(tests, verdict, label)| {
+            painter.paint(tables::verdict_style(verdict), &format!("{} {label}", count(tests)))
         })
         .collect();
-    if words.is_empty() {
+    if parts.is_empty() {
         return format!("{NOTHING_TESTED}; seed {}", report.seed);
     }
-    let over = report.iterations.iter().filter(|all| all.over > 0).count() as u64;
-    let over = match over {
+    let exceeded = report.iterations.iter().filter(|group| group.over > 0).count() as u64;
+    let overruns = match exceeded {
         0 => String::new(),
-        over => {
-            let words = format!("{} exceeded", plural(over, "suite time limit"));
-            format!("; {}", painter.paint(TextStyle::Bad, &words))
+        exceeded => {
+            let message = format!("{} exceeded", plural(exceeded, "suite time limit"));
+            format!("; {}", painter.paint(TextStyle::Bad, &message))
         }
     };
-    format!("{}: {}{over}; seed {}", plural(totals.tests, "test"), words.join(", "), report.seed)
+    format!(
+        "{}: {}{overruns}; seed {}",
+        plural(totals.tests, "test"),
+        parts.join(", "),
+        report.seed
+    )
 }
 
-/// Words for a report in which no test has a verdict.
+/// The message that is shown for a report in which no test has a verdict.
 pub(crate) const NOTHING_TESTED: &str = "nothing was tested";
 
-/// `350 runs (53 failed) in 2.10 s wall, 3.20 s CPU, 10 432 s simulated (4 968×)`
-pub(crate) fn work(report: &Report) -> String {
-    let unbuilt: u64 = report.tests().filter(|it| it.is_unbuilt()).map(|it| it.failed).sum();
+/// Formats the run counts and the total times of the session, such as `350 runs (53 failed) in 2.10
+/// s wall, 3.20 s CPU, 10 432 s simulated (4 968×)`.
+pub(crate) fn run_statistics(report: &Report) -> String {
+    let unbuilt: u64 =
+        report.tests().filter(|test| test.is_unbuilt()).map(|test| test.failed).sum();
     let totals = &Totals {
         runs: report.totals.runs.saturating_sub(unbuilt),
         failed_runs: report.totals.failed_runs.saturating_sub(unbuilt),
@@ -302,30 +316,38 @@ pub(crate) fn work(report: &Report) -> String {
     if totals.runs + totals.errors == 0 {
         return "nothing was run; `grader run` runs what this package has".to_owned();
     }
-    let some = |number: u64, words: String| if number > 0 { words } else { String::new() };
-    let unwritten = report.tests().filter(|test| unwritten::is_unwritten(test));
+    let if_nonzero = |number: u64, text: String| if number > 0 { text } else { String::new() };
+    let unwritten = report.tests().filter(|test| unwritten::hit_unimplemented_code(test));
     let unwritten: u64 = unwritten.map(|test| test.failed).sum();
     let failed = [(totals.failed_runs - unwritten, "failed"), (unwritten, "not implemented")];
     let failed = failed.iter().filter(|(runs, _)| *runs > 0);
     let failed: Vec<String> =
-        failed.map(|(runs, what)| format!("{} {what}", count(*runs))).collect();
-    let failed = some(totals.failed_runs, format!(" ({})", failed.join(", ")));
-    let errors = some(totals.errors, format!(" and {}", uncounted(totals.errors, report.tests())));
+        failed.map(|(runs, label)| format!("{} {label}", count(*runs))).collect();
+    let failed = if_nonzero(totals.failed_runs, format!(" ({})", failed.join(", ")));
+    let errors = if_nonzero(
+        totals.errors,
+        format!(" and {}", describe_uncounted_runs(totals.errors, report.tests())),
+    );
     let times = format!("in {} wall, {} CPU", duration(totals.wall_s), duration(totals.cpu_s));
-    // A session on the simulated clock may have only tests that need the real one.
-    let is_worth_telling = report.clock == Clock::Sim && totals.virtual_s >= 0.5;
-    let virtual_s = if is_worth_telling {
-        format!(", {} s simulated{}", whole(totals.virtual_s), speedup(totals))
+    // Omit a negligible simulated time, because a session on the simulated clock may contain only
+    // tests that need the real clock.
+    let shows_simulated_time = report.clock == Clock::Sim && totals.virtual_s >= 0.5;
+    let virtual_s = if shows_simulated_time {
+        format!(", {} s simulated{}", format_rounded(totals.virtual_s), speedup(totals))
     } else {
         String::new()
     };
     let real: u64 = report.tests().map(|test| test.real_clock_runs).sum();
-    let real = some(real, format!("; {} on the real clock", plural(real, "run")));
+    let real = if_nonzero(real, format!("; {} on the real clock", plural(real, "run")));
     format!("{}{failed}{errors} {times}{virtual_s}{real}", plural(totals.runs, "run"))
 }
 
-/// Runs of these tests that do not count, in words.
-pub(crate) fn uncounted<'a>(runs: u64, mut tests: impl Iterator<Item = &'a TestReport>) -> String {
+/// Describes `runs` runs of `tests` that neither passed nor failed, either as runs without a
+/// verdict or as internal errors of the grader.
+pub(crate) fn describe_uncounted_runs<'a>(
+    runs: u64,
+    mut tests: impl Iterator<Item = &'a TestReport>,
+) -> String {
     if tests.any(TestReport::lacks_verdicts) {
         format!("{} without a verdict", count(runs))
     } else {
@@ -333,15 +355,15 @@ pub(crate) fn uncounted<'a>(runs: u64, mut tests: impl Iterator<Item = &'a TestR
     }
 }
 
-/// ` (4 968×)`: virtual over wall seconds.
+/// Formats the ratio of simulated time to wall-clock time, such as ` (4 968×)`.
 fn speedup(totals: &Totals) -> String {
     if totals.wall_s > 0.0 {
-        format!(" ({}×)", whole(totals.virtual_s / totals.wall_s))
+        format!(" ({}×)", format_rounded(totals.virtual_s / totals.wall_s))
     } else {
         String::new()
     }
 }
 
-fn whole(number: f64) -> String {
+fn format_rounded(number: f64) -> String {
     count(number.round() as u64)
 }

@@ -1,45 +1,51 @@
-//! The terms of a result: the seed, settings and versions that it depends on. Results of runs,
-//! classes, explorations and audits are merged only if their terms are equal.
+//! Compares the inputs that a result depends on, such as the seed, settings and versions. These
+//! inputs are called terms. Results of runs, classes, explorations and audits are merged only if
+//! their terms are equal.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::part::PartError;
 
-/// The value of each term, by its name. A term that is absent counts as empty.
+/// The inputs that a result depends on (seed, settings, versions), keyed by name. A missing entry
+/// is treated as an empty string.
 pub type Terms = BTreeMap<String, String>;
 
-/// Collects pairs of name and value.
+/// Builds `Terms` from name-value pairs.
 pub fn from<'a>(pairs: impl IntoIterator<Item = (&'a str, String)>) -> Terms {
     pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// The terms whose values are hashes of a course's tests, which tell a reader nothing.
-const OF_THE_COURSE: [&str; 2] = ["the course's tests", "the course's own tests"];
+/// Names of the entries whose values are hashes of a course's tests. Messages omit these values,
+/// because a hash means nothing to the user.
+const COURSE_HASH_KEYS: [&str; 2] = ["the course's tests", "the course's own tests"];
 
-/// Describes the first term that differs.
-pub fn difference(was: &Terms, is: &Terms) -> Option<String> {
-    let show = |of: &Terms, key: &str| of.get(key).cloned().unwrap_or_default();
-    let key = was.keys().chain(is.keys()).find(|key| show(was, key) != show(is, key))?;
-    if OF_THE_COURSE.contains(&key.as_str()) {
+/// Describes the first entry that differs between `old` and `new`. Returns `None` if all entries
+/// are equal.
+pub fn difference(old: &Terms, new: &Terms) -> Option<String> {
+    let value = |terms: &Terms, key: &str| terms.get(key).cloned().unwrap_or_default();
+    let key = old.keys().chain(new.keys()).find(|key| value(old, key) != value(new, key))?;
+    if COURSE_HASH_KEYS.contains(&key.as_str()) {
         return Some(format!("{key} have changed"));
     }
-    Some(format!("{key} was {:?} and is {:?}", show(was, key), show(is, key)))
+    Some(format!("{key} was {:?} and is {:?}", value(old, key), value(new, key)))
 }
 
-/// Checks that `file`, which was made on the terms `was`, fits the `expected` ones.
+/// Checks that the inputs `actual`, with which `file` was produced, equal the `expected` inputs.
 ///
 /// # Errors
-/// When a term differs.
-pub fn check(file: &Path, was: &Terms, expected: &Terms) -> Result<(), PartError> {
-    difference(was, expected).map_or(Ok(()), |why| Err(PartError::mismatch(file, &why)))
+/// Returns an error if any entry differs.
+pub fn check(file: &Path, actual: &Terms, expected: &Terms) -> Result<(), PartError> {
+    difference(actual, expected).map_or(Ok(()), |reason| Err(PartError::mismatch(file, &reason)))
 }
 
-/// The term for the compiler's version. It is absent where grading needed none.
+/// Name of the `Terms` entry for the compiler version. The entry is missing if grading needed no
+/// compiler.
 pub const COMPILER: &str = "compiler";
 
-/// The terms that say which grader did the work. An update changes them, and no setting can.
-const OF_THE_GRADER: [&str; 6] = [
+/// Names of the entries that identify the version of the grader. They change when the grader is
+/// updated, and no setting affects them.
+const GRADER_KEYS: [&str; 6] = [
     "version",
     "the grader's version",
     COMPILER,
@@ -48,9 +54,9 @@ const OF_THE_GRADER: [&str; 6] = [
     "the judge",
 ];
 
-/// Selects the terms that say which grader did the work.
+/// Returns only the entries of `terms` that identify the version of the grader.
 pub fn of_the_grader(terms: &Terms) -> Terms {
     let mut terms = terms.clone();
-    terms.retain(|key, _| OF_THE_GRADER.contains(&key.as_str()));
+    terms.retain(|key, _| GRADER_KEYS.contains(&key.as_str()));
     terms
 }

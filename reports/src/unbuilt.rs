@@ -1,22 +1,23 @@
-//! A lab of a course that does not build. Each of its tests fails, and people are told once.
+//! Handles labs of a course that do not build. Every test of such a lab fails, but the build error
+//! is shown only once.
 
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::units::plural;
 
-/// The step of the failure that each test of such a lab has.
+/// The value of the failure's `step` field in every test of a lab that does not build.
 pub const STEP: &str = "building the lab";
 
-/// A lab that does not build.
+/// A lab that does not build, with the tests that fail as a result.
 #[derive(Debug)]
 pub struct Unbuilt<'a> {
-    /// The failure, whose message names the lab and whose details are the compiler's.
+    /// The build failure. Its message names the lab, and its details contain the compiler output.
     pub failure: &'a FailureGroup,
-    /// The tests that fail with it; at least one.
+    /// The tests that fail because the lab does not build. The list is never empty.
     pub tests: Vec<&'a TestReport>,
 }
 
 impl Unbuilt<'_> {
-    /// `its 29 tests fail without a run`
+    /// Describes the effect of the build failure, such as `its 29 tests fail without a run`.
     pub(crate) fn consequence(&self) -> String {
         match self.tests.len() as u64 {
             1 => "its test fails without a run".to_owned(),
@@ -26,14 +27,14 @@ impl Unbuilt<'_> {
 }
 
 impl TestReport {
-    /// Whether it fails because its lab does not build.
+    /// Returns whether the test fails because its lab does not build.
     pub fn is_unbuilt(&self) -> bool {
         matches!(&*self.failures, [only] if only.step.as_deref() == Some(STEP))
     }
 
-    /// The same report, without rate, costs, seeds and replay if its lab does not build. The counts
-    /// stay, since points follow from them.
-    pub(crate) fn without_runs_if_unbuilt(mut self) -> Self {
+    /// Clears the failure rate, measurements, seeds and replay command if the test's lab does not
+    /// build. The run counts are retained, because points are computed from them.
+    pub(crate) fn clear_run_data_if_unbuilt(mut self) -> Self {
         if self.is_unbuilt() {
             (self.failure_rate, self.virtual_s, self.wall_s, self.cpu_s) = (None, None, None, None);
             (self.rpcs, self.bytes, self.commits, self.real_clock_runs) = (None, None, None, 0);
@@ -46,7 +47,7 @@ impl TestReport {
 }
 
 impl Report {
-    /// The labs that do not build, in the order of their tests.
+    /// Returns the labs that do not build, in the order of their tests.
     pub fn unbuilt(&self) -> Vec<Unbuilt<'_>> {
         let mut labs: Vec<Unbuilt<'_>> = Vec::new();
         for test in self.tests().filter(|test| test.is_unbuilt()) {

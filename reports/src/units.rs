@@ -1,22 +1,23 @@
-//! Numbers as people read them: three significant digits, a unit that fits, no noise.
+//! Formats numbers for people, usually with three significant digits and a suitable unit.
 
 use protocol::Clock;
 
 use crate::model::Spread;
 
-/// Rounds `number` to so many decimals.
+/// Rounds `number` to `decimals` decimal places.
 pub fn rounded(number: f64, decimals: u32) -> f64 {
     let scale = f64::from(10_u32.pow(decimals));
     (number * scale).round() / scale
 }
 
-/// Seconds with the unit that fits: `350 µs`, `11.2 ms`, `4.10 s`, `2 min 30 s`, `3 h 05 min`.
+/// Formats a duration in seconds with a suitable unit, such as `350 µs`, `11.2 ms`, `4.10 s`,
+/// `2 min 30 s` or `3 h 05 min`.
 pub fn duration(seconds: f64) -> String {
     match seconds {
         s if s <= 0.0 => "0 s".to_owned(),
-        s if s < 999.5e-6 => format!("{} µs", significant(s * 1e6)),
-        s if s < 0.9995 => format!("{} ms", significant(s * 1e3)),
-        s if s < 119.5 => format!("{} s", significant(s)),
+        s if s < 999.5e-6 => format!("{} µs", format_significant(s * 1e6)),
+        s if s < 0.9995 => format!("{} ms", format_significant(s * 1e3)),
+        s if s < 119.5 => format!("{} s", format_significant(s)),
         s if s < 3_599.5 => {
             let s = s.round() as u64;
             format!("{} min {:02} s", s / 60, s % 60)
@@ -28,13 +29,13 @@ pub fn duration(seconds: f64) -> String {
     }
 }
 
-/// Bytes with the binary unit that fits: `512 B`, `3.10 MiB`.
+/// Formats a size in bytes with a suitable binary unit, such as `512 B` or `3.10 MiB`.
 pub fn bytes(bytes: u64) -> String {
     let (divisor, unit) = binary_unit(bytes);
     if unit == "B" {
         format!("{bytes} B")
     } else {
-        format!("{} {unit}", significant(bytes as f64 / divisor))
+        format!("{} {unit}", format_significant(bytes as f64 / divisor))
     }
 }
 
@@ -52,7 +53,7 @@ fn binary_unit(bytes: u64) -> (f64, &'static str) {
     (divisor, "EiB")
 }
 
-/// A count with its thousands apart: `10 432`.
+/// Formats an integer with spaces as thousands separators, such as `10 432`.
 pub fn count(count: u64) -> String {
     let digits = count.to_string();
     let mut spaced = String::with_capacity(digits.len() * 2);
@@ -65,10 +66,11 @@ pub fn count(count: u64) -> String {
     spaced
 }
 
-/// The clocks that tests run on, in words; those of `session` where no test runs.
-pub fn clocks(of_tests: impl IntoIterator<Item = Clock>, session: Clock) -> &'static str {
+/// Describes which clocks the tests use, such as "simulated and real". Falls back to the `session`
+/// clock if `test_clocks` is empty.
+pub fn clocks(test_clocks: impl IntoIterator<Item = Clock>, session: Clock) -> &'static str {
     let (mut simulated, mut real) = (false, false);
-    for clock in of_tests {
+    for clock in test_clocks {
         *match clock {
             Clock::Sim => &mut simulated,
             Clock::Real => &mut real,
@@ -82,83 +84,88 @@ pub fn clocks(of_tests: impl IntoIterator<Item = Clock>, session: Clock) -> &'st
     }
 }
 
-/// `1 run`, `50 runs`: a count with its noun.
+/// Formats a count with a singular or plural noun, such as `1 run` or `50 runs`.
 pub fn plural(number: u64, noun: &str) -> String {
     let s = if number == 1 { "" } else { "s" };
     format!("{} {noun}{s}", count(number))
 }
 
-/// The three figures of a spread in one unit, which is that of the greatest.
+/// A minimum, median and maximum, formatted in a common unit. The unit is chosen to suit the
+/// maximum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scaled {
-    /// The least.
+    /// The formatted minimum, without the unit.
     pub min: String,
-    /// The middle one.
+    /// The formatted median, without the unit.
     pub median: String,
-    /// The greatest.
+    /// The formatted maximum, without the unit.
     pub max: String,
-    /// The unit; empty for a count.
+    /// The unit of the minimum, median and maximum. Empty for plain counts.
     pub unit: &'static str,
 }
 
 impl Scaled {
-    /// Durations, in seconds or less.
+    /// Formats durations that are given in seconds, using `s`, `ms` or `µs` as the unit.
     pub fn durations(spread: Spread<f64>) -> Self {
         let (factor, unit) = match spread.max {
             max if max >= 0.9995 => (1.0, "s"),
             max if max >= 999.5e-6 => (1e3, "ms"),
             _ => (1e6, "µs"),
         };
-        Self::of(spread, |seconds| seconds * factor, unit)
+        Self::from_spread(spread, |seconds| seconds * factor, unit)
     }
 
-    /// Bytes, in a binary unit.
+    /// Formats sizes that are given in bytes, using a binary unit such as `KiB`.
     pub fn bytes(spread: Spread<u64>) -> Self {
         let (divisor, unit) = binary_unit(spread.max);
-        Self::of(spread, |bytes| bytes as f64 / divisor, unit)
+        Self::from_spread(spread, |bytes| bytes as f64 / divisor, unit)
     }
 
-    /// Counts, each in full.
+    /// Formats counts with all their digits and without a unit.
     pub fn counts(spread: Spread<u64>) -> Self {
         let Spread { min, median, max } = spread;
         Self { min: count(min), median: count(median), max: count(max), unit: "" }
     }
 
-    fn of<T>(spread: Spread<T>, scale: impl Fn(T) -> f64, unit: &'static str) -> Self {
-        let number = |figure| {
-            let figure = scale(figure);
-            match figure {
-                _ if unit == "B" || figure == 0.0 => count(figure as u64),
-                // Beside the greatest, further digits say nothing.
-                0.005..0.1 => format!("{figure:.2}"),
-                _ => significant(figure),
+    fn from_spread<T>(spread: Spread<T>, scale: impl Fn(T) -> f64, unit: &'static str) -> Self {
+        let format_value = |raw| {
+            let value = scale(raw);
+            match value {
+                _ if unit == "B" || value == 0.0 => count(value as u64),
+                // Use only two decimals for small values, because further digits are insignificant
+                // next to the maximum.
+                0.005..0.1 => format!("{value:.2}"),
+                _ => format_significant(value),
             }
         };
-        let (min, median, max) = (number(spread.min), number(spread.median), number(spread.max));
+        let (min, median, max) =
+            (format_value(spread.min), format_value(spread.median), format_value(spread.max));
         Self { min, median, max, unit }
     }
 
-    /// Whether all runs show the same figure.
+    /// Returns whether the formatted minimum and maximum are equal.
     pub fn is_constant(&self) -> bool {
         self.min == self.max
     }
 
-    /// `number` with the unit.
+    /// Appends the unit to `number`, if there is a unit.
     fn with_unit(&self, number: &str) -> String {
         if self.unit.is_empty() { number.to_owned() } else { format!("{number} {}", self.unit) }
     }
 
-    /// The middle figure with its unit: `4.10 s`.
+    /// Returns the median with its unit, such as `4.10 s`.
     pub fn middle(&self) -> String {
         self.with_unit(&self.median)
     }
 
-    /// Least and greatest, without the unit: `3.90–4.60`; empty when they are the same.
+    /// Returns the minimum and the maximum without the unit, such as `3.90–4.60`. Returns an empty
+    /// string if they are equal.
     pub fn range(&self) -> String {
         if self.is_constant() { String::new() } else { format!("{}–{}", self.min, self.max) }
     }
 
-    /// All three with the unit, `3.90/4.10/4.60 s`; or the one figure that all runs show.
+    /// Returns the minimum, median and maximum with the unit, such as `3.90/4.10/4.60 s`. Returns a
+    /// single value if all three are equal.
     pub fn all(&self) -> String {
         if self.is_constant() {
             return self.middle();
@@ -167,17 +174,20 @@ impl Scaled {
     }
 }
 
-/// A fraction in per cent: `6 %`, `5.8 %`, `0.0012 %`. Never rounded to all or nothing.
+/// Formats a fraction as a percentage, such as `6 %`, `5.8 %` or `0.0012 %`. Values close to 0 % or
+/// 100 % get more decimals, so that they are not rounded to 0 % or 100 %.
 pub fn percent(fraction: f64) -> String {
     format!("{} %", percent_number(fraction))
 }
 
-/// [`percent`] without the sign.
+/// Formats a fraction like [`percent`], but without the `%` sign.
 pub fn percent_number(fraction: f64) -> String {
     let percent = fraction * 100.0;
-    // Close to 100 % it is the distance from it that counts; one digit of it is enough.
-    let near_all = percent > 99.0 && percent < 100.0;
-    let decimals = if near_all { decimals(100.0 - percent, 1) } else { decimals(percent, 2) };
+    // Near 100 %, the distance from 100 % is what matters, so show one significant digit of that
+    // distance.
+    let is_near_100 = percent > 99.0 && percent < 100.0;
+    let decimals =
+        if is_near_100 { decimal_places(100.0 - percent, 1) } else { decimal_places(percent, 2) };
     let decimals = decimals.min(12);
     let text = format!("{percent:.decimals$}");
     if text.contains('.') {
@@ -187,27 +197,28 @@ pub fn percent_number(fraction: f64) -> String {
     }
 }
 
-/// Three significant digits; whole from 100 on.
-fn significant(x: f64) -> String {
+/// Formats `x` with three significant digits. Values of 100 or more are rounded to integers.
+fn format_significant(x: f64) -> String {
     if x >= 999.5 {
         return count(x.round() as u64);
     }
-    let decimals = decimals(x, 3);
+    let decimals = decimal_places(x, 3);
     format!("{x:.decimals$}")
 }
 
-/// Decimals that show `digits` significant digits of `x`.
-fn decimals(x: f64, digits: i32) -> usize {
+/// Returns the number of decimal places that are needed to show `digits` significant digits of `x`.
+fn decimal_places(x: f64, digits: i32) -> usize {
     if x <= 0.0 {
         return 0;
     }
-    // Of the number as it will be rounded: 9.996 has as many as 10.
+    // Round first, because rounding can add an integer digit. For example, 9.996 becomes 10.0.
     let rounded: f64 = format!("{x:.*e}", (digits - 1) as usize).parse().unwrap_or(x);
     let exponent = rounded.log10().floor() as i32;
     (digits - 1 - exponent).max(0) as usize
 }
 
-/// Says that `real` of so many `runs` left the simulated clock; nothing if none did.
+/// Returns a note that `real` of the `runs` runs used the real clock instead of the simulated
+/// clock. Returns `None` if `real` is 0.
 pub fn on_real_clock(real: u64, runs: u64) -> Option<String> {
     match real {
         0 => None,
@@ -216,7 +227,7 @@ pub fn on_real_clock(real: u64, runs: u64) -> Option<String> {
     }
 }
 
-/// Whether a count is left out of JSON.
+/// Returns whether `count` is 0. Used with `skip_serializing_if` to omit zero counts from JSON.
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 pub(crate) fn is_zero(count: &u64) -> bool {
     *count == 0

@@ -1,43 +1,45 @@
-//! The verdict on a test, from its runs.
+//! Computes the verdicts of tests and of properties from the results of runs.
 
 use std::fmt;
 
 use protocol::FailureKind;
 use serde::{Deserialize, Serialize};
 
-/// Verdict on a test, from its runs.
+/// The overall result of a test, computed from all its runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum TestVerdict {
-    /// At least one run, and none failed.
+    /// At least one run passed, and no run failed.
     Pass,
     /// Some runs passed and some failed.
     Flaky,
-    /// At least one run, and none passed.
+    /// At least one run failed, and no run passed.
     Fail,
-    /// The submission leaves out the contract that is tested, or every run reached code that is not
-    /// written.
+    /// The submission does not provide the tested contract, or every run reached code that is not
+    /// implemented.
     NotImplemented,
-    /// No run was made, or a run gave no result and the verdict may depend on it. Never a pass.
+    /// No run was executed, or the verdict may depend on a run that produced no result. This
+    /// verdict never counts as a pass.
     Undetermined,
 }
 
-/// The runs of a test, counted.
+/// The number of runs of a test, by result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Runs that passed or failed.
+    /// Number of runs that passed or failed.
     pub runs: u64,
-    /// Runs that failed.
+    /// Number of runs that failed.
     pub failed: u64,
-    /// Runs that failed because something is not implemented; part of `failed`.
+    /// Number of runs that failed because they reached unimplemented code. These runs are included
+    /// in `failed`.
     pub not_implemented: u64,
-    /// Runs in which the toolkit itself failed; no part of `runs`.
+    /// Number of runs in which the toolkit itself failed. These runs are not included in `runs`.
     pub errors: u64,
 }
 
 impl Counts {
-    /// Counts one more, which passed or had a failure of this kind.
+    /// Counts one run. `failure` is the kind of the run's failure, or `None` if the run passed.
     pub(crate) fn add(&mut self, failure: Option<FailureKind>) {
         if failure.is_some_and(FailureKind::says_nothing) {
             self.errors += 1;
@@ -50,7 +52,7 @@ impl Counts {
 }
 
 impl TestVerdict {
-    /// The verdict on the runs counted.
+    /// Computes the verdict of a test from its run counts.
     pub fn of(counts: Counts) -> Self {
         match counts {
             Counts { runs: 0, .. } => Self::Undetermined,
@@ -67,11 +69,11 @@ impl TestVerdict {
     }
 }
 
-/// The verdict on a test of which no run ended, in words.
+/// The label that is shown as the verdict of a test for which no run finished.
 pub const NOT_RUN: &str = "not run";
 
 impl TestVerdict {
-    /// The verdict in words.
+    /// Returns the label of the verdict for display, such as "not implemented".
     pub const fn words(self) -> &'static str {
         match self {
             Self::Pass => "pass",
@@ -89,24 +91,26 @@ impl fmt::Display for TestVerdict {
     }
 }
 
-/// Verdict on a property that must hold at every moment, from the runs of a test. Where nothing was
-/// seen that could have violated the property, it is not observed; that never counts as held.
+/// The result of checking a property (an invariant) over all runs of a test. A property is "not
+/// observed" in a run if nothing was seen that could have violated it. Such a run never counts as a
+/// run in which the property held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum PropertyVerdict {
-    /// Observed in every run, and never violated.
+    /// The property was observed in every run and was never violated.
     Held,
-    /// Observed in some runs, and never violated.
+    /// The property was observed in only some runs and was never violated.
     HeldInPart,
-    /// Observed in no run.
+    /// The property was not observed in any run.
     NotObserved,
-    /// Violated in some run.
+    /// The property was violated in at least one run.
     Violated,
 }
 
 impl PropertyVerdict {
-    /// The verdict after runs in which it held, was not observed, was violated.
+    /// Computes the verdict from the numbers of runs in which the property held, was not observed
+    /// and was violated.
     pub fn of(held: u64, not_observed: u64, violated: u64) -> Self {
         match (held, not_observed, violated) {
             (_, _, 1..) => Self::Violated,

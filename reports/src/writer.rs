@@ -1,7 +1,8 @@
-//! Files that are whole or absent.
+//! Writes report files atomically.
 //!
-//! A report is written to a temporary file beside its destination, flushed to disk and renamed, so
-//! that nobody ever reads half of one and a full disk does not cost the old one.
+//! A report is written to a temporary file in the destination's folder, flushed to disk and then
+//! renamed. Readers therefore never see a partial report, and a full disk does not destroy the
+//! previous report.
 
 use std::fs::{self, File};
 use std::io;
@@ -11,7 +12,8 @@ use std::time::Duration;
 use tempfile::NamedTempFile;
 use thiserror::Error;
 
-/// Where a report goes. Opening one finds out, before any run, whether it can be written.
+/// An output destination for a report. Opening a writer checks that the destination is writable, so
+/// that errors appear before any test runs.
 #[derive(Debug)]
 pub struct Writer {
     path: PathBuf,
@@ -20,65 +22,72 @@ pub struct Writer {
 
 #[derive(Debug)]
 enum Target {
-    /// Standard output.
+    /// The standard output of this process.
     Stdout,
-    /// A regular file, existing or not: replaced as a whole.
+    /// A regular file, which may not exist yet. Each write replaces the whole file.
     File(PathBuf),
-    /// A pipe, open from the beginning, so that who reads it waits for the report.
+    /// A named pipe. It is opened at the start, so that its reader waits for the report.
     Pipe(File),
-    /// A device: written through.
+    /// A device or an inherited file descriptor, which is written directly.
     Stream,
 }
 
-/// How long the reader of a pipe may take nothing. Nobody else could end a wait for it.
-const TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum time to wait for the reader of a pipe to accept more data. Without this timeout, nothing
+/// could end the wait.
+const PIPE_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A report cannot be written.
+/// The error for a report that cannot be written.
 #[derive(Debug, Error)]
 #[error("cannot write the report {}: {reason}", path.display())]
 pub struct WriteError {
-    /// The destination, as it was given.
+    /// The destination path, as the caller specified it.
     pub path: PathBuf,
-    /// The I/O error behind it.
+    /// The underlying I/O error.
     #[source]
     pub reason: io::Error,
 }
 
 impl Writer {
-    /// Prepares to write to `path`, `-` being standard output. Leaves nothing behind.
+    /// Checks that `path` is writable, and returns a writer for it. The path `-` means standard
+    /// output. No file is left behind by the check.
     ///
     /// # Errors
     ///
-    /// When `path` cannot be written: it is a folder or read-only, its folder does not exist or
-    /// takes no new files; or it is a pipe that nobody reads.
+    /// Returns an error if `path` is a folder, a read-only file or a pipe without a reader. Also
+    /// returns an error if the parent folder does not exist or does not allow new files.
     pub fn open(path: &Path) -> Result<Self, WriteError> {
-        match Target::of(path) {
+        match Target::from_path(path) {
             Ok(target) => Ok(Self { path: path.to_owned(), target }),
             Err(reason) => Err(WriteError { path: path.to_owned(), reason }),
         }
     }
 
-    /// The destination, as it was given.
+    /// Returns the destination path, as the caller specified it.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Whether both write the same file, so that only the later report would be left.
+    /// Returns whether `self` and `other` write to the same regular file, so that the later report
+    /// would overwrite the earlier report.
     pub fn replaces_that_of(&self, other: &Self) -> bool {
         let files = (&self.target, &other.target);
-        matches!(files, (Target::File(one), Target::File(two)) if one == two)
+        matches!(
+            files,
+            (Target::File(this_path), Target::File(other_path)) if this_path == other_path
+        )
     }
 
-    /// Whether the report goes to standard output, so that nothing else should.
+    /// Returns whether the report is written to standard output. In that case, nothing else should
+    /// be printed there.
     pub fn is_stdout(&self) -> bool {
         matches!(self.target, Target::Stdout)
     }
 
-    /// Takes away the file that was there, where it is one: a result that is not known must not be
-    /// found.
+    /// Deletes the destination if it is an existing regular file, so that an old report is not
+    /// mistaken for the current result.
     ///
     /// # Errors
-    /// When it cannot be removed.
+    /// Returns an error if the file cannot be deleted.
     pub fn withdraw(&self) -> Result<(), WriteError> {
         let Target::File(path) = &self.target else { return Ok(()) };
         match fs::remove_file(path) {
@@ -89,56 +98,58 @@ impl Writer {
         }
     }
 
-    /// Whether a report replaces the one that was written before, instead of following it.
+    /// Returns whether each write replaces the previous report. If false, each report is appended
+    /// to a stream.
     pub fn replaces(&self) -> bool {
         matches!(self.target, Target::File(_))
     }
 
-    /// Writes `contents`; a file that was there is replaced. May be called again with a newer
-    /// report.
+    /// Writes `contents` to the destination, and replaces an existing file. It may be called again
+    /// with a newer report.
     ///
     /// # Errors
     ///
-    /// When the destination does not take it; a file that was there is then as it was.
+    /// Returns an error if the write fails. An existing file is then left unchanged.
     pub fn write(&self, contents: &[u8]) -> Result<(), WriteError> {
-        let written = match &self.target {
-            Target::Stdout => write_all(&mut io::stdout().lock(), contents),
-            Target::File(path) => replace(path, contents),
-            Target::Pipe(pipe) => through(pipe, contents),
+        let result = match &self.target {
+            Target::Stdout => write_and_flush(&mut io::stdout().lock(), contents),
+            Target::File(path) => replace_file(path, contents),
+            Target::Pipe(pipe) => write_to_pipe(pipe, contents),
             Target::Stream => File::options()
                 .append(true)
                 .open(&self.path)
-                .and_then(|mut stream| write_all(&mut stream, contents)),
+                .and_then(|mut stream| write_and_flush(&mut stream, contents)),
         };
-        written.map_err(|reason| WriteError { path: self.path.clone(), reason })
+        result.map_err(|reason| WriteError { path: self.path.clone(), reason })
     }
 }
 
 impl Target {
-    fn of(path: &Path) -> io::Result<Self> {
-        match descriptor(path) {
+    fn from_path(path: &Path) -> io::Result<Self> {
+        match parse_descriptor(path) {
             Some(1) => return Ok(Self::Stdout),
-            // What it leads to may be a file that others write to as well.
+            // Never replace the target of an inherited file descriptor, because other processes may
+            // write to the same file.
             Some(_) => return Ok(Self::Stream),
             None => {}
         }
-        // A link stays a link: what it points to is replaced.
+        // Resolve symlinks, so that the target file is replaced and the symlink is preserved.
         let path = match fs::canonicalize(path) {
             Ok(path) => path,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => absent(path),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => canonicalize_new_file(path),
             Err(error) => return Err(error),
         };
         match fs::metadata(&path) {
-            Ok(found) if found.is_dir() => Err(io::ErrorKind::IsADirectory.into()),
-            Ok(found) if is_pipe(&found) => Ok(Self::Pipe(open_pipe(&path)?)),
-            Ok(found) if !found.is_file() => Ok(Self::Stream),
+            Ok(metadata) if metadata.is_dir() => Err(io::ErrorKind::IsADirectory.into()),
+            Ok(metadata) if is_pipe(&metadata) => Ok(Self::Pipe(open_pipe(&path)?)),
+            Ok(metadata) if !metadata.is_file() => Ok(Self::Stream),
             Ok(_) => {
                 File::options().append(true).open(&path)?;
-                temporary(&path)?;
+                create_temp_file(&path)?;
                 Ok(Self::File(path))
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                temporary(&path)?;
+                create_temp_file(&path)?;
                 Ok(Self::File(path))
             }
             Err(error) => Err(error),
@@ -146,8 +157,9 @@ impl Target {
     }
 }
 
-/// The number of the open descriptor that `path` stands for, if it does.
-fn descriptor(path: &Path) -> Option<u32> {
+/// Returns the file descriptor number that `path` refers to, as in `/dev/fd/3`. Returns `None` for
+/// an ordinary path.
+fn parse_descriptor(path: &Path) -> Option<u32> {
     let path = path.to_str()?;
     let number = || path.strip_prefix("/dev/fd/").or_else(|| path.strip_prefix("/proc/self/fd/"));
     match path {
@@ -157,18 +169,20 @@ fn descriptor(path: &Path) -> Option<u32> {
     }
 }
 
-/// The path of a file that is still to be made, in its one right form.
-fn absent(path: &Path) -> PathBuf {
-    let folder = fs::canonicalize(folder(path)).ok();
+/// Returns the canonical path of a file that does not exist yet, by canonicalizing its parent
+/// folder.
+fn canonicalize_new_file(path: &Path) -> PathBuf {
+    let folder = fs::canonicalize(parent_folder(path)).ok();
     folder.zip(path.file_name()).map_or_else(|| path.to_owned(), |(folder, name)| folder.join(name))
 }
 
-/// A temporary file beside `path`, with the permissions that a new file has.
-fn temporary(path: &Path) -> io::Result<NamedTempFile> {
+/// Creates a temporary file in the same folder as `path`, with the default permissions of a new
+/// file.
+fn create_temp_file(path: &Path) -> io::Result<NamedTempFile> {
     if path.file_name().is_none() {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "not the name of a file"));
     }
-    let folder = folder(path);
+    let folder = parent_folder(path);
     if !folder.is_dir() {
         let reason = format!("there is no folder {}", folder.display());
         return Err(io::Error::new(io::ErrorKind::NotFound, reason));
@@ -180,31 +194,33 @@ fn temporary(path: &Path) -> io::Result<NamedTempFile> {
     builder.tempfile_in(folder)
 }
 
-fn replace(path: &Path, contents: &[u8]) -> io::Result<()> {
-    let mut file = temporary(path)?;
+fn replace_file(path: &Path, contents: &[u8]) -> io::Result<()> {
+    let mut file = create_temp_file(path)?;
     if let Ok(old) = fs::metadata(path) {
         file.as_file().set_permissions(old.permissions())?;
     }
-    write_all(file.as_file_mut(), contents)?;
+    write_and_flush(file.as_file_mut(), contents)?;
     file.as_file().sync_all()?;
-    if let Err(failed) = file.persist(path) {
-        // A file that a container was given by itself cannot be replaced, only filled.
-        if failed.error.kind() != io::ErrorKind::ResourceBusy {
-            return Err(failed.error);
+    if let Err(failure) = file.persist(path) {
+        // A file that is bind-mounted into a container cannot be replaced by a rename
+        // (`ResourceBusy`). In that case, overwrite the file in place.
+        if failure.error.kind() != io::ErrorKind::ResourceBusy {
+            return Err(failure.error);
         }
         let mut file = File::options().write(true).truncate(true).open(path)?;
-        write_all(&mut file, contents)?;
+        write_and_flush(&mut file, contents)?;
         return file.sync_all();
     }
-    // The rename itself is safe only once the folder is on disk, where the system can do that.
+    // Sync the parent folder if the system supports it, because the rename is durable only once the
+    // folder is on disk.
     #[cfg(unix)]
-    File::open(folder(path))?.sync_all()?;
+    File::open(parent_folder(path))?.sync_all()?;
     Ok(())
 }
 
 #[cfg(unix)]
-fn is_pipe(found: &fs::Metadata) -> bool {
-    std::os::unix::fs::FileTypeExt::is_fifo(&found.file_type())
+fn is_pipe(metadata: &fs::Metadata) -> bool {
+    std::os::unix::fs::FileTypeExt::is_fifo(&metadata.file_type())
 }
 
 #[cfg(not(unix))]
@@ -212,7 +228,7 @@ fn is_pipe(_: &fs::Metadata) -> bool {
     false
 }
 
-/// Opens a pipe without waiting until somebody reads it.
+/// Opens a named pipe for writing without blocking. Returns an error if the pipe has no reader.
 fn open_pipe(path: &Path) -> io::Result<File> {
     use rustix::fs::{Mode, OFlags};
     let flags = OFlags::WRONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
@@ -223,19 +239,23 @@ fn open_pipe(path: &Path) -> io::Result<File> {
     }
 }
 
-/// Writes to a pipe for as long as its reader takes something.
-fn through(mut pipe: &File, mut contents: &[u8]) -> io::Result<()> {
+/// Writes `contents` to a non-blocking pipe. Returns an error if the reader accepts no data for
+/// `PIPE_WRITE_TIMEOUT`.
+fn write_to_pipe(mut pipe: &File, mut contents: &[u8]) -> io::Result<()> {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
-    let timeout = Timespec { tv_sec: TIMEOUT.as_secs().cast_signed(), tv_nsec: 0 };
+    let timeout = Timespec { tv_sec: PIPE_WRITE_TIMEOUT.as_secs().cast_signed(), tv_nsec: 0 };
     while !contents.is_empty() {
         match io::Write::write(&mut pipe, contents) {
-            Ok(taken) => contents = &contents[taken..],
+            Ok(written) => contents = &contents[written..],
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let mut ready = [PollFd::new(pipe, PollFlags::OUT)];
                 if poll(&mut ready, Some(&timeout))? == 0 {
-                    let why = format!("the pipe's reader took nothing for {} s", TIMEOUT.as_secs());
-                    return Err(io::Error::new(io::ErrorKind::TimedOut, why));
+                    let reason = format!(
+                        "the pipe's reader took nothing for {} s",
+                        PIPE_WRITE_TIMEOUT.as_secs()
+                    );
+                    return Err(io::Error::new(io::ErrorKind::TimedOut, reason));
                 }
             }
             Err(error) => return Err(error),
@@ -244,12 +264,12 @@ fn through(mut pipe: &File, mut contents: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
-fn write_all(to: &mut impl io::Write, contents: &[u8]) -> io::Result<()> {
-    to.write_all(contents)?;
-    to.flush()
+fn write_and_flush(writer: &mut impl io::Write, contents: &[u8]) -> io::Result<()> {
+    writer.write_all(contents)?;
+    writer.flush()
 }
 
-fn folder(path: &Path) -> &Path {
+fn parent_folder(path: &Path) -> &Path {
     match path.parent() {
         Some(folder) if folder != Path::new("") => folder,
         _ => Path::new("."),

@@ -29,7 +29,7 @@ fn text(report: &Report, scheme: &Scheme) -> String {
 }
 
 /// The results as JSON, which obey the schema.
-fn results(text: &str) -> Value {
+fn base_results(text: &str) -> Value {
     schemas::obeys(&schemas::schema(include_str!("../schema/gradescope.schema.json")), text)
 }
 
@@ -47,9 +47,12 @@ fn what_is_written_obeys_the_schema() {
     let broken = report(vec![part2(2)], 4, [error(0, 0), killed(1, 0)], true);
     let left_out = report(vec![left_out], 50, [], false);
     for report in [all_pass(), flaky(), unsafe_and_slow(), read(), left_out, pct, broken] {
-        results(&text(&report, &Scheme::default()));
+        base_results(&text(&report, &Scheme::default()));
     }
-    results(&render_failure("`me` does not build", "error: expected `;`\n --> src/lib.rs:1:1\n"));
+    base_results(&render_failure(
+        "`me` does not build",
+        "error: expected `;`\n --> src/lib.rs:1:1\n",
+    ));
 }
 
 #[test]
@@ -58,7 +61,7 @@ fn a_note_that_names_a_hidden_test_is_left_out() {
     let ids: Vec<String> = report.tests().map(|test| test.id.clone()).collect();
     report.notes = vec![format!("not run: {}", ids[0]), format!("not run: {}", ids[2])];
     let hides = |id: &str| if id == ids[2] { Visibility::Hidden } else { Visibility::Visible };
-    let results = results(&render(&report, options(&Scheme::default(), &hides)));
+    let results = base_results(&render(&report, options(&Scheme::default(), &hides)));
     let told = results["output"].as_str().unwrap();
     assert!(told.contains(&ids[0]) && !told.contains(&ids[2]), "{told}");
 }
@@ -71,7 +74,7 @@ fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
     report.add_note("one test was odd", Subject::Tests(vec![id.clone()]));
     report.add_note("a lock is unseen", Subject::Warning);
     let hides = |test: &str| if test == id { Visibility::Hidden } else { Visibility::Visible };
-    let results = results(&render(&report, options(&Scheme::default(), &hides)));
+    let results = base_results(&render(&report, options(&Scheme::default(), &hides)));
     let told = results["output"].as_str().unwrap();
     assert!(told.contains("note: the file ") && told.contains("warning: a lock"), "{told}");
     assert!(!told.contains("was odd"), "{told}");
@@ -79,22 +82,22 @@ fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
 
 #[test]
 fn only_what_passed_in_every_run_has_points() {
-    let all = results(&text(&all_pass(), &Scheme::default()));
+    let all = base_results(&text(&all_pass(), &Scheme::default()));
     assert_eq!(all["score"], 30.0);
-    let some = results(&text(&flaky(), &Scheme::default()));
+    let some = base_results(&text(&flaky(), &Scheme::default()));
     assert_eq!(some["score"], 10.0);
     let statuses: Vec<_> = some["tests"].as_array().unwrap().iter().map(|t| &t["status"]).collect();
     assert_eq!(statuses, ["passed", "failed", "failed"]);
     let scheme = Scheme { flaky: Flaky::Proportional, ..Scheme::default() };
-    assert_eq!(results(&text(&flaky(), &scheme))["tests"][2]["score"], 9.4);
+    assert_eq!(base_results(&text(&flaky(), &scheme))["tests"][2]["score"], 9.4);
     // An error of the grader's own is no pass.
     let broken = report(vec![part2(1)], 2, [passed(0, 0), error(0, 1)], false);
-    assert_eq!(results(&text(&broken, &Scheme::default()))["tests"][0]["status"], "failed");
+    assert_eq!(base_results(&text(&broken, &Scheme::default()))["tests"][0]["status"], "failed");
 }
 
 #[test]
 fn what_was_read_is_told_without_runs() {
-    let read = results(&text(&read(), &Scheme::default()));
+    let read = base_results(&text(&read(), &Scheme::default()));
     let of = |test: usize| (&read["tests"][test]["name"], read["tests"][test]["output"].as_str());
     let (name, formatting) = of(1);
     assert_eq!(name, "style/formatting");
@@ -107,7 +110,7 @@ fn what_was_read_is_told_without_runs() {
 
 #[test]
 fn suites_that_took_too_long_stand_beside_the_tests() {
-    let slow = results(&text(&unsafe_and_slow(), &Scheme::default()));
+    let slow = base_results(&text(&unsafe_and_slow(), &Scheme::default()));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["name"], "time limit of COMP385 Raft as a whole");
     assert_eq!((&last["status"], &last["max_score"]), (&"failed".into(), &0.0.into()));
@@ -121,24 +124,24 @@ fn nothing_beside_the_tests_tells_of_hidden_ones() {
         _ => Visibility::AfterPublished,
     };
     let options = Options { leaderboard: true, ..options(&scheme, &hides) };
-    let slow = results(&render(&unsafe_and_slow(), options));
+    let slow = base_results(&render(&unsafe_and_slow(), options));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["visibility"], "after_published", "{last}");
     // Whether the hidden ones pass changes nothing.
-    let figures = |report: &Report| results(&render(report, options))["leaderboard"].clone();
+    let figures = |report: &Report| base_results(&render(report, options))["leaderboard"].clone();
     assert_eq!(figures(&flaky())[1]["name"], "RPCs");
     assert_eq!(figures(&flaky())[1]["value"], figures(&all_pass())[1]["value"]);
 }
 
 #[test]
 fn what_is_hidden_is_marked_and_told_nowhere_else() {
-    let some = results(&text(&flaky(), &Scheme::default()));
+    let some = base_results(&text(&flaky(), &Scheme::default()));
     let visibility = |test: usize| some["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(2)), ("visible".into(), "hidden".into()));
     let output = some["output"].as_str().unwrap();
     assert!(!output.contains("flaky") && !output.contains("points"), "{output}");
     let scheme = Scheme::default();
-    let all = results(&render(&flaky(), options(&scheme, &|_| Visibility::Visible)));
+    let all = base_results(&render(&flaky(), options(&scheme, &|_| Visibility::Visible)));
     assert!(all["output"].as_str().unwrap().contains("1 flaky"), "{all}");
 }
 
@@ -149,7 +152,7 @@ fn what_is_seen_later_says_when() {
         _ if id.ends_with("no-failure") => Visibility::AfterDueDate,
         _ => Visibility::AfterPublished,
     });
-    let json = results(&render(&flaky(), later));
+    let json = base_results(&render(&flaky(), later));
     let visibility = |test: usize| json["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(1)), ("after_due_date".into(), "after_published".into()));
 }
@@ -158,10 +161,10 @@ fn what_is_seen_later_says_when() {
 fn tests_are_told_with_colours_or_in_markdown() {
     let scheme = Scheme::default();
     let all = options(&scheme, &|_| Visibility::Visible);
-    let ansi = results(&render(&flaky(), Options { output: Output::Ansi, ..all }));
+    let ansi = base_results(&render(&flaky(), Options { output: Output::Ansi, ..all }));
     assert_eq!(ansi["test_output_format"], "ansi");
     assert!(ansi["tests"][2]["output"].as_str().unwrap().starts_with("\u{1b}["));
-    let md = results(&render(&flaky(), Options { output: Output::Markdown, ..all }));
+    let md = base_results(&render(&flaky(), Options { output: Output::Markdown, ..all }));
     assert_eq!(md["test_output_format"], "md");
     assert!(md["tests"][2]["output"].as_str().unwrap().contains("```text"));
 }
@@ -170,18 +173,18 @@ fn tests_are_told_with_colours_or_in_markdown() {
 fn who_passes_everything_is_compared() {
     let scheme = Scheme::default();
     let all = Options { leaderboard: true, ..options(&scheme, &|_| Visibility::Visible) };
-    let rows = results(&render(&all_pass(), all))["leaderboard"].clone();
+    let rows = base_results(&render(&all_pass(), all))["leaderboard"].clone();
     assert_eq!(rows[1]["name"], "RPCs");
     assert_eq!((&rows[1]["value"], &rows[1]["order"]), (&612.0.into(), &"asc".into()));
-    assert!(results(&render(&flaky(), all)).get("leaderboard").is_none());
+    assert!(base_results(&render(&flaky(), all)).get("leaderboard").is_none());
 }
 
 #[test]
 fn a_submission_that_does_not_build_has_no_points_and_a_reason() {
-    let failure = results(&render_failure("`me` does not build: expected `;`", "error: …\n"));
+    let failure = base_results(&render_failure("`me` does not build: expected `;`", "error: …\n"));
     assert_eq!(failure["score"], 0.0);
     assert_eq!(failure["output"], "`me` does not build: expected `;`\n\nerror: …");
-    let long = results(&render_failure("no", &"x".repeat(1 << 20)));
+    let long = base_results(&render_failure("no", &"x".repeat(1 << 20)));
     assert!(long["output"].as_str().unwrap().len() < 10_000);
 }
 
@@ -202,7 +205,7 @@ proptest! {
         let report = report(vec![part2(1)], 1, [run], false);
         let texts = [text(&report, &Scheme::default()), render_failure(&hostile, &detail)];
         for text in texts {
-            let json = results(&text);
+            let json = base_results(&text);
             let said = [&json["output"], &json["tests"][0]["output"]];
             for said in said.into_iter().filter_map(Value::as_str) {
                 prop_assert!(!said.chars().any(|c| c.is_control() && c != '\n'), "{said:?}");
@@ -221,7 +224,7 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
     };
     let runs = [printed(0, "for everybody"), printed(1, "for the judge")];
     let report = report(vec![part2(2)], 1, runs, false);
-    let json = results(&text(&report, &Scheme::default()));
+    let json = base_results(&text(&report, &Scheme::default()));
     let told = |test: usize| json["tests"][test]["output"].as_str().unwrap();
     assert!(told(0).ends_with("\n  its last output:\n  > for everybody"));
     assert!(!told(0).contains("for the judge") && told(1).contains("> for the judge"));
@@ -245,7 +248,7 @@ fn a_test_that_fails_in_many_ways_tells_of_some() {
         )
     });
     let report = report(vec![part2(1)], 20, runs, false);
-    let json = results(&text(&report, &Scheme::default()));
+    let json = base_results(&text(&report, &Scheme::default()));
     let output = json["tests"][0]["output"].as_str().unwrap();
     assert!(output.contains("It also failed in other ways."), "{output}");
     assert!(output.len() < 10_000);

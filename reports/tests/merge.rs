@@ -17,12 +17,12 @@ use tempfile::TempDir;
 
 const TESTS: usize = 3;
 
-fn about() -> Session {
+fn merge_sessions() -> Session {
     Session { logs: None, ..session() }
 }
 
 fn head(shard: Shard) -> Head {
-    Head { schema: SCHEMA.to_owned(), shard, session: about() }
+    Head { schema: SCHEMA.to_owned(), shard, session: merge_sessions() }
 }
 
 fn plan(count: u64) -> Plan {
@@ -51,7 +51,7 @@ fn report(runs: &[RunOutcome], count: u64, shard: Shard) -> Report {
     for run in runs {
         aggregate.record(run);
     }
-    aggregate.report(&about(), std::time::Duration::from_secs(2), false)
+    aggregate.report(&merge_sessions(), std::time::Duration::from_secs(2), false)
 }
 
 /// Writes the part of `shard` with those of `runs` that it has.

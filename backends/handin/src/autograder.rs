@@ -1,4 +1,5 @@
-//! The times in `submission_metadata.json`, which Gradescope gives to an autograder.
+//! Reads the submission time and the due dates from `submission_metadata.json`, which Gradescope
+//! passes to an autograder.
 
 use std::path::Path;
 
@@ -9,63 +10,67 @@ use serde::{Deserialize, Deserializer, de};
 
 use crate::time::{Calendar, Meaning};
 
-/// The file, which lies beside the folder `results`.
+/// Name of Gradescope's metadata file, which is located next to the `results` folder.
 pub const METADATA: &str = "submission_metadata.json";
-/// Bytes that it may have; it includes the results of an earlier submission.
-const METADATA_CAP: u64 = 256 << 20;
+/// Maximum size of the metadata file in bytes. The file includes the results of an earlier
+/// submission.
+const MAX_METADATA_BYTES: u64 = 256 << 20;
 
-/// The parts of the file that are about time.
+/// The submission time and the due dates from Gradescope's metadata file.
 #[derive(Debug, Deserialize)]
 pub struct Metadata {
-    /// When the submission was handed in; a regrade does not change it.
-    created_at: Time,
+    /// The time of the submission. A regrade does not change this time.
+    created_at: MetadataTime,
     assignment: Option<Assignment>,
-    /// The students who handed it in; none when an instructor tests the autograder.
+    /// The students who made the submission. There are none when an instructor tests the
+    /// autograder.
     users: Option<Vec<User>>,
 }
 
 #[derive(Debug, Deserialize)]
 struct User {
-    /// The dates for this student, extensions included.
+    /// The assignment's dates for this student, including any extension.
     assignment: Option<Assignment>,
 }
 
 #[derive(Debug, Deserialize)]
 struct Assignment {
-    due_date: Option<Time>,
+    due_date: Option<MetadataTime>,
 }
 
 #[derive(Debug)]
-struct Time(Zoned);
+struct MetadataTime(Zoned);
 
-impl<'de> Deserialize<'de> for Time {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+impl<'de> Deserialize<'de> for MetadataTime {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let calendar = Calendar { zone: TimeZone::system(), order: None };
-        let moment = String::deserialize(from)?.parse();
+        let moment = String::deserialize(deserializer)?.parse();
         let time = moment.and_then(|moment| calendar.resolve(&moment, Meaning::Submitted));
         time.map(Self).map_err(de::Error::custom)
     }
 }
 
 impl Metadata {
-    /// Reads `file`. The error is a clause about it.
+    /// Reads the metadata from `file`. The error message is a clause that is meant to follow the
+    /// file name.
     pub fn read(file: &Path) -> Result<Self, String> {
-        let text = files::text(file, METADATA_CAP, Links::Followed).map_err(|it| it.to_string())?;
-        serde_json::from_str(&text).map_err(|why| format!("is not Gradescope's format: {why}"))
+        let text = files::text(file, MAX_METADATA_BYTES, Links::Followed)
+            .map_err(|error| error.to_string())?;
+        serde_json::from_str(&text).map_err(|error| format!("is not Gradescope's format: {error}"))
     }
 
-    /// When the submission was handed in.
+    /// Returns the time of the submission.
     pub fn submitted(&self) -> jiff::Timestamp {
         self.created_at.0.timestamp()
     }
 
-    /// The assignment's due date.
+    /// Returns the assignment's due date, without any extensions.
     pub fn due(&self) -> Option<&Zoned> {
         Some(&self.assignment.as_ref()?.due_date.as_ref()?.0)
     }
 
-    /// The due date of each student who handed it in.
-    pub(crate) fn students_dues(&self) -> impl Iterator<Item = &Zoned> {
+    /// Returns the individual due date of each student who made the submission.
+    pub(crate) fn student_due_dates(&self) -> impl Iterator<Item = &Zoned> {
         let users = self.users.iter().flatten();
         users.filter_map(|user| Some(&user.assignment.as_ref()?.due_date.as_ref()?.0))
     }

@@ -1,31 +1,33 @@
-//! The error of reading and writing handed-in work.
+//! Defines the error type for reading submissions and writing the results of a class.
 
 use std::fmt::Display;
 
-/// Why a class cannot be read or exported. No error is a student's fault.
+/// The reason why a class cannot be read or exported. These errors are never a student's fault.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// A file, a flag or a setting of the course is wrong. The line names the cause and the remedy.
+    /// A file, flag or setting of the course is invalid. The message gives the cause and how to fix
+    /// it.
     #[error("{0}")]
     Input(String),
-    /// The folder of the class's reports cannot be written.
+    /// The folder for the reports of the class cannot be written.
     #[error("{0}")]
     Write(String),
-    /// The machine lacks something, such as git.
+    /// Something that is required, such as git, is missing on this machine.
     #[error("{what}: {why}")]
     Machine {
-        /// The work that could not be done.
+        /// The operation that failed.
         what: String,
-        /// The cause and the remedy.
+        /// The cause of the failure, and how to fix it.
         why: String,
     },
 }
 
-/// A value, or an [`Error`].
+/// A `Result` whose error type defaults to [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
-    /// An [`Error::Input`]. Where the message is an error, it names the causes, too.
+    /// Creates an [`Error::Input`]. If `message` is itself an error, the text includes its chain of
+    /// causes.
     #[doc(hidden)]
     pub fn input(message: impl Display) -> Self {
         Self::Input(format!("{message:#}"))

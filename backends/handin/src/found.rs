@@ -1,47 +1,50 @@
-//! The result of looking for a submission in a folder.
+//! Defines the result of searching a folder for a submission.
 
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 
-/// Work that can be graded: a package, in whichever language.
+/// A submission that can be graded, in any language.
 pub trait Gradable: Clone + Debug + Send + Sync {
-    /// Its folder.
+    /// Returns the folder of the submission.
     fn path(&self) -> &Path;
 
-    /// A hash of all that is taken of a submission, or of the reason why there is none.
+    /// Returns a hash of all files that are used from the submission. If there is no submission,
+    /// returns a hash of the reason.
     fn digest(found: Result<&Self, &NoPackage>) -> String;
 }
 
-/// A folder with a submission, or where one should be.
+/// A folder that contains a submission, or that was expected to contain one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found<S> {
-    /// The folder, as it was reached.
+    /// The path by which the search reached the folder.
     pub path: PathBuf,
-    /// The package, or why there is none.
+    /// The package in the folder, or the reason why there is no package.
     pub package: Result<S, NoPackage>,
 }
 
 impl<S> Found<S> {
-    /// Converts the package, and keeps the folder.
-    pub fn map<T>(self, change: impl FnOnce(S) -> T) -> Found<T> {
-        Found { path: self.path, package: self.package.map(change) }
+    /// Converts the package with `convert`, and keeps the path.
+    pub fn map<T>(self, convert: impl FnOnce(S) -> T) -> Found<T> {
+        Found { path: self.path, package: self.package.map(convert) }
     }
 
-    /// The `folder` without a submission, because of `why`.
-    pub fn nothing(folder: &Path, why: &str) -> Self {
-        let package = Err(NoPackage(format!("no submission in {}: {why}", folder.display())));
+    /// Creates the result for a `folder` that contains no submission, for the given `reason`.
+    pub fn nothing(folder: &Path, reason: &str) -> Self {
+        let package = Err(NoPackage(format!("no submission in {}: {reason}", folder.display())));
         Self { path: folder.to_owned(), package }
     }
 }
 
-/// Why there is no package to grade, in words. Lists of what was handed in keep it, and these are
-/// cloned and compared, which an [`anyhow::Error`] cannot be.
+/// An error message that explains why there is no package to grade.
+///
+/// It is a plain string because lists of uploads store it. These lists are cloned and compared,
+/// which an [`anyhow::Error`] does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoPackage(pub String);
 
 impl From<anyhow::Error> for NoPackage {
-    fn from(why: anyhow::Error) -> Self {
-        Self(format!("{why:#}"))
+    fn from(error: anyhow::Error) -> Self {
+        Self(format!("{error:#}"))
     }
 }

@@ -1,4 +1,4 @@
-//! How late work is, and what that costs.
+//! Computes how many days late a submission is, and the resulting penalty.
 
 use jiff::{Timestamp, ToSpan, Unit, Zoned};
 use reports::units::{percent, plural};
@@ -6,38 +6,44 @@ use reports::units::{percent, plural};
 use crate::autograder::Metadata;
 use crate::{Error, Result};
 
-/// The rules for late work: the table `[late]` of the settings file.
+/// The rules for late submissions, from the `[late]` table of the settings file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Late {
-    /// When work is due.
+    /// The deadline for submissions.
     pub due: Zoned,
-    /// Days after which nothing is accepted any more; none for never.
-    days: Option<u64>,
-    /// The part of its points that a submission loses for each day, from 0 to 1.
-    penalty: f64,
+    /// Maximum number of late days for which a submission is still accepted. `None` means no limit.
+    max_days: Option<u64>,
+    /// The fraction of its points that a submission loses per late day, from 0 to 1.
+    penalty_per_day: f64,
 }
 
-/// The verdict on one submission's time.
+/// The number of late days and the resulting penalty for one submission.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lateness {
-    /// Days that it was late, where that is known.
+    /// Number of days that the submission was late, if known.
     pub days: Option<u64>,
-    /// The part of its points that is taken off, from 0 to 1.
+    /// The fraction of the submission's points that is deducted, from 0 to 1.
     pub off: f64,
-    /// Why, in one line, if anything is to be said.
+    /// A one-line explanation of the lateness and the penalty, if there is anything to report.
     pub why: Option<String>,
 }
 
 impl Late {
-    /// The rules for work that is `due` then, is accepted for so many `days`, and loses `penalty`
-    /// percent for each. Returns none where nothing is set.
+    /// Creates the rules for the deadline `due`. A submission is accepted up to `days` days late,
+    /// and loses `penalty` percent of its points per day.
+    ///
+    /// Returns `None` if no argument is set, and an error if only `days` or `penalty` is set.
     pub fn new(
         due: Option<Zoned>,
         days: Option<u64>,
         penalty: Option<f64>,
     ) -> Result<Option<Self>> {
         match due {
-            Some(due) => Ok(Some(Self { due, days, penalty: penalty.unwrap_or(0.0) / 100.0 })),
+            Some(due) => Ok(Some(Self {
+                due,
+                max_days: days,
+                penalty_per_day: penalty.unwrap_or(0.0) / 100.0,
+            })),
             None if days.is_none() && penalty.is_none() => Ok(None),
             None => {
                 Err(Error::input("[late] in grader.toml has no `due`: the time when work is due"))
@@ -45,61 +51,68 @@ impl Late {
         }
     }
 
-    /// The verdict on work that was handed in at `time`, without an extension.
+    /// Returns the lateness of a submission that was made at `time` and has no extension.
     pub fn at(&self, time: Timestamp) -> Lateness {
         self.cost(days_after(time, &self.due))
     }
 
-    /// Whether work can be so late that it loses points.
+    /// Returns whether a late submission can lose points under these rules.
     #[doc(hidden)]
     pub fn has_cost(&self) -> bool {
-        self.days.is_some() || self.penalty > 0.0
+        self.max_days.is_some() || self.penalty_per_day > 0.0
     }
 
-    /// The part of its points that work loses if it is so many `days` late.
+    /// Returns the fraction of its points that a submission loses if it is `days` days late.
     #[doc(hidden)]
     pub fn off(&self, days: u64) -> f64 {
-        if self.days.is_some_and(|most| days > most) {
+        if self.max_days.is_some_and(|max_days| days > max_days) {
             return 1.0;
         }
-        (self.penalty * days as f64).min(1.0)
+        (self.penalty_per_day * days as f64).min(1.0)
     }
 
-    /// The verdict on work that is so many `days` late.
+    /// Returns the penalty and its explanation for a submission that is `days` days late.
     #[doc(hidden)]
     pub fn cost(&self, days: u64) -> Lateness {
         let off = self.off(days);
-        let late = format!("handed in {} late", plural(days, "day"));
-        let why = match self.days {
+        let late_text = format!("handed in {} late", plural(days, "day"));
+        let why = match self.max_days {
             _ if days == 0 => None,
-            Some(most) if days > most => {
-                Some(format!("{late}, and nothing is accepted after {}", plural(most, "day")))
-            }
-            _ if off == 0.0 => Some(late),
-            _ => Some(format!("{late}, which takes off {}", percent(off))),
+            Some(max_days) if days > max_days => Some(format!(
+                "{late_text}, and nothing is accepted after {}",
+                plural(max_days, "day")
+            )),
+            _ if off == 0.0 => Some(late_text),
+            _ => Some(format!("{late_text}, which takes off {}", percent(off))),
         };
         Lateness { days: Some(days), off, why }
     }
 }
 
-/// When a submission on Gradescope was due: at the time that the course `set`, or else at the
-/// assignment's due date; later if a student has an extension. In a group the longest one counts.
-pub fn due_on_gradescope(metadata: &Metadata, set: Option<&Zoned>) -> Option<Zoned> {
-    let general = metadata.due();
-    let is_extension = |own: &&Zoned| Some(own.timestamp()) > general.map(Zoned::timestamp);
-    let dues = metadata.students_dues().filter(is_extension).chain(set.or(general));
-    dues.max_by_key(|due| due.timestamp()).cloned()
+/// Returns the deadline for a submission on Gradescope.
+///
+/// The deadline is `course_due` if it is given, and otherwise the assignment's due date. A
+/// student's extension moves the deadline later. For a group, the longest extension applies.
+pub fn due_on_gradescope(metadata: &Metadata, course_due: Option<&Zoned>) -> Option<Zoned> {
+    let assignment_due = metadata.due();
+    let is_extension =
+        |student_due: &&Zoned| Some(student_due.timestamp()) > assignment_due.map(Zoned::timestamp);
+    let due_dates =
+        metadata.student_due_dates().filter(is_extension).chain(course_due.or(assignment_due));
+    due_dates.max_by_key(|due| due.timestamp()).cloned()
 }
 
-/// Days from `due` until `time`, one that has begun included. They are those of the calendar where
-/// it was due: on some, clocks change. Work that is due at 23:59 may come until that minute is
-/// over, as course platforms have it.
+/// Returns the number of days from `due` until `time`, rounded up.
+///
+/// The days are calendar days in the time zone of `due`, so a day is shorter or longer when
+/// daylight saving time changes. As on course platforms, a deadline of 23:59 includes that whole
+/// minute.
 pub fn days_after(time: Timestamp, due: &Zoned) -> u64 {
-    let rest = if due.second() == 0 { 59 } else { 0 };
-    let due = &due.saturating_add(rest.seconds());
+    let grace_s = if due.second() == 0 { 59 } else { 0 };
+    let due = &due.saturating_add(grace_s.seconds());
     let time = time.to_zoned(due.time_zone().clone());
     let time = time.saturating_sub(time.subsec_nanosecond().nanoseconds());
-    let whole = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
-    let is_begun = due.checked_add(whole.days()).is_ok_and(|day| day < time);
-    u64::try_from(whole).unwrap_or(0) + u64::from(is_begun && time > *due)
+    let whole_days = due.until((Unit::Day, &time)).map_or(0, |span| span.get_days());
+    let has_partial_day = due.checked_add(whole_days.days()).is_ok_and(|day| day < time);
+    u64::try_from(whole_days).unwrap_or(0) + u64::from(has_partial_day && time > *due)
 }

@@ -1,17 +1,18 @@
-//! Handed-in work: which of its files count, and when it came. One run needs this as much as a
-//! class does. The crate is internal; `classroom` exports what is public of it.
+//! Determines which files of an upload belong to the submission, and when it was submitted. Both a
+//! single run and the grading of a class use this crate. The crate is internal, and `classroom`
+//! re-exports its public items.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`clutter`] | the files that are nobody's work |
-//! | [`folders`] | bounded walks through folders |
-//! | [`files`] | names of folders, and text as people save it |
-//! | `found` | a folder with a submission, or the reason why it has none |
-//! | [`time`] | dates and times as people write them |
-//! | [`autograder`] | the times that Gradescope gives an autograder |
-//! | [`lateness`] | how late work is, and what that costs |
-//! | `points` | a number of points |
-//! | `error` | why work cannot be read |
+//! | [`clutter`] | recognizes files that systems and tools generate |
+//! | [`folders`] | walks folder trees, with limits on depth and size |
+//! | [`files`] | creates safe folder names, and decodes text files |
+//! | `found` | the result of searching a folder for a submission |
+//! | [`time`] | parses dates and times in many formats |
+//! | [`autograder`] | reads the times that Gradescope passes to an autograder |
+//! | [`lateness`] | computes late days and the late penalty |
+//! | `points` | a validated number of points |
+//! | `error` | the error type of this crate |
 
 #![allow(
     clippy::disallowed_methods,

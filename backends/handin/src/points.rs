@@ -1,10 +1,10 @@
-//! A number of points, as settings and spreadsheets write it.
+//! Parses and validates a number of points from a settings file or a spreadsheet.
 
 use std::str::FromStr;
 
 use serde::Deserialize;
 
-/// A number of points, from 0 to a billion, so that sums of them are numbers, too.
+/// A number of points, from 0 to one billion. The upper limit keeps sums of points finite.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
 pub struct Points(pub f64);
@@ -27,13 +27,13 @@ impl FromStr for Points {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        // Spreadsheets write a decimal comma in many countries; before three digits it may be
-        // something else.
-        let point = match text.split_once(',') {
+        // Accept a decimal comma, which spreadsheets use in many countries. A comma before three
+        // digits is not accepted, because it may be a thousands separator.
+        let normalized = match text.split_once(',') {
             Some((_, digits)) if digits.len() < 3 => text.replace(',', "."),
             _ => text.to_owned(),
         };
-        // "nan" parses, so that it gets the same answer as "-1".
-        point.parse().unwrap_or(f64::NAN).try_into()
+        // Treat unparsable text as NaN, so that it gets the same error message as "nan" and "-1".
+        normalized.parse().unwrap_or(f64::NAN).try_into()
     }
 }

@@ -72,7 +72,7 @@ impl<S> Entry<S> {
     pub fn content(&self) -> String {
         match &self.package {
             Ok(_) => self.digest.clone(),
-            Err(_) if self.path.exists() => content::of(&self.path),
+            Err(_) if self.path.exists() => content::hash(&self.path),
             Err(_) => String::new(),
         }
     }
@@ -181,7 +181,7 @@ impl<S> AsMember<S> for Entry<S> {
             columns: self.columns.clone(),
             handed_in: self.handed_in.clone(),
             accounts: self.package.iter().map(|_| self.id.clone()).collect(),
-            places: vec![self.path.clone()],
+            upload_paths: vec![self.path.clone()],
             questions: self.questions.clone(),
             ..Member::default()
         })

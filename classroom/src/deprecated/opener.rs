@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use grader_intake::answers::Answers;
 use grader_intake::package::finder::{Finder, Found, digest_of};
-use grader_intake::package::reader::{Contents, Reader};
+use grader_intake::package::reader::{Reader, UploadContents};
 use grader_intake::unpack::workspace::Workspace;
 use grader_intake::upload::{Attempt, Upload};
 use grader_ledger::doubt::{Doubt, Role};
@@ -124,7 +124,7 @@ impl<F: Finder> Opener<'_, F> {
         };
         let mut repositories: Vec<_> =
             (0..contents.found.len()).map(|at| contents.repository(upload, at)).collect();
-        let Contents {
+        let UploadContents {
             folder,
             mut found,
             attempt,

@@ -19,7 +19,7 @@ use crate::{Result, names, parallel};
 use grader_intake::member::Member;
 use grader_intake::package::finder::{Finder, Found, Gradable, NoPackage, digest_of};
 pub use grader_intake::roster::UNPACKED;
-use grader_intake::roster::{ABSENT, Inbox, RosterReader};
+use grader_intake::roster::{Inbox, NO_UPLOAD_MESSAGE, RosterReader};
 use grader_intake::unpack::archive;
 use grader_intake::upload::{Attempt, Upload};
 
@@ -141,8 +141,17 @@ impl<S: Gradable> Roster<S> {
     pub fn read(intake: &Intake<impl Finder<Package = S>>, list: Option<&List>) -> Result<Self> {
         let Intake { path, out, own, finder, workspace, calendar, answers, .. } = intake;
         let pattern = intake.pattern.as_ref();
-        let class = RosterReader { path, out, own, finder, workspace, pattern, calendar, answers }
-            .read(list)?;
+        let class = RosterReader {
+            path,
+            out,
+            course_paths: own,
+            finder,
+            workspace,
+            pattern,
+            calendar,
+            answers,
+        }
+        .read(list)?;
         let folder = &class.download.folder;
         let inboxes: Vec<(&String, &Inbox)> = class.inboxes.iter().collect();
         let opened = parallel::map(&inboxes, |(account, Inbox { upload, root })| {
@@ -272,7 +281,7 @@ fn of_member<S: Clone>(entry: &Entry<S>, member: &Member) -> Entry<S> {
 }
 
 fn absent<S: Gradable>(student: String, class: &Path) -> Entry<S> {
-    let why = NoPackage(ABSENT.to_owned());
+    let why = NoPackage(NO_UPLOAD_MESSAGE.to_owned());
     let path = class.join(crate::files::folder_name(&student));
     Entry::new(student, S::digest(Err(&why)), Found { path, package: Err(why) })
 }

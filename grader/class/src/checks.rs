@@ -1,12 +1,12 @@
-//! Refuses a call that would change many grades by a slip of the instructor: the wrong folder, a
-//! forgotten table, or rules for late work without any times.
+//! Rejects an invocation in which a likely mistake of the instructor would change many grades.
+//! Examples are a wrong folder, a forgotten table, and late penalties without any submission times.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use grader_intake::member::Member;
 use grader_intake::names;
-use grader_intake::roster::{ABSENT, Roster};
+use grader_intake::roster::{NO_UPLOAD_MESSAGE, Roster};
 use grader_ledger::decide::Decision;
 use grader_ledger::grade::Grade;
 use grader_ledger::hand_in::HandIn;
@@ -17,46 +17,53 @@ use protocol::cut;
 
 use crate::build::manifest::Manifest;
 use crate::exit::{Result, Stop};
-use crate::journal::Grades;
+use crate::journal::RecordedGrades;
 use crate::plan::ClassPlan;
 use crate::terminal;
 
-/// Of those that must be there, one in this many is; where fewer are, it is the wrong folder.
-const ONE_IN: usize = 4;
+/// At least one in this many expected submissions must be in the download. If there are fewer, the
+/// instructor probably passed the wrong folder.
+const MAX_EXPECTED_PER_FOUND: usize = 4;
 
-/// Whether `member` has something that could be a submission, be it as it should be or not.
-fn is_there(member: &Member, ledger: &Ledger) -> bool {
+/// Returns whether the current download contains something from `member` that looks like a
+/// submission, even if it is invalid.
+fn has_upload(member: &Member, ledger: &Ledger) -> bool {
     ledger.present(&member.accounts).map(HandIn::work).any(|work| {
         let path = Path::new(&work.path);
         work.is_package() || path.is_file() || path.join(Manifest::FILE).symlink_metadata().is_ok()
     })
 }
 
-/// Refuses a download without any submission, and a list that is hardly about the same students.
-pub(crate) fn roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
-    let members = &roster.members;
-    let found = members.iter().filter(|member| is_there(member, ledger)).count();
+/// Fails if the download contains no submission, or if the student list matches too few of the
+/// uploads.
+pub(crate) fn check_roster(check_roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Result<()> {
+    let members = &check_roster.members;
+    let found_count = members.iter().filter(|member| has_upload(member, ledger)).count();
     if let Some(list) = plan.list.as_ref().filter(|list| list.has_paths()) {
-        let what = format!("of the submissions that {} names", list.file.display());
-        return refuse_few(found, members.len(), &plan.download, &what);
+        let description = format!("of the submissions that {} names", list.file.display());
+        return reject_too_few(found_count, members.len(), &plan.download, &description);
     }
-    let shown = plan.download.display();
-    if found == 0 {
-        let mut first = ledger.present(&members[0].accounts);
-        let why = first.find_map(|hand_in| hand_in.work().why_missing()).unwrap_or(ABSENT);
+    let folder = plan.download.display();
+    if found_count == 0 {
+        let mut hand_ins = ledger.present(&members[0].accounts);
+        let reason =
+            hand_ins.find_map(|hand_in| hand_in.work().why_missing()).unwrap_or(NO_UPLOAD_MESSAGE);
         return Err(Stop::usage(format!(
-            "nobody in {shown} has a submission ({why}); name the platform's download as it came, \
-             or add --accept-missing to give everybody 0 points"
+            "nobody in {folder} has a submission ({reason}); name the platform's download as it \
+             came, or add --accept-missing to give everybody 0 points"
         )));
     }
-    let uploads = roster.download.uploads.len();
+    let uploads = check_roster.download.uploads.len();
     match &plan.list {
-        Some(list) if uploads.saturating_sub(roster.unlisted.len()) * ONE_IN < uploads => {
-            let remedy = roster.download.advice_on_names().unwrap_or_else(|| {
+        Some(list)
+            if uploads.saturating_sub(check_roster.unlisted.len()) * MAX_EXPECTED_PER_FOUND
+                < uploads =>
+        {
+            let remedy = check_roster.download.advice_on_names().unwrap_or_else(|| {
                 "name a list with their ids, logins or addresses, or a column `path`".to_owned()
             });
             Err(Stop::usage(format!(
-                "hardly any of those who handed in to {shown} are in {}; {remedy}, or add \
+                "hardly any of those who handed in to {folder} are in {}; {remedy}, or add \
                  --accept-missing",
                 list.file.display()
             )))
@@ -65,57 +72,62 @@ pub(crate) fn roster(roster: &Roster, ledger: &Ledger, plan: &ClassPlan) -> Resu
     }
 }
 
-/// Refuses a download that has hardly any of the submissions in the `grades` of the folder `out`.
-pub(crate) fn graded(
+/// Fails if the download contains too few of the submissions that were already graded. `grades`
+/// contains the grades that are recorded in the grades folder `out`.
+pub(crate) fn check_graded_are_present(
     members: &[Member],
     ledger: &Ledger,
-    grades: &Grades,
+    grades: &RecordedGrades,
     out: &Path,
     plan: &ClassPlan,
 ) -> Result<()> {
-    let there = members.iter().filter(|member| is_there(member, ledger));
-    let ids: names::Ids<'_> = there.clone().map(|member| &*member.id).collect();
-    // An answer may have given an upload another id since, and so may another column of the list.
-    let others: BTreeSet<&String> =
-        there.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
-    let graded = grades.all().filter(|done| done.has_work());
-    let found =
-        graded.clone().filter(|done| ids.overlap(&done.row.id) || others.contains(&done.row.id));
-    let what = format!("of the submissions graded into {}", out.display());
-    refuse_few(found.count(), graded.count(), &plan.download, &what)
+    let with_upload = members.iter().filter(|member| has_upload(member, ledger));
+    let ids: names::Ids<'_> = with_upload.clone().map(|member| &*member.id).collect();
+    // Also match by account names and list columns, because an answer of the instructor or another
+    // list column may have changed an upload's ID since it was graded.
+    let other_ids: BTreeSet<&String> =
+        with_upload.flat_map(|member| member.columns.values().chain(&member.accounts)).collect();
+    let graded = grades.rows().filter(|entry| entry.has_work());
+    let found = graded
+        .clone()
+        .filter(|entry| ids.overlap(&entry.row.id) || other_ids.contains(&entry.row.id));
+    let description = format!("of the submissions graded into {}", out.display());
+    reject_too_few(found.count(), graded.count(), &plan.download, &description)
 }
 
-fn refuse_few(found: usize, of: usize, folder: &Path, what: &str) -> Result<()> {
-    if of == 0 || (found > 0 && found * ONE_IN >= of) {
+fn reject_too_few(found: usize, expected: usize, folder: &Path, description: &str) -> Result<()> {
+    if expected == 0 || (found > 0 && found * MAX_EXPECTED_PER_FOUND >= expected) {
         return Ok(());
     }
-    let few = if found == 0 { "none".to_owned() } else { format!("only {found} of {of}") };
+    let amount = if found == 0 { "none".to_owned() } else { format!("only {found} of {expected}") };
     Err(Stop::usage(format!(
-        "{few} {what} is in {}; name the folder that holds them, or add --accept-missing if the \
-         others handed in nothing",
+        "{amount} {description} is in {}; name the folder that holds them, or add --accept-missing \
+         if the others handed in nothing",
         folder.display()
     )))
 }
 
-/// Refuses rules for late work where nothing says when any was handed in, and the loss of a penalty
-/// that nobody asked for. Warns of exceptions that look like slips.
-pub(crate) fn times(
+/// Fails if late penalties are configured but no submission time is known, or if an earlier penalty
+/// would disappear without the instructor's request. Also warns about exceptions that look like
+/// mistakes.
+pub(crate) fn check_late_rules(
     decision: &Decision,
     policy: &Policy,
-    grades: &Grades,
+    grades: &RecordedGrades,
     plan: &ClassPlan,
 ) -> Result<()> {
-    let is_lost = |grade: &&Grade| {
+    let loses_penalty = |grade: &&Grade| {
         let was_penalized = grades
             .get(&grade.row)
-            .is_some_and(|done| done.row.days_late > Some(0) && done.row.earned.is_some());
+            .is_some_and(|entry| entry.row.days_late > Some(0) && entry.row.earned.is_some());
         let student = &policy.students[grade.student];
-        let is_meant = grade.adjustment.by_hand.is_some()
+        let is_intended = grade.adjustment.by_hand.is_some()
             || (policy.late.is_some() && student.has_exception_line);
-        was_penalized && grade.has_package() && grade.adjustment.days_late.is_none() && !is_meant
+        was_penalized && grade.has_package() && grade.adjustment.days_late.is_none() && !is_intended
     };
-    let lost: Vec<&str> = decision.grades.iter().filter(is_lost).map(|grade| &*grade.row).collect();
-    if !lost.is_empty() {
+    let lifted_rows: Vec<&str> =
+        decision.grades.iter().filter(loses_penalty).map(|grade| &*grade.row).collect();
+    if !lifted_rows.is_empty() {
         let remedy = match policy.late {
             Some(_) => "nothing says when they handed in; give the column `submitted` again",
             None => {
@@ -125,15 +137,15 @@ pub(crate) fn times(
         };
         return Err(Stop::usage(format!(
             "penalties would be lifted for {}: {remedy}",
-            cut(&lost.join(", "))
+            cut(&lifted_rows.join(", "))
         )));
     }
     let students = || policy.students.iter();
-    let is_known = decision.grades.iter().any(|grade| grade.adjustment.days_late.is_some())
+    let has_any_time = decision.grades.iter().any(|grade| grade.adjustment.days_late.is_some())
         || students().any(|student| {
             student.listing.submitted.is_some() || student.exception.submitted.is_some()
         });
-    if policy.late.is_some() && !is_known && decision.grades.iter().any(Grade::has_package) {
+    if policy.late.is_some() && !has_any_time && decision.grades.iter().any(Grade::has_package) {
         return Err(Stop::usage(
             "[late] in grader.toml needs to know when work was handed in: add the column \
              `submitted` to the list or to the exceptions, or name Moodle's worksheet with --list",

@@ -1,4 +1,4 @@
-//! A class that is read, and the decision about it.
+//! Loads a class from its download, and computes the grades from the ledger.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,41 +12,43 @@ use grader_ledger::hand_in::{HandIn, Source};
 use grader_ledger::ledger::Ledger;
 use grader_ledger::policy::Policy;
 
-use crate::books::Books;
 use crate::exit::Result;
 use crate::intake::digests::Digests;
 use crate::intake::finder::Finder;
 use crate::intake::starter::Starters;
-use crate::journal::{Done, Grades};
+use crate::journal::{JournalEntry, RecordedGrades};
 use crate::plan::ClassPlan;
 use crate::record::Recorder;
 use crate::repairs::Repairs;
+use crate::state::ClassState;
 use crate::upgrade::{self, Conversion};
 use crate::{checks, export, policy, rulings, terminal};
 
-/// A class whose download is recorded in its ledger.
-pub struct ReadClass {
+/// A class whose download has been read and recorded in the ledger.
+pub struct LoadedClass {
     pub plan: ClassPlan,
-    pub(crate) books: Books,
+    pub(crate) state: ClassState,
     pub(crate) recorder: Recorder,
     pub(crate) roster: Roster,
-    /// The names of the students who are no longer on the list.
+    /// Names of the students who have been removed from the student list.
     pub(crate) leavers: Vec<String>,
 }
 
-/// The facts about the tests that a decision needs.
+/// Information about the tests that is needed to compute the grades.
 #[derive(Clone, Copy)]
-pub(crate) struct Tests {
+pub(crate) struct TestInfo {
     pub(crate) full_score: f64,
-    /// Whether further work can be run in this class.
+    /// Whether more submissions can be tested. This is false if another version of the grader
+    /// graded the class.
     pub(crate) can_run: bool,
 }
 
-/// A class with its policy, and the latest decision about it.
+/// A loaded class with its grading rules (`Policy`) and its most recently computed grades
+/// (`Decision`).
 pub(crate) struct DecidedClass {
-    /// Shared with the threads that run work.
+    /// The resolved flags and settings, which are shared with the threads that test submissions.
     pub(crate) plan: Arc<ClassPlan>,
-    pub(crate) books: Books,
+    pub(crate) state: ClassState,
     pub(crate) recorder: Recorder,
     pub(crate) roster: Roster,
     pub(crate) policy: Policy,
@@ -54,80 +56,94 @@ pub(crate) struct DecidedClass {
     pub(crate) repairs: Repairs,
 }
 
-impl ReadClass {
-    /// Reads the download of `plan`. With `keeps_edits`, it first looks for edits in all folders
-    /// that it has unpacked before; without, only in those that it has to fill again.
-    pub(crate) fn read(plan: ClassPlan, keeps_edits: bool) -> Result<Self> {
-        let mut books = Books::open(&plan)?;
+impl LoadedClass {
+    /// Reads the download that `plan` specifies, and records it in the ledger.
+    ///
+    /// If `check_all_edits` is true, first checks all previously unpacked folders for manual edits.
+    /// Otherwise, checks only the folders that must be unpacked again.
+    pub(crate) fn load(plan: ClassPlan, check_all_edits: bool) -> Result<Self> {
+        let mut state = ClassState::open(&plan)?;
         let starters = Starters::new(plan.starter.as_deref())?;
         let finder =
-            Finder { lab: plan.lab.clone(), starters, digests: Digests::new(&books.facts) };
+            Finder { kind: plan.lab.clone(), starters, digests: Digests::new(&state.facts) };
         let mut recorder = Recorder::new(finder, &plan.out);
-        if keeps_edits {
+        if check_all_edits {
             recorder.workspace.set_edits_aside()?;
         }
         let reader = RosterReader {
             path: &plan.download,
             out: &recorder.out,
-            own: &plan.own_files,
+            course_paths: &plan.course_files,
             finder: &recorder.finder,
             workspace: &recorder.workspace,
             pattern: plan.pattern.as_ref(),
             calendar: &plan.calendar,
-            answers: &books.answers,
+            answers: &state.answers,
         };
         let mut roster = reader.read(plan.list.as_ref())?;
         recorder.inboxes = std::mem::take(&mut roster.inboxes);
         recorder.folder.clone_from(&roster.download.folder);
         recorder.has_deadline = plan.late.is_some();
         recorder.branch.clone_from(&plan.branch);
-        recorder.record_download(&mut books.ledger)?;
+        recorder.record_download(&mut state.ledger)?;
         if !plan.accept_missing {
-            checks::roster(&roster, &books.ledger, &plan)?;
+            checks::check_roster(&roster, &state.ledger, &plan)?;
         }
-        let leavers = books.facts.drop_leavers(&mut roster, plan.summary.as_ref(), &books.answers);
-        Ok(Self { plan, books, recorder, roster, leavers })
+        let leavers = state.facts.drop_leavers(&mut roster, plan.summary.as_ref(), &state.answers);
+        Ok(Self { plan, state, recorder, roster, leavers })
     }
 
-    /// Whether any work is a package in Rust.
+    /// Returns whether any submission is a Rust package.
     pub fn has_rust(&self) -> bool {
         self.recorder.has_rust.load(Ordering::Relaxed)
     }
 
-    /// Whether any work is a set of servers in another language.
+    /// Returns whether any submission is a server program that speaks the JSON lines protocol.
     pub fn has_servers(&self) -> bool {
         self.recorder.has_servers.load(Ordering::Relaxed)
     }
 
-    /// Adds the `grades` so far, the tables, the repairs and the answers of this call to the
-    /// ledger, decides, and stores the books.
-    pub(crate) fn decide(self, grades: &mut Grades, tests: Tests) -> Result<DecidedClass> {
-        let Self { plan, mut books, recorder, mut roster, .. } = self;
-        // The uploads are recorded, and a large class needs their memory.
+    /// Computes the grades and saves the state of the class. Before that, adds the recorded results
+    /// in `grades`, the instructor's tables, the repairs and the new answers to the ledger.
+    pub(crate) fn decide(
+        self,
+        grades: &mut RecordedGrades,
+        tests: TestInfo,
+    ) -> Result<DecidedClass> {
+        let Self { plan, mut state, recorder, mut roster, .. } = self;
+        // Free the uploads, because they are already in the ledger and use much memory in a large
+        // class.
         let uploads = std::mem::take(&mut roster.download.uploads).into_iter();
         let names = uploads.map(|upload| names::of_path(&upload.name));
         let in_download: BTreeSet<String> = names.chain(recorder.inboxes.keys().cloned()).collect();
-        upgrade::read_version_1(grades, &recorder.out)?;
-        upgrade::keep_ids(&mut roster, &recorder, &books.ledger, grades);
+        upgrade::convert_version_1_rows(grades, &recorder.out)?;
+        upgrade::restore_former_ids(&mut roster, &recorder, &state.ledger, grades);
         if !plan.accept_missing {
-            checks::graded(&roster.members, &books.ledger, grades, &recorder.out, &plan)?;
+            checks::check_graded_are_present(
+                &roster.members,
+                &state.ledger,
+                grades,
+                &recorder.out,
+                &plan,
+            )?;
         }
-        upgrade::take_over_floors(&plan, &roster.members, &mut books.ledger);
+        upgrade::take_over_removed_commits(&plan, &roster.members, &mut state.ledger);
         let mut repairs = Repairs::open(&plan)?;
-        let mut settle = |roster: &mut Roster, books: &mut Books, grades: &Grades| -> Result<_> {
-            policy::join_accounts(roster, &in_download, &mut books.ledger, grades, &plan);
-            if plan.accept_missing {
-                policy::withdraw_missing(&roster.members, &mut books.ledger);
-            }
-            let policy = policy::new(&plan, &roster.members, books, grades)?;
-            let policy =
-                Policy { full_score: tests.full_score, takes_runs: tests.can_run, ..policy };
-            grades.results().for_each(|done| record_result(&mut books.ledger, done));
-            repairs.record(&roster.members, &recorder, &plan, &mut books.ledger)?;
-            let decision = settle(&policy, books, &recorder)?;
-            Ok((policy, decision))
-        };
-        let (mut policy, mut decision) = settle(&mut roster, &mut books, grades)?;
+        let mut update_and_decide =
+            |roster: &mut Roster, state: &mut ClassState, grades: &RecordedGrades| -> Result<_> {
+                policy::assign_accounts(roster, &in_download, &mut state.ledger, grades, &plan);
+                if plan.accept_missing {
+                    policy::withdraw_missing(&roster.members, &mut state.ledger);
+                }
+                let policy = policy::build(&plan, &roster.members, state, grades)?;
+                let policy =
+                    Policy { full_score: tests.full_score, takes_runs: tests.can_run, ..policy };
+                grades.results().for_each(|entry| record_result(&mut state.ledger, entry));
+                repairs.record(&roster.members, &recorder, &plan, &mut state.ledger)?;
+                let decision = decide_until_stable(&policy, state, &recorder)?;
+                Ok((policy, decision))
+            };
+        let (mut policy, mut decision) = update_and_decide(&mut roster, &mut state, grades)?;
         if upgrade::is_needed(grades) {
             let members = &roster.members;
             Conversion {
@@ -135,18 +151,18 @@ impl ReadClass {
                 members,
                 policy: &policy,
                 recorder: &recorder,
-                books: &mut books,
+                state: &mut state,
             }
             .convert(grades)?;
-            (policy, decision) = settle(&mut roster, &mut books, grades)?;
-            if recorder.finder.digests.left_at.is_some() {
-                upgrade::keep_shared_answers(&plan, &decision, &mut books);
-                (policy, decision) = settle(&mut roster, &mut books, grades)?;
+            (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
+            if recorder.finder.digests.legacy_write_time.is_some() {
+                upgrade::migrate_shared_answers(&plan, &decision, &mut state);
+                (policy, decision) = update_and_decide(&mut roster, &mut state, grades)?;
             }
         }
         let mut class = DecidedClass {
             plan: Arc::new(plan),
-            books,
+            state,
             recorder,
             roster,
             policy,
@@ -154,43 +170,45 @@ impl ReadClass {
             repairs,
         };
         class.begin_repairs(grades)?;
-        checks::times(&class.decision, &class.policy, grades, &class.plan)?;
-        class.keep_answers()?;
-        class.keep()?;
+        checks::check_late_rules(&class.decision, &class.policy, grades, &class.plan)?;
+        class.save_answers()?;
+        class.save()?;
         Ok(class)
     }
 }
 
 impl DecidedClass {
-    /// Decides again, now that the ledger has grown.
+    /// Recomputes the grades after the ledger has changed.
     pub(crate) fn decide_again(&mut self) -> Result<()> {
-        self.decision = settle(&self.policy, &mut self.books, &self.recorder)?;
+        self.decision = decide_until_stable(&self.policy, &mut self.state, &self.recorder)?;
         Ok(())
     }
 
-    /// Makes repairs of the folders that the instructor has made or edited.
-    fn begin_repairs(&mut self, grades: &Grades) -> Result<()> {
-        let Self { plan, books, recorder, roster, decision, repairs, .. } = self;
-        let rows = crate::repairs::Rows {
+    /// Registers the folders that the instructor has created or edited by hand as repairs.
+    /// Recomputes the grades if there is a new repair.
+    fn begin_repairs(&mut self, grades: &RecordedGrades) -> Result<()> {
+        let Self { plan, state, recorder, roster, decision, repairs, .. } = self;
+        let rows = crate::repairs::RepairContext {
             members: &roster.members,
             decision,
-            ledger: &books.ledger,
+            ledger: &state.ledger,
             recorder,
             grades,
         };
-        if repairs.begin_unasked(&rows)? {
-            repairs.record(&roster.members, recorder, plan, &mut books.ledger)?;
+        if repairs.begin_from_manual_edits(&rows)? {
+            repairs.record(&roster.members, recorder, plan, &mut state.ledger)?;
             self.decide_again()?;
         }
         Ok(())
     }
 
-    /// Stores the answers of this call, and refuses any whose question was not asked.
-    fn keep_answers(&mut self) -> Result<()> {
-        let Books { answers, facts, .. } = &mut self.books;
-        export::ask_again(&self.plan, facts, answers);
-        let shown = self.plan.summary.iter().flat_map(|class| &class.submissions);
-        for answer in answers.drop_lapsed(shown.flat_map(|row| &row.questions)) {
+    /// Saves the answers that were passed with `--answer`. Fails if an answer refers to a question
+    /// that was not asked.
+    fn save_answers(&mut self) -> Result<()> {
+        let ClassState { answers, facts, .. } = &mut self.state;
+        export::repeat_export_questions(&self.plan, facts, answers);
+        let previous_rows = self.plan.summary.iter().flat_map(|class| &class.submissions);
+        for answer in answers.drop_lapsed(previous_rows.flat_map(|row| &row.questions)) {
             terminal::warn(&format!(
                 "--answer {answer} is not used: another answer or a new upload has removed \
                  its question"
@@ -200,47 +218,54 @@ impl DecidedClass {
         Ok(answers.keep(&self.plan.out)?)
     }
 
-    /// Stores the books, with the facts on which the latest decision rests.
-    pub(crate) fn keep(&mut self) -> Result<()> {
-        let Books { ledger, facts, .. } = &mut self.books;
+    /// Saves the state of the class, including the facts that the latest grades are based on.
+    pub(crate) fn save(&mut self) -> Result<()> {
+        let ClassState { ledger, facts, .. } = &mut self.state;
         facts.noted.uploads.clear();
         for grade in &self.decision.grades {
             let student = &self.policy.students[grade.student];
             ledger.record_basis(student, grade);
-            // By these digests, an export notices the download of another assignment.
+            // Record the digest of each graded upload, so that an export can detect a download that
+            // belongs to a different assignment.
             let counted =
                 grade.counted.as_ref().and_then(|counted| ledger.hand_in(&counted.hand_in));
             let digest = counted.map_or("", HandIn::subject);
-            let is_upload = |one: &HandIn| {
-                one.subject() == digest && !matches!(one.source, Source::Repair { .. })
+            let is_upload = |hand_in: &HandIn| {
+                hand_in.subject() == digest && !matches!(hand_in.source, Source::Repair { .. })
             };
             if !digest.is_empty() && ledger.present(&student.accounts).any(is_upload) {
                 facts.noted.uploads.insert(grade.row.clone(), digest.to_owned());
             }
         }
-        facts.note_former_digests(self.recorder.finder.digests.kept());
-        self.repairs.keep(ledger)?;
-        self.books.keep(&self.plan.out)
+        facts.note_former_digests(self.recorder.finder.digests.legacy_to_persist());
+        self.repairs.save(ledger)?;
+        self.state.save(&self.plan.out)
     }
 }
 
-/// Adds the result in `done` to `ledger`, unless it may be the machine's fault.
-pub(crate) fn record_result(ledger: &mut Ledger, done: &Done) {
-    if let Some(account) = done.account.as_ref().filter(|_| !done.is_doubtful()) {
-        ledger.account_mut(account).results.insert(done.digest.clone(), done.result());
+/// Adds the test result in `entry` to `ledger`, unless the result is a zero that the machine may
+/// have caused.
+pub(crate) fn record_result(ledger: &mut Ledger, entry: &JournalEntry) {
+    if let Some(account) = entry.account.as_ref().filter(|_| !entry.is_unverified_zero()) {
+        ledger.account_mut(account).results.insert(entry.digest.clone(), entry.to_test_result());
     }
 }
 
-/// Decides until the decision needs no further reading, and every answer is a ruling.
-fn settle(policy: &Policy, books: &mut Books, recorder: &Recorder) -> Result<Decision> {
+/// Computes the grades repeatedly, until all required commits and versions have been read and all
+/// of the instructor's answers have been applied.
+fn decide_until_stable(
+    policy: &Policy,
+    state: &mut ClassState,
+    recorder: &Recorder,
+) -> Result<Decision> {
     loop {
-        let decision = decide(&books.ledger, policy);
+        let decision = decide(&state.ledger, policy);
         let needs = decision.grades.iter().flat_map(|grade| &grade.needs);
-        let unread: BTreeSet<&Need> =
+        let unread_needs: BTreeSet<&Need> =
             needs.filter(|need| !matches!(need, Need::Run { .. })).collect();
-        if !unread.is_empty() {
-            recorder.supply(&unread, &mut books.ledger)?;
-        } else if !rulings::record(&decision, policy, &books.answers, &mut books.ledger) {
+        if !unread_needs.is_empty() {
+            recorder.record_needed(&unread_needs, &mut state.ledger)?;
+        } else if !rulings::record_answers(&decision, policy, &state.answers, &mut state.ledger) {
             return Ok(decision);
         }
     }

@@ -1,4 +1,5 @@
-//! The part of grading a class that builds and runs. Tests of the rest put a stand-in in its place.
+//! Defines the interface for building and testing submissions. The tests of this crate replace the
+//! real implementation with a fake.
 
 use std::path::PathBuf;
 
@@ -11,60 +12,65 @@ use crate::grading::Grading;
 use crate::machine;
 use crate::plan::ClassPlan;
 use crate::proof::Proof;
-use crate::workers::Turn;
+use crate::workers::TaskContext;
 use crate::workers::environment::{Builder, Environment, GradeOptions};
 use grader_core::plan::TestPlan;
 use grader_core::plan::submission::Source;
 
-/// Builds and runs the submissions of a class.
+/// Builds the submissions of a class and runs their tests.
 pub trait Examiner: Sync {
-    /// All that a run depends on besides the plan, by name.
-    fn terms(&self) -> Result<Vec<(&'static str, String)>>;
+    /// Returns the settings outside the `ClassPlan` that affect a test run, as pairs of name and
+    /// value.
+    fn build_settings(&self) -> Result<Vec<(&'static str, String)>>;
 
-    /// Builds `source` and starts it, without running a test.
-    fn start(&self, source: &Source, tests: &TestPlan) -> Result<()>;
+    /// Checks that the submission `source` builds and starts, without running a test.
+    fn try_start(&self, source: &Source, tests: &TestPlan) -> Result<()>;
 
-    /// Fails unless the machine can do the work of `plan`, and the course's tests in `catalogue`
-    /// pass their [`Proof`].
-    fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()>;
+    /// Checks that the machine can run the tests of `plan`, and that the course's tests in
+    /// `catalogue` pass their [`Proof`], which validates them with the reference solution.
+    fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()>;
 
-    /// See [`Environment::grade`].
+    /// Builds the submission `source` and runs its tests. See [`Environment::grade`].
     fn grade(
         &self,
         source: &Source,
         tests: &TestPlan,
         options: GradeOptions<'_>,
         logs: PathBuf,
-        turn: Turn<'_>,
+        turn: TaskContext<'_>,
     ) -> Result<Report>;
 
-    /// The question about `source`, which does not build or start, if the machine may be the cause.
-    fn doubt(&self, _source: &Source) -> Option<String> {
+    /// Returns a question for the instructor if the grading machine may be the reason why the
+    /// submission `source` does not build or start.
+    fn failure_question(&self, _source: &Source) -> Option<String> {
         None
     }
 }
 
 impl Examiner for Environment<'_> {
-    fn terms(&self) -> Result<Vec<(&'static str, String)>> {
+    fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
         self.builder.terms()
     }
 
-    fn start(&self, source: &Source, tests: &TestPlan) -> Result<()> {
+    fn try_start(&self, source: &Source, tests: &TestPlan) -> Result<()> {
         let harness = self.build(source, Needs::all(Isolation::Full))?;
         Grading::new(tests, source, &harness, self.base).map(drop)
     }
 
-    fn doubt(&self, source: &Source) -> Option<String> {
-        crate::intake::doubts::about_failure(source, &self.base.sandbox)
+    fn failure_question(&self, source: &Source) -> Option<String> {
+        crate::intake::failure_causes::question_about_failure(source, &self.base.sandbox)
     }
 
-    fn prove(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
+    fn validate_setup(&self, plan: &ClassPlan, catalogue: &Catalogue) -> Result<()> {
         let (tests, scheme, time) = (&plan.tests, &plan.marking.scheme, plan.submission_time);
-        machine::check_jobs(tests.jobs.simulated())?;
+        machine::check_jobs(tests.jobs.max_parallel_simulated())?;
         if let Builder::Go(course) = &self.builder {
-            course.tests.builder.trial_with(tests.world.clock, tests.jobs.simulated())?;
+            course
+                .tests
+                .builder
+                .trial_with(tests.world.clock, tests.jobs.max_parallel_simulated())?;
         }
-        Proof { environment: self, catalogue, tests, scheme, time }.check()
+        Proof { environment: self, catalogue, tests, scheme, time_limit: time }.check()
     }
 
     fn grade(
@@ -73,7 +79,7 @@ impl Examiner for Environment<'_> {
         tests: &TestPlan,
         options: GradeOptions<'_>,
         logs: PathBuf,
-        turn: Turn<'_>,
+        turn: TaskContext<'_>,
     ) -> Result<Report> {
         Environment::grade(self, source, tests, options, logs, turn)
     }

@@ -1,4 +1,4 @@
-//! Writes a class's grades and feedback for the platforms that import them.
+//! Writes the grades and feedback of a class in the formats that learning platforms import.
 
 use grader_intake::answers::Answers;
 use grader_intake::export::Export;
@@ -14,38 +14,43 @@ use crate::plan::ClassPlan;
 use crate::terminal::{self, Screen};
 use crate::{feedback, questions};
 
-/// Raises the questions of the last call's exports again, so that this call's answers reach them.
-pub(crate) fn ask_again(plan: &ClassPlan, facts: &Facts, answers: &Answers) {
+/// Raises the questions of the previous invocation's exports again, so that the `--answer` flags of
+/// this invocation can answer them.
+pub(crate) fn repeat_export_questions(plan: &ClassPlan, facts: &Facts, answers: &Answers) {
     let Some(class) = &plan.summary else { return };
     answers.ask_again(class.submissions.iter().flat_map(|row| &row.questions), || {
-        for importer in
-            platforms::importers().into_iter().filter(|one| plan.out.join(one.file()).is_file())
+        for importer in platforms::importers()
+            .into_iter()
+            .filter(|importer| plan.out.join(importer.file()).is_file())
         {
-            // An export that is refused has no questions, and this call's export says why.
+            // Ignore the error, because a failed export has no questions. The error is reported
+            // later, when this invocation exports the grades.
             let _ = importer.export_after(class, facts, answers);
         }
     });
 }
 
-/// The files that are wanted or are there, each with its new content or why it can have none.
+/// The exports that were requested or whose files already exist. Each entry contains the new
+/// content of the export, or the error that prevents the export.
 pub struct Exports(Vec<(&'static Importer, grader_intake::Result<(Export, Feedback)>)>);
 
 impl Exports {
-    /// Makes the exports of `class`. The class keeps the assignment that was chosen, since the next
-    /// gradebook has grades in it.
-    pub fn of(
-        wanted: &[&Importer],
+    /// Generates the exports for `class`. Also stores the chosen assignment column in `class`,
+    /// because that column will already contain grades in the next gradebook download.
+    pub fn generate(
+        requested: &[&Importer],
         class: &mut Class,
         folders: &ReportFolders,
         facts: &Facts,
         answers: &Answers,
     ) -> Result<Self> {
-        let mut all = Vec::new();
+        let mut exports = Vec::new();
         for importer in platforms::importers() {
-            let is_wanted = wanted.iter().any(|other| other.name == importer.name);
+            let is_wanted = requested.iter().any(|other| other.name == importer.name);
             if !is_wanted && !folders.folder().join(importer.file()).is_file() {
-                // Nothing keeps the feedback up to date once the export is removed.
-                feedback::write(importer, &Feedback::default(), folders)?;
+                // Withdraw the feedback files, because they are not updated after the export file
+                // has been deleted.
+                feedback::write_files(importer, &Feedback::default(), folders)?;
                 continue;
             }
             let export = importer.export_after(class, facts, answers);
@@ -57,52 +62,55 @@ impl Exports {
                 let feedback = export.add_feedback(class, folders.folder());
                 (export, feedback)
             };
-            all.push((importer, export.map(with_feedback)));
+            exports.push((importer, export.map(with_feedback)));
         }
-        Ok(Self(all))
+        Ok(Self(exports))
     }
 
-    fn made(&self) -> impl Iterator<Item = &Export> {
+    fn successful(&self) -> impl Iterator<Item = &Export> {
         self.0.iter().filter_map(|(_, export)| Some(&export.as_ref().ok()?.0))
     }
 
-    /// Whether any grade waits for an answer about what the platform has.
+    /// Returns whether any export raised a question about the platform's gradebook that is still
+    /// unanswered.
     pub fn has_questions(&self) -> bool {
-        self.made().any(|export| !export.questions.is_empty())
+        self.successful().any(|export| !export.questions.is_empty())
     }
 
-    /// Puts the rows of those grades under review.
-    pub(crate) fn hold(&self, class: &mut Class) {
+    /// Puts each row of `class` under review if an export raised a question about it.
+    pub(crate) fn put_under_review(&self, class: &mut Class) {
         for row in &mut class.submissions {
-            if let Some(question) = self.made().find_map(|export| export.questions.get(&row.id)) {
-                *row = questions::held(row.clone(), vec![question.clone()]);
+            if let Some(question) =
+                self.successful().find_map(|export| export.questions.get(&row.id))
+            {
+                *row = questions::attach_to_row(row.clone(), vec![question.clone()]);
             }
         }
     }
 
-    /// Writes the files, and notes in `facts` what they hold.
+    /// Writes the export files, and records the exported grades in `facts`.
     pub fn write(&self, folders: &ReportFolders, facts: &mut Facts) -> Result<()> {
         for (importer, export) in &self.0 {
             let file = folders.folder().join(importer.file());
-            let (export, pages) = match export {
-                Ok(made) => made,
-                Err(why) => {
-                    // It may have grades that are no longer true.
-                    if let Some(old) = feedback::withdraw(&file)? {
+            let (export, feedback_files) = match export {
+                Ok(content) => content,
+                Err(error) => {
+                    // Rename the old export file, because it may contain outdated grades.
+                    if let Some(old) = feedback::rename_outdated(&file)? {
                         let old = old.display();
-                        terminal::warn(&format!("{old} is out of date and was renamed: {why}"));
+                        terminal::warn(&format!("{old} is out of date and was renamed: {error}"));
                     }
-                    feedback::write(importer, &Feedback::default(), folders)?;
+                    feedback::write_files(importer, &Feedback::default(), folders)?;
                     continue;
                 }
             };
             folders.write_summary(&importer.file(), &export.text)?;
             export.note(facts);
             facts.keep()?;
-            feedback::write(importer, pages, folders)?;
+            feedback::write_files(importer, feedback_files, folders)?;
             export.warnings.iter().for_each(|warning| terminal::warn(warning));
             let scaled =
-                export.scaled.map(|(of, to)| format!(", scaled from {of} points to its {to}"));
+                export.scaled.map(|(from, to)| format!(", scaled from {from} points to its {to}"));
             Screen::Stdout.print(&format!(
                 "{} to import in {}, in the column `{}`{}\n",
                 plural(export.grades, "grade"),
@@ -110,7 +118,7 @@ impl Exports {
                 export.column,
                 scaled.unwrap_or_default(),
             ))?;
-            feedback::print(importer, pages, folders)?;
+            feedback::print_instructions(importer, feedback_files, folders)?;
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! Writes the files that hand the students' pages back with an export.
+//! Writes the feedback files that accompany an export. The instructor uploads them to the platform
+//! to return the reports to the students.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -12,30 +13,32 @@ use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::folders::ReportFolders;
 use crate::terminal::{self, Screen};
 
-/// The worksheet for the students whose comment we may write, if it is not everybody's.
-fn comments_file(importer: &Importer) -> String {
+/// Returns the name of the separate worksheet with our comments. That worksheet is needed if some
+/// students already have a comment on the platform that must not be overwritten.
+fn comments_file_name(importer: &Importer) -> String {
     format!("{}-comments.csv", importer.name)
 }
 
-fn zip_file(importer: &Importer) -> String {
+fn zip_file_name(importer: &Importer) -> String {
     format!("{}-feedback.zip", importer.name)
 }
 
-/// Writes the files of `feedback`, and withdraws those of an earlier call that it lacks.
-pub(super) fn write(
+/// Writes the files of `feedback`. If `feedback` lacks a file that an earlier invocation wrote,
+/// renames that file as outdated.
+pub(super) fn write_files(
     importer: &Importer,
     feedback: &Feedback,
     folders: &ReportFolders,
 ) -> Result<()> {
     let worksheet = feedback.worksheet.as_ref().map(String::as_bytes);
-    let comments = importer.comment_column.map(|_| (comments_file(importer), worksheet));
+    let comments = importer.comment_column.map(|_| (comments_file_name(importer), worksheet));
     for (file, content) in
-        comments.into_iter().chain([(zip_file(importer), feedback.zip.as_deref())])
+        comments.into_iter().chain([(zip_file_name(importer), feedback.zip.as_deref())])
     {
         match content {
             Some(content) => folders.write_bytes(&file, content)?,
             None => {
-                if let Some(old) = withdraw(&folders.folder().join(file))? {
+                if let Some(old) = rename_outdated(&folders.folder().join(file))? {
                     terminal::warn(&format!("{} is out of date and was renamed", old.display()));
                 }
             }
@@ -44,8 +47,9 @@ pub(super) fn write(
     Ok(())
 }
 
-/// Renames `file` so that nobody hands it out. Returns its new name, if it was there.
-pub(super) fn withdraw(file: &Path) -> Result<Option<PathBuf>> {
+/// Appends `.old` to the name of `file`, so that nobody distributes it by mistake. Returns the new
+/// path, or `None` if the file does not exist.
+pub(super) fn rename_outdated(file: &Path) -> Result<Option<PathBuf>> {
     let mut old = file.to_owned();
     old.as_mut_os_string().push(".old");
     match fs::rename(file, &old) {
@@ -57,8 +61,8 @@ pub(super) fn withdraw(file: &Path) -> Result<Option<PathBuf>> {
     }
 }
 
-/// Says what to upload, and who gets nothing from it.
-pub(super) fn print(
+/// Prints which feedback files the instructor should upload, and which students get no feedback.
+pub(super) fn print_instructions(
     importer: &Importer,
     feedback: &Feedback,
     folders: &ReportFolders,
@@ -77,7 +81,7 @@ pub(super) fn print(
             let _ = write!(
                 lines,
                 "; for the others' comments, import {} first",
-                path(&comments_file(importer))
+                path(&comments_file_name(importer))
             );
         }
         lines.push('\n');
@@ -87,13 +91,13 @@ pub(super) fn print(
         let _ = writeln!(
             lines,
             "feedback for {readers} in {}, for \"{button}\"",
-            path(&zip_file(importer))
+            path(&zip_file_name(importer))
         );
     }
-    for (why, ids) in &feedback.left_out {
+    for (reason, ids) in &feedback.left_out {
         let is_everybody = feedback.readers == 0 && feedback.left_out.len() == 1 && ids.len() > 1;
-        let who = if is_everybody { "anybody".to_owned() } else { ids.join(", ") };
-        let _ = writeln!(lines, "no feedback file for {who}: {why}");
+        let students = if is_everybody { "anybody".to_owned() } else { ids.join(", ") };
+        let _ = writeln!(lines, "no feedback file for {students}: {reason}");
     }
     Screen::Stdout.print(&lines)
 }

@@ -1,31 +1,32 @@
-//! Where the reports on each submission go.
+//! Defines the layout of the grades folder (`OUT`), and writes the report files in it.
 //!
 //! ```text
-//! OUT/ledger.json               every hand-in that the class has seen
-//! OUT/ledger/                   their files, and the reports on results that no row shows
-//! OUT/journal.jsonl             the results, and the rows
+//! OUT/ledger.json               every upload, commit and repair seen so far
+//! OUT/ledger/                   copies of their files, and reports that belong to no row
+//! OUT/journal.jsonl             the test results and the summary rows
 //! OUT/answers.json              the instructor's answers to questions
-//! OUT/facts.json                the content on which times, exceptions and exports rest
-//! OUT/summary.csv               the class, a line for each submission
-//! OUT/summary.json              the same for machines
-//! OUT/index.html                the class as a page, for its instructors, where pages are wanted
-//! OUT/canvas.csv, moodle.csv    the grades, for a platform that they are exported to
-//! OUT/canvas-feedback.zip       the students' pages for it; also moodle-feedback.zip
-//! OUT/moodle-comments.csv       our comments, if moodle.csv would replace somebody else's
-//! OUT/submissions/              archives and commits, unpacked
-//! OUT/repairs/, repairs.json    the instructor's repairs, and the uploads that they rest on
+//! OUT/facts.json                the content that times, exceptions and exports refer to
+//! OUT/summary.csv               the class summary, with one line per submission
+//! OUT/summary.json              the class summary in JSON
+//! OUT/index.html                the class overview for instructors, with --html
+//! OUT/canvas.csv, moodle.csv    the grades exported for a platform
+//! OUT/canvas-feedback.zip       the students' reports for Canvas; also moodle-feedback.zip
+//! OUT/moodle-comments.csv       our comments, if moodle.csv would overwrite other comments
+//! OUT/submissions/              unpacked archives and commits
+//! OUT/repairs/, repairs.json    the instructor's repairs, and their metadata
 //! OUT/edits/                    unpacked folders with edits that could not become repairs
-//! OUT/earlier/                  the summary of a grading that was taken over
-//! OUT/reports/ann/report.json   everything, for the teacher
+//! OUT/earlier/                  the summary of the --take-over folder
+//! OUT/reports/ann/report.json   the full report, for the instructor
 //! OUT/reports/ann/report.txt
-//! OUT/reports/ann/report.html   the same as a page, where pages are wanted
-//! OUT/reports/ann/student.txt   the same without what is hidden, for the student
+//! OUT/reports/ann/report.html   the full report in HTML, with --html
+//! OUT/reports/ann/student.txt   the report without hidden tests, for the student
 //! OUT/reports/ann/student.html
-//! OUT/reports/ann/group.txt     the same without what is personal, for a group; also .html
+//! OUT/reports/ann/group.txt     the report without personal data, for a group; also .html
 //! OUT/reports/ann/logs/         logs of failing runs
 //! ```
 //!
-//! People choose what their folders are called, so nothing of ours lies beside those.
+//! The reports are in the separate folder `reports/`, because students choose their folder names,
+//! and such a name could collide with one of our files.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -37,22 +38,24 @@ use reports::Writer;
 use crate::exit::{self, Result, Stop, WRITE_FAILED};
 use crate::files::folder_name;
 
-/// The folder of the class's reports.
+/// The grades folder, which contains the summary of the class and a folder of reports for each
+/// submission.
 #[derive(Clone, Debug)]
 pub struct ReportFolders {
     folder: PathBuf,
 }
 
-/// The folder for what the ledger keeps besides its file, in that of the class's reports.
-pub(crate) const LEDGER: &str = "ledger";
+/// Name of the subfolder of the grades folder that contains the stored submission files and the
+/// reports that belong to no row.
+pub(crate) const LEDGER_FOLDER: &str = "ledger";
 
 impl ReportFolders {
-    /// Makes the folder, unless it is there, and finds out whether it can be written.
+    /// Creates `folder` if it does not exist, and checks that it is writable.
     pub fn prepare(folder: &Path) -> Result<Self> {
         let folder = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
-        let prepared =
+        let write_check =
             fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder).map(drop));
-        prepared.map_err(|error| {
+        write_check.map_err(|error| {
             let folder = folder.display();
             Stop::new(
                 WRITE_FAILED,
@@ -62,57 +65,57 @@ impl ReportFolders {
         Ok(Self { folder })
     }
 
-    /// The folder.
+    /// Returns the path of the grades folder.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Writes a file on the submission `id`, whole or not at all.
+    /// Atomically writes `text` to `file` in the report folder of the submission `id`.
     pub fn write(&self, id: &str, file: &str, text: &str) -> Result<()> {
-        let folder = self.of(id);
+        let folder = self.submission_folder(id);
         fs::create_dir_all(&folder).map_err(|error| {
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot create the folder {folder}: {error}"))
         })?;
-        write(&folder.join(file), text.as_bytes())
+        write_atomically(&folder.join(file), text.as_bytes())
     }
 
-    /// A file on the submission `id`.
+    /// Returns the path of `file` in the report folder of the submission `id`.
     pub fn file(&self, id: &str, file: &str) -> PathBuf {
-        self.of(id).join(file)
+        self.submission_folder(id).join(file)
     }
 
-    /// The folder for the reports on the submission `id`.
-    pub(crate) fn of(&self, id: &str) -> PathBuf {
+    /// Returns the path of the report folder of the submission `id`.
+    pub(crate) fn submission_folder(&self, id: &str) -> PathBuf {
         self.folder.join(reports_of(id))
     }
 
-    /// Removes what an earlier grading of the submission `id` left.
+    /// Removes the report folder of the submission `id`, with all files from an earlier grading.
     pub fn clear(&self, id: &str) -> Result<()> {
-        remove_inside(&self.folder.join(REPORTS), &folder_name(id)).map_err(|error| {
-            let folder = self.of(id);
+        remove_subfolder(&self.folder.join(REPORTS), &folder_name(id)).map_err(|error| {
+            let folder = self.submission_folder(id);
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot empty the folder {folder}: {error}"))
         })
     }
 
-    /// Writes a file on the class.
+    /// Writes `text` to `file` at the top level of the grades folder.
     pub fn write_summary(&self, file: &str, text: &str) -> Result<()> {
         self.write_bytes(file, text.as_bytes())
     }
 
-    /// Writes a file on the class that need not be text.
+    /// Writes binary `content` to `file` at the top level of the grades folder.
     pub(crate) fn write_bytes(&self, file: &str, content: &[u8]) -> Result<()> {
-        write(&self.folder.join(file), content)
+        write_atomically(&self.folder.join(file), content)
     }
 }
 
-/// Removes the folder `name` in `parent`, if it is there. A name that leads anywhere else is
-/// refused: reports on others may lie there.
-fn remove_inside(parent: &Path, name: &str) -> io::Result<()> {
+/// Removes the folder `name` in `parent` if it exists. Rejects a `name` that is not a single path
+/// component, because such a path could lead to the reports of other students.
+fn remove_subfolder(parent: &Path, name: &str) -> io::Result<()> {
     if Path::new(name).file_name() != Some(OsStr::new(name)) {
-        let why = format!("{name:?} is not the name of a folder");
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+        let message = format!("{name:?} is not the name of a folder");
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
     }
     match fs::remove_dir_all(parent.join(name)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -120,9 +123,9 @@ fn remove_inside(parent: &Path, name: &str) -> io::Result<()> {
     }
 }
 
-fn write(path: &Path, content: &[u8]) -> Result<()> {
-    let written = Writer::open(path).and_then(|writer| writer.write(content));
-    written.map_err(exit::write_failed)
+fn write_atomically(path: &Path, content: &[u8]) -> Result<()> {
+    let write_result = Writer::open(path).and_then(|writer| writer.write(content));
+    write_result.map_err(exit::write_failed)
 }
 
 #[cfg(test)]
@@ -137,12 +140,13 @@ mod tests {
         let mut ids = vec!["a/b", "a-b", "../x", "..", "", ".", "x\ny", &long];
         let (longer, longest) = ("l".repeat(300), "l".repeat(301));
         ids.extend([longer.as_str(), &longest]);
-        // Whoever knows how they are made calls a folder like somebody else's.
-        let taken = folder_name("a/b");
-        ids.push(&taken);
+        // A student who knows how folder names are derived could choose the derived name of another
+        // student as an ID.
+        let derived_name = folder_name("a/b");
+        ids.push(&derived_name);
         let names: Vec<String> = ids.iter().map(|id| folder_name(id)).collect();
-        let different: std::collections::BTreeSet<&String> = names.iter().collect();
-        assert_eq!(different.len(), names.len(), "{names:?}");
+        let distinct_names: std::collections::BTreeSet<&String> = names.iter().collect();
+        assert_eq!(distinct_names.len(), names.len(), "{names:?}");
         assert!(
             names
                 .iter()
@@ -158,11 +162,11 @@ mod tests {
         fs::create_dir_all(reports.join("ann")).expect("made");
         fs::create_dir(reports.join("bob")).expect("made");
         for name in ["", ".", "..", "ann/", "../reports", "/"] {
-            remove_inside(&reports, name).expect_err(name);
+            remove_subfolder(&reports, name).expect_err(name);
         }
         assert!(reports.join("ann").is_dir() && reports.join("bob").is_dir());
-        remove_inside(&reports, "ann").expect("removed");
-        remove_inside(&reports, "ann").expect("nothing to remove");
+        remove_subfolder(&reports, "ann").expect("removed");
+        remove_subfolder(&reports, "ann").expect("nothing to remove");
         assert!(!reports.join("ann").exists() && reports.join("bob").is_dir());
     }
 }

@@ -1,7 +1,8 @@
-//! The grace days that each student has used in the term's earlier labs.
+//! Computes how many grace days (free late days) each student has used in the earlier labs of the
+//! semester.
 //!
-//! They are read from the summaries of those labs. A student may have another id in each lab, so
-//! rows are matched by all that the lists and the platforms call a student.
+//! The days are read from the summaries of those labs. A student may have a different ID in each
+//! lab, so rows are matched by every identifier from the student lists and the platforms.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,31 +16,35 @@ use reports::class::{Class, Row, Topic};
 use crate::exit::{Result, Stop};
 use crate::terminal;
 
-/// The keys by which a student is found in another lab, the most certain kind first.
-type Keys = [BTreeSet<String>; 3];
+/// The keys that identify a student in another lab, from most to least reliable: exact identifiers,
+/// loosely matched logins, and names.
+type StudentKeys = [BTreeSet<String>; 3];
 
-/// The days that each of `members` has used in the labs whose grades are in `folders`. If `out`,
-/// this lab's folder, is among them, only those before it count.
-pub(crate) fn spent(
+/// Returns the grace days that each of `members` has used in the labs whose grades folders are
+/// `folders`. If `folders` contains this lab's folder `out`, only the folders before `out` are
+/// used.
+pub(crate) fn used_grace_days(
     members: &[Member],
     folders: &[PathBuf],
     out: &Path,
     allowed: u64,
 ) -> Result<Vec<GraceSpent>> {
-    let mut all = vec![GraceSpent::default(); members.len()];
+    let mut totals = vec![GraceSpent::default(); members.len()];
     let prefix =
         shared_prefix(members.iter().filter(|member| member.is_author).map(|member| &*member.id));
-    let own = |member: &Member| keys(&member.id, prefix, member.name.as_deref(), &member.columns);
-    let own: Vec<Keys> = members.iter().map(own).collect();
-    let mut seen = BTreeSet::new();
+    let keys_of_member =
+        |member: &Member| student_keys(&member.id, prefix, member.name.as_deref(), &member.columns);
+    let member_keys: Vec<StudentKeys> = members.iter().map(keys_of_member).collect();
+    let mut seen_folders = BTreeSet::new();
     let folders =
         folders.iter().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.clone()));
-    for folder in
-        folders.take_while(|folder| folder != out).filter(|folder| seen.insert(folder.clone()))
+    for folder in folders
+        .take_while(|folder| folder != out)
+        .filter(|folder| seen_folders.insert(folder.clone()))
     {
-        let lab = Class::read(&folder).map_err(|why| {
+        let lab = Class::read(&folder).map_err(|error| {
             Stop::usage(format!(
-                "--earlier: {why}; name the grades folders of the term's earlier labs"
+                "--earlier: {error}; name the grades folders of the term's earlier labs"
             ))
         })?;
         if lab.submissions.iter().all(|row| row.grace.is_none()) {
@@ -47,22 +52,33 @@ pub(crate) fn spent(
             terminal::warn(&format!("{folder} was graded without `grace-days`, and uses none"));
             continue;
         }
-        add_lab(&mut all, &own, &lab, &folder.file_name().unwrap_or_default().to_string_lossy());
+        add_days_of_lab(
+            &mut totals,
+            &member_keys,
+            &lab,
+            &folder.file_name().unwrap_or_default().to_string_lossy(),
+        );
     }
-    let over = members.iter().zip(&all).filter(|(_, spent)| spent.days > allowed);
-    let over: Vec<&str> = over.map(|(member, _)| &*member.id).collect();
-    if !over.is_empty() {
+    let over_limit = members.iter().zip(&totals).filter(|(_, spent)| spent.days > allowed);
+    let over_limit_ids: Vec<&str> = over_limit.map(|(member, _)| &*member.id).collect();
+    if !over_limit_ids.is_empty() {
         terminal::warn(&format!(
             "the earlier labs use more than {allowed} grace days for {}; grade them again, \
              in their order",
-            protocol::cut(&over.join(", "))
+            protocol::cut(&over_limit_ids.join(", "))
         ));
     }
-    Ok(all)
+    Ok(totals)
 }
 
-/// Adds to `all` the days that the students with the keys `own` have used in `lab`.
-fn add_lab(all: &mut [GraceSpent], own: &[Keys], lab: &Class, name: &str) {
+/// Adds the grace days that each student has used in `lab` to `totals`. `member_keys` identifies
+/// the students, in the same order as `totals`.
+fn add_days_of_lab(
+    totals: &mut [GraceSpent],
+    member_keys: &[StudentKeys],
+    lab: &Class,
+    name: &str,
+) {
     let rows = &lab.submissions;
 
     let student = |row: &'_ Row| row.id.split('/').next().unwrap_or_default().to_owned();
@@ -70,39 +86,42 @@ fn add_lab(all: &mut [GraceSpent], own: &[Keys], lab: &Class, name: &str) {
     let prefix = shared_prefix(with_work.map(|row| &*row.id));
     let mut index: [BTreeMap<String, Vec<&Row>>; 3] = Default::default();
     for row in rows {
-        let keys = keys(&student(row), prefix, row.name.as_deref(), &row.columns);
+        let keys = student_keys(&student(row), prefix, row.name.as_deref(), &row.columns);
         for (index, keys) in index.iter_mut().zip(keys) {
             for key in keys {
                 index.entry(key).or_default().push(row);
             }
         }
     }
-    let used = |row: &Row| row.grace.map_or(0, |days| days.used);
-    let mut matched = BTreeSet::new();
-    let mut strangers = Vec::new();
-    for (spent, keys) in all.iter_mut().zip(own) {
-        let fits = |(index, keys): (&BTreeMap<String, Vec<&Row>>, &BTreeSet<String>)| {
-            let found = keys.iter().filter_map(|key| index.get(key)).flatten();
-            let students: BTreeSet<String> = found.map(|row| student(row)).collect();
+    let used_days = |row: &Row| row.grace.map_or(0, |days| days.used);
+    let mut matched_ids = BTreeSet::new();
+    let mut not_in_lab = Vec::new();
+    for (spent, keys) in totals.iter_mut().zip(member_keys) {
+        let unique_match = |(index, keys): (&BTreeMap<String, Vec<&Row>>, &BTreeSet<String>)| {
+            let matching_rows = keys.iter().filter_map(|key| index.get(key)).flatten();
+            let students: BTreeSet<String> = matching_rows.map(|row| student(row)).collect();
             students.first().filter(|_| students.len() == 1).cloned()
         };
-        let Some(found) = index.iter().zip(keys).find_map(fits) else {
-            strangers.push(spent);
+        let Some(student_id) = index.iter().zip(keys).find_map(unique_match) else {
+            not_in_lab.push(spent);
             continue;
         };
-        let own_rows = || rows.iter().filter(|row| grader_intake::names::is_in(&row.id, &found));
-        spent.days += own_rows().map(used).max().unwrap_or(0);
-        let is_open = |row: &Row| {
-            row.is_outdated || row.questions.iter().any(|asked| asked.topic != Topic::Gradebook)
+        let student_rows =
+            || rows.iter().filter(|row| grader_intake::names::is_in(&row.id, &student_id));
+        spent.days += student_rows().map(used_days).max().unwrap_or(0);
+        let is_unsettled = |row: &Row| {
+            row.is_outdated
+                || row.questions.iter().any(|question| question.topic != Topic::Gradebook)
         };
-        if own_rows().any(is_open) {
+        if student_rows().any(is_unsettled) {
             spent.doubt = Some(format!("{name} is under review for the student"));
         }
-        matched.insert(found);
+        matched_ids.insert(student_id);
     }
-    let unmatched = rows.iter().filter(|row| used(row) > 0 && !matched.contains(&student(row)));
+    let unmatched =
+        rows.iter().filter(|row| used_days(row) > 0 && !matched_ids.contains(&student(row)));
     let unmatched: Vec<&str> = unmatched.map(|row| &*row.id).collect();
-    let why = if unmatched.is_empty() {
+    let reason = if unmatched.is_empty() {
         (lab.waiting > 0).then(|| format!("{name} is not graded to the end"))
     } else {
         let ids = protocol::cut(&unmatched.join(", "));
@@ -113,42 +132,50 @@ fn add_lab(all: &mut [GraceSpent], own: &[Keys], lab: &Class, name: &str) {
             "{name} has no row for the student, and has days for others who are not in this class"
         ))
     };
-    for spent in strangers {
-        spent.doubt = spent.doubt.take().or(why.clone());
+    for spent in not_in_lab {
+        spent.doubt = spent.doubt.take().or(reason.clone());
     }
 }
 
-/// The keys of the student `id`, whose id may begin with the lab's `prefix`.
-fn keys(id: &str, prefix: &str, name: Option<&str>, columns: &BTreeMap<String, String>) -> Keys {
-    let mut certain = BTreeSet::new();
-    let mut is_lasting = true;
+/// Returns the keys that identify the student `id` across labs. `prefix` is a lab-specific prefix
+/// that `id` may start with.
+fn student_keys(
+    id: &str,
+    prefix: &str,
+    name: Option<&str>,
+    columns: &BTreeMap<String, String>,
+) -> StudentKeys {
+    let mut exact_keys = BTreeSet::new();
+    let mut is_id_stable = true;
     let cells = columns.iter().filter_map(|(heading, cell)| Some((Column::of(heading)?, cell)));
     for (column, cell) in cells.filter(|(_, cell)| !cell.is_empty()) {
         match column {
-            // A participant's number holds for one assignment.
-            Column::Identifier if cell.starts_with("Participant ") => is_lasting = false,
+            // Do not match by a Moodle participant number, because it is valid for only one
+            // assignment.
+            Column::Identifier if cell.starts_with("Participant ") => is_id_stable = false,
             Column::Id | Column::Identifier | Column::Number | Column::Login | Column::Email => {
-                certain.insert(format!("{column:?} {}", key(cell)));
+                exact_keys.insert(format!("{column:?} {}", key(cell)));
             }
             _ => {}
         }
     }
-    let mut loose = BTreeSet::new();
-    if is_lasting {
-        certain.insert(format!("{:?} {}", Column::Id, key(id)));
-        loose.extend([key(id.strip_prefix(prefix).unwrap_or(id)), mailbox(id)]);
+    let mut loose_keys = BTreeSet::new();
+    if is_id_stable {
+        exact_keys.insert(format!("{:?} {}", Column::Id, key(id)));
+        loose_keys.extend([key(id.strip_prefix(prefix).unwrap_or(id)), mailbox(id)]);
     }
     let logins = columns
         .iter()
         .filter(|(heading, _)| matches!(Column::of(heading), Some(Column::Login | Column::Email)));
-    loose.extend(logins.flat_map(|(_, cell)| [key(cell), mailbox(cell)]));
-    loose.remove("");
-    [certain, loose, name_keys(name.unwrap_or_default()).into_iter().collect()]
+    loose_keys.extend(logins.flat_map(|(_, cell)| [key(cell), mailbox(cell)]));
+    loose_keys.remove("");
+    [exact_keys, loose_keys, name_keys(name.unwrap_or_default()).into_iter().collect()]
 }
 
-/// The beginning that all `ids` share, up to its last `-` or `_`: `lab3-` of `lab3-ann`.
+/// Returns the longest prefix of all `ids` that ends with `-` or `_`, such as `lab3-` for
+/// `lab3-ann`. Returns an empty string if there is no such prefix.
 fn shared_prefix<'a>(mut ids: impl Iterator<Item = &'a str> + Clone) -> &'a str {
     let first = ids.next().unwrap_or_default();
-    let mut prefixes = first.rmatch_indices(['-', '_']).map(|(at, _)| &first[..=at]);
+    let mut prefixes = first.rmatch_indices(['-', '_']).map(|(index, _)| &first[..=index]);
     prefixes.find(|prefix| ids.clone().all(|id| id.starts_with(prefix))).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! Builds and runs one work.
+//! Builds one submission and runs its tests.
 
 use std::fs;
 use std::path::PathBuf;
@@ -15,122 +15,137 @@ use reports::units::rounded;
 
 use crate::examiner::Examiner;
 use crate::exit::{Defect, Result, SETUP, Stop, WRITE_FAILED};
-use crate::journal::Done;
+use crate::journal::JournalEntry;
 use crate::plan::ClassPlan;
-use crate::progress::UnderWay;
+use crate::progress::ActiveSubmissions;
 use crate::questions;
-use crate::results::{self, JSON, LOGS, TEXT};
+use crate::results::{self, JSON_REPORT, LOGS_FOLDER, TEXT_REPORT};
 use crate::session::deadline::is_starved;
 use crate::session::event::Reporter;
-use crate::session::queue::Order;
+use crate::session::queue::RunOrder;
 use crate::signals::Interrupt;
-use crate::workers::Turn;
+use crate::workers::TaskContext;
 use crate::workers::environment::GradeOptions;
 
-/// A work that is to be run.
+/// A submission that is waiting to be built and tested.
 pub(crate) struct Job {
-    /// The first row that needs its result, and that row's student.
-    pub(crate) row: String,
-    pub(crate) student: String,
+    /// ID of the first summary row that needs the result of this job.
+    pub(crate) row_id: String,
+    /// ID of the student whose row needs the result of this job.
+    pub(crate) student_id: String,
     pub(crate) account: String,
     pub(crate) digest: String,
-    /// Its package, or why that cannot be read.
+    /// The package to test, or the error from reading it.
     pub(crate) source: Result<Source>,
 }
 
-/// All that is needed to run the work of a class.
-pub(crate) struct WorkGrader<'a> {
+/// Builds and tests the submissions of a class.
+pub(crate) struct SubmissionGrader<'a> {
     pub(crate) plan: &'a ClassPlan,
-    /// The folder of the class's reports, as an absolute path.
+    /// Absolute path of the grades folder.
     pub(crate) out: &'a std::path::Path,
     pub(crate) examiner: &'a dyn Examiner,
     pub(crate) interrupt: &'a Interrupt,
-    /// How far the works are that are being run.
-    pub(crate) under_way: UnderWay,
+    /// The progress of the submissions that are currently being graded.
+    pub(crate) progress: ActiveSubmissions,
 }
 
-impl WorkGrader<'_> {
-    /// Runs `job` until `turn` is out of time, and puts the reports on their [shelf](results).
+impl SubmissionGrader<'_> {
+    /// Builds and tests `job` within the time limit of `turn`. Writes the reports to the result's
+    /// [storage folder](results).
     ///
     /// # Errors
-    /// When something failed that says nothing about the work: its reports cannot be written, the
+    /// Fails if the problem is not caused by the submission: the reports cannot be written, the
     /// machine or the toolkit is broken, or the command was interrupted.
-    pub(crate) fn grade(&self, job: &Job, turn: Turn<'_>) -> Result<Done> {
+    pub(crate) fn grade(&self, job: &Job, turn: TaskContext<'_>) -> Result<JournalEntry> {
         let start = Instant::now();
         let source = job.source.as_ref().map_err(Stop::clone)?;
-        let shelf = results::shelf(self.out, &job.account, &job.digest);
-        let _ = fs::remove_dir_all(&shelf);
-        let mut done = Done::new(&job.account, &job.digest, Row::new(&job.row));
-        done.row.path = source.path().to_string_lossy().into_owned();
-        let (file, content) = match self.test(&job.row, source, shelf.join(LOGS), turn) {
-            Ok(report) => {
-                done.cause = self.cause(&report);
-                done.questions = questions::of_runs(&job.student, &job.digest, &report);
-                done.counts = SuiteCounts::of(&report);
-                done.row = done.row.with_verdicts(&report);
-                done.row.status =
-                    if report.interrupted { Status::OutOfTime } else { Status::Graded };
-                (JSON, reports::json::render(&report))
-            }
-            Err(stop) => {
-                done.row.status = match stop.defect() {
-                    Some(Defect::NoPackage) => Status::NoSubmission,
-                    Some(Defect::DoesNotBuild) => Status::DoesNotBuild,
-                    Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
-                    None => return Err(stop),
-                };
-                let facts = [&*job.student, &job.digest, "does not start"];
-                let ask =
-                    |text: String| doubt(Topic::Undetermined, &facts, &text, "let the score stand");
-                done.questions.extend(self.examiner.doubt(source).map(ask));
-                done.row.notes = stop.on_files.iter().map(|note| harmless::line(note)).collect();
-                done.cause = Some(stop.message);
-                (TEXT, format!("\n\n{}", strip_str(&stop.details)))
-            }
-        };
-        fs::create_dir_all(&shelf).and_then(|()| fs::write(shelf.join(file), content)).map_err(
-            |error| {
-                Stop::new(WRITE_FAILED, format!("cannot write to {}: {error}", shelf.display()))
-            },
-        )?;
-        done.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
-        Ok(done)
+        let result_folder = results::storage_folder(self.out, &job.account, &job.digest);
+        let _ = fs::remove_dir_all(&result_folder);
+        let mut entry = JournalEntry::new(&job.account, &job.digest, Row::new(&job.row_id));
+        entry.row.path = source.path().to_string_lossy().into_owned();
+        let (file, content) =
+            match self.build_and_test(&job.row_id, source, result_folder.join(LOGS_FOLDER), turn) {
+                Ok(report) => {
+                    entry.cause = self.overall_remark(&report);
+                    entry.questions = questions::from_report(&job.student_id, &job.digest, &report);
+                    entry.counts = SuiteCounts::of(&report);
+                    entry.row = entry.row.with_verdicts(&report);
+                    entry.row.status =
+                        if report.interrupted { Status::OutOfTime } else { Status::Graded };
+                    (JSON_REPORT, reports::json::render(&report))
+                }
+                Err(stop) => {
+                    entry.row.status = match stop.defect() {
+                        Some(Defect::NoPackage) => Status::NoSubmission,
+                        Some(Defect::DoesNotBuild) => Status::DoesNotBuild,
+                        Some(Defect::DoesNotList | Defect::NoTests) => Status::NoTests,
+                        None => return Err(stop),
+                    };
+                    let facts = [&*job.student_id, &job.digest, "does not start"];
+                    let to_question = |text: String| {
+                        doubt(Topic::Undetermined, &facts, &text, "let the score stand")
+                    };
+                    entry.questions.extend(self.examiner.failure_question(source).map(to_question));
+                    entry.row.notes =
+                        stop.on_files.iter().map(|note| harmless::line(note)).collect();
+                    entry.cause = Some(stop.message);
+                    (TEXT_REPORT, format!("\n\n{}", strip_str(&stop.details)))
+                }
+            };
+        fs::create_dir_all(&result_folder)
+            .and_then(|()| fs::write(result_folder.join(file), content))
+            .map_err(|error| {
+                Stop::new(
+                    WRITE_FAILED,
+                    format!("cannot write to {}: {error}", result_folder.display()),
+                )
+            })?;
+        entry.row.wall_s = rounded(start.elapsed().as_secs_f64(), 3);
+        Ok(entry)
     }
 
     /// Builds the submission and runs its tests.
-    fn test(&self, row: &str, source: &Source, logs: PathBuf, turn: Turn<'_>) -> Result<Report> {
-        let (order, pictures) = (Order::TestByTest, self.plan.html);
-        let mut tracker = self.under_way.track(row);
+    fn build_and_test(
+        &self,
+        row: &str,
+        source: &Source,
+        logs: PathBuf,
+        turn: TaskContext<'_>,
+    ) -> Result<Report> {
+        let (order, pictures) = (RunOrder::TestByTest, self.plan.html);
+        let mut tracker = self.progress.track(row);
         let reporter = Some(&mut tracker as &mut dyn Reporter);
         let confirms = Some(self.plan.submission_time);
         let options = GradeOptions {
             order,
-            pictures,
-            confirms,
+            save_timelines: pictures,
+            real_clock_budget: confirms,
             reporter,
             is_for_points: true,
             ..GradeOptions::default()
         };
         let report = self.examiner.grade(source, &self.plan.tests, options, logs, turn)?;
         if report.interrupted && is_starved(self.plan.submission_time, turn.cancel) {
-            let why = "its runs were stopped or had no processor for most of their time: run the \
-                       command again when the machine is less busy";
-            return Err(Stop::new(SETUP, why));
+            let message = "its runs were stopped or had no processor for most of their time: run \
+                       the command again when the machine is less busy";
+            return Err(Stop::new(SETUP, message));
         }
-        // An interrupt may have cut short the runs on the real clock.
+        // Discard the report after an interrupt if it has disputed tests, because the interrupt may
+        // have stopped the real-clock runs that confirm the failures.
         let interrupt = self.interrupt;
-        let is_cut = interrupt.signal().is_some() && report.disputes().is_some();
-        if is_cut { Err(interrupt.stop()) } else { Ok(report) }
+        let was_cut_short = interrupt.signal().is_some() && report.disputes().is_some();
+        if was_cut_short { Err(interrupt.stop()) } else { Ok(report) }
     }
 
-    /// A remark on the report as a whole, if there is one. A cancellation after the last run cost
-    /// no test anything.
-    fn cause(&self, report: &Report) -> Option<String> {
+    /// Returns a remark about the whole `report`, such as a timeout or tests that were given up. A
+    /// cancellation after the last run is not mentioned, because it affected no test.
+    fn overall_remark(&self, report: &Report) -> Option<String> {
         if report.interrupted {
             let time = humantime::format_duration(self.plan.submission_time);
             return Some(format!("its tests had not finished after {time}"));
         }
-        let all: Vec<String> = report
+        let remarks: Vec<String> = report
             .disputes()
             .into_iter()
             .chain(report.disturbed())
@@ -138,6 +153,6 @@ impl WorkGrader<'_> {
             .chain(report.overruns())
             .chain(report.unobserved())
             .collect();
-        (!all.is_empty()).then(|| all.join("; "))
+        (!remarks.is_empty()).then(|| remarks.join("; "))
     }
 }

@@ -1,9 +1,12 @@
-//! The journal: a line of JSON for each result, and for each row whenever it is written.
+//! Reads and appends to the journal of a class. The journal has one JSON line for each test result,
+//! and one each time a summary row is written.
 //!
-//! The first line says what the class was graded with; grading goes on only with the same. A line
-//! counts when it ends: an incomplete one, left by a machine that died, is cut off.
+//! The first line contains the seed and the settings of the class. Grading can continue only with
+//! the same values. A line is valid only if it ends with a newline, so an incomplete line from a
+//! machine crash is truncated.
 //!
-//! The journal of another version of the grader opens too, but takes no new runs.
+//! A journal from another version of the grader can be opened, but no new test runs are added to
+//! it.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -21,72 +24,86 @@ use crate::exit::{Result, SETUP, Stop, WRITE_FAILED};
 use crate::files::{self, JOURNAL_CAP, Links};
 use grader_ledger::ledger::TestResult;
 
-/// The schema of the file.
+/// The schema identifier of the current journal format.
 const SCHEMA: &str = "lab-class-journal/2";
 
-/// The first schema. Its lines have no counts, and its reports lie beside it. Lines of the current
-/// schema are appended to such a journal.
+/// The schema identifier of the first journal format. In that format, lines have no test counts,
+/// and the reports are next to the journal file. Lines in the current format are appended to such a
+/// journal.
 const SCHEMA_1: &str = "lab-class-journal/1";
 
-/// The terms that a summary depends on. The others matter only for new runs.
-const SELECTION: [&str; 6] = ["suite", "test", "count", "explore", "clock", "the course's tests"];
+/// Names of the settings that affect the class summary. The other settings matter only for new test
+/// runs.
+const SELECTION_SETTINGS: [&str; 6] =
+    ["suite", "test", "count", "explore", "clock", "the course's tests"];
 
-/// The file's name in the folder of the class's reports.
-pub const FILE: &str = "journal.jsonl";
+/// File name of the journal in the grades folder.
+pub const JOURNAL_FILE: &str = "journal.jsonl";
 
-/// The seed and the settings that a class is graded with.
+/// The seed and the settings that a class is graded with. They are the first line of the journal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Terms {
-    /// [`SCHEMA`].
+pub struct GradingParams {
+    /// The schema identifier of the journal, which is [`SCHEMA`] for a new journal.
     pub schema: String,
-    /// Base seed.
+    /// The base seed of all test runs.
     pub seed: u64,
-    /// All else that a row depends on, by the name of the flag or the key.
+    /// All settings other than the seed that affect a test result, keyed by the name of the flag or
+    /// setting.
     pub settings: BTreeMap<String, String>,
-    /// Whether a journal was accepted on these terms, so that every further one must have the same.
+    /// Whether these parameters have already been compared with an existing journal. If so, every
+    /// further journal must come from the same grader version.
     #[serde(skip)]
     is_binding: bool,
-    /// How the grader that began the class differs from this one, if it does.
+    /// Describes how the grader that created the journal differs from the running grader. `None` if
+    /// there is no difference.
     #[serde(skip)]
     other_grader: Option<String>,
 }
 
-/// The result of one work, as the row that it was last written for.
+/// One line of the journal. It contains the test result of one submission, and the summary row that
+/// was last written for that result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Done {
-    /// The digest of the work. An empty one withdraws all results of the account.
+pub struct JournalEntry {
+    /// The content digest of the submission. An entry with an empty digest withdraws all results of
+    /// `account`.
     pub(crate) digest: String,
-    /// The account in the ledger that has the work. Lines of versions up to 1.2 have none.
+    /// The ledger account that contains the submission. `None` in lines written by version 1.2 or
+    /// earlier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) account: Option<String>,
-    /// Whether it is only a result, which no row shows.
+    /// Whether the entry only records a test result and is not displayed as a summary row.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_other: bool,
-    /// Results of its runs in numbers: all that its points are made of. Empty where it was not run.
+    /// The pass and fail counts of each suite, from which the points are computed. Empty if the
+    /// tests were not run.
     #[serde(default)]
     pub(crate) counts: Vec<SuiteCounts>,
-    /// A remark on how it was graded, in one line, whatever its points.
+    /// A one-line remark on how the submission was graded, such as a build error or a timeout. The
+    /// remark does not depend on the points.
     pub(crate) cause: Option<String>,
-    /// The doubts that its runs raised, whether they are answered or not.
+    /// The questions for the instructor that the test runs raised, including answered questions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) questions: Vec<Question>,
-    /// Whether the course made an exception for it.
+    /// Whether the instructor's exceptions table has an exception for this student.
     #[serde(default)]
     pub(crate) is_exception: bool,
-    /// Whether a zero is known not to be the machine's fault; earlier versions made no trial.
+    /// Whether the machine has been ruled out as the cause of a zero score. Earlier versions of the
+    /// grader did not check the machine.
     #[serde(default)]
     pub(crate) is_verified: bool,
-    /// The class's time zone, where anything is due.
+    /// The time zone of the class. `None` if the class has no due date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) time_zone: Option<String>,
-    /// A hash of all that its points and reports are made by: another one, and they are made again.
+    /// A hash of the settings and other inputs from which the points and reports were generated. If
+    /// the hash changes, the points and reports are regenerated.
     #[serde(default)]
     pub(crate) marked: String,
     pub(crate) row: Row,
 }
 
-impl Done {
-    /// The line on the work with this `digest`, of which nothing is known but its `row`.
+impl JournalEntry {
+    /// Creates an entry for the submission with this `digest`, with the given `row` and no test
+    /// results.
     pub(crate) fn new(account: &str, digest: &str, row: Row) -> Self {
         Self {
             digest: digest.to_owned(),
@@ -103,31 +120,33 @@ impl Done {
         }
     }
 
-    /// Whether something was handed in.
+    /// Returns whether the student submitted anything.
     pub(crate) fn has_work(&self) -> bool {
         self.row.status != Status::NoSubmission
     }
 
-    /// Whether the machine may have caused this zero: no test was run, and no trial was made.
-    pub(crate) fn is_doubtful(&self) -> bool {
+    /// Returns whether the score is a zero that the machine may have caused. This is the case if no
+    /// test ran and the machine was not checked.
+    pub(crate) fn is_unverified_zero(&self) -> bool {
         let row = &self.row;
-        let is_cut =
+        let did_not_finish =
             matches!(row.status, Status::DoesNotBuild | Status::NoTests | Status::OutOfTime);
-        !self.is_verified && is_cut && row.runs == 0 && row.score.points <= 0.0
+        !self.is_verified && did_not_finish && row.runs == 0 && row.score.points <= 0.0
     }
 
-    /// Whether the results of its runs are known. Without them, new points would be zero.
+    /// Returns whether the points can be recomputed from this entry. Returns `false` if tests ran
+    /// but their counts are missing, because recomputing would then give zero points.
     pub(crate) fn can_be_rescored(&self) -> bool {
         !(self.row.status.has_report() && self.counts.is_empty())
     }
 
-    /// Whether `other` rests on the same runs of the same work.
+    /// Returns whether both entries come from the same test runs of the same submission.
     pub(crate) fn is_same_result(&self, other: &Self) -> bool {
-        let time = |done: &Self| done.row.wall_s.to_bits();
+        let time = |entry: &Self| entry.row.wall_s.to_bits();
         self.account == other.account && self.digest == other.digest && time(self) == time(other)
     }
 
-    pub(crate) fn result(&self) -> TestResult {
+    pub(crate) fn to_test_result(&self) -> TestResult {
         TestResult {
             status: self.row.status,
             counts: self.counts.clone(),
@@ -136,176 +155,202 @@ impl Done {
     }
 }
 
-/// What the lines of a journal amount to.
+/// The current rows and test results of a class, as obtained by replaying its journal.
 #[derive(Debug, Default)]
-pub struct Grades {
-    /// The last line of each row, by its id.
-    rows: BTreeMap<String, Arc<Done>>,
-    /// The last line of each result, by its account and its digest.
-    results: BTreeMap<String, BTreeMap<String, Arc<Done>>>,
+pub struct RecordedGrades {
+    /// The latest journal entry for each summary row, keyed by row ID.
+    rows: BTreeMap<String, Arc<JournalEntry>>,
+    /// The latest journal entry for each test result, keyed by account and then by submission
+    /// digest.
+    results: BTreeMap<String, BTreeMap<String, Arc<JournalEntry>>>,
     pub(crate) is_version_1: bool,
 }
 
-impl Grades {
-    /// The row `id` as it was written last.
-    pub(crate) fn get(&self, id: &str) -> Option<&Done> {
-        self.rows.get(id).map(|done| &**done)
+impl RecordedGrades {
+    /// Returns the latest journal entry for the row `id`.
+    pub(crate) fn get(&self, id: &str) -> Option<&JournalEntry> {
+        self.rows.get(id).map(|entry| &**entry)
     }
 
-    /// All rows, in the order of their ids.
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Done> + Clone {
-        self.rows.values().map(|done| &**done)
+    /// Returns the latest journal entry of every row, ordered by row ID.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = &JournalEntry> + Clone {
+        self.rows.values().map(|entry| &**entry)
     }
 
-    pub(crate) fn result(&self, account: &str, digest: &str) -> Option<&Done> {
-        self.results.get(account)?.get(digest).map(|done| &**done)
+    pub(crate) fn result(&self, account: &str, digest: &str) -> Option<&JournalEntry> {
+        self.results.get(account)?.get(digest).map(|entry| &**entry)
     }
 
-    pub(crate) fn results(&self) -> impl Iterator<Item = &Done> {
-        self.results.values().flat_map(BTreeMap::values).map(|done| &**done)
+    pub(crate) fn results(&self) -> impl Iterator<Item = &JournalEntry> {
+        self.results.values().flat_map(BTreeMap::values).map(|entry| &**entry)
     }
 
-    /// Takes note of a line.
-    pub(crate) fn insert(&mut self, done: Done) {
-        let done = Arc::new(done);
-        if let Some(account) = done.account.as_ref().filter(|account| !account.is_empty()) {
+    /// Updates the rows and results in memory with one journal entry.
+    pub(crate) fn insert(&mut self, entry: JournalEntry) {
+        let shared_entry = Arc::new(entry);
+        if let Some(account) = shared_entry.account.as_ref().filter(|account| !account.is_empty()) {
             let results = self.results.entry(account.clone()).or_default();
-            if done.digest.is_empty() {
+            if shared_entry.digest.is_empty() {
                 results.clear();
             } else {
-                results.insert(done.digest.clone(), done.clone());
+                results.insert(shared_entry.digest.clone(), shared_entry.clone());
             }
         }
-        if !done.is_other {
-            self.rows.insert(done.row.id.clone(), done);
+        if !shared_entry.is_other {
+            self.rows.insert(shared_entry.row.id.clone(), shared_entry);
         }
     }
 }
 
-/// The file, open for writing.
+/// The journal file of a class, opened for appending.
 #[derive(Debug)]
 pub struct Journal {
     path: PathBuf,
     file: File,
-    /// Where the next line goes.
-    end: u64,
-    pub(crate) grades: Grades,
-    /// The terms of the class.
-    terms: Terms,
+    /// Byte offset at which the next line is written.
+    end_offset: u64,
+    pub(crate) grades: RecordedGrades,
+    /// The seed and the settings that the class is graded with.
+    params: GradingParams,
 }
 
-impl Terms {
-    /// Checks that a class that was graded into `folder` with these terms may go on with `terms`,
-    /// which get the seed from here unless one was given. If not, `advice` says what to do.
-    fn agree(&self, terms: &mut Self, seed_given: bool, folder: &Path, advice: &str) -> Result<()> {
+impl GradingParams {
+    /// Checks that the class in `folder`, which was graded with `self`, can continue with `params`.
+    /// Copies the seed of `self` to `params` unless `seed_given` is true. On a mismatch, the error
+    /// message ends with `advice`.
+    fn check_compatible(
+        &self,
+        params: &mut Self,
+        seed_given: bool,
+        folder: &Path,
+        advice: &str,
+    ) -> Result<()> {
         let folder = folder.display();
-        // To install or remove Rust changes no run of a class that needs none.
+        // Ignore the compiler if only one side lists it, because installing or removing Rust does
+        // not affect a class that does not use Rust.
         let mut earlier = self.clone();
         if let Some(compiler) =
-            self.settings.get(COMPILER).or(terms.settings.get(COMPILER)).cloned()
+            self.settings.get(COMPILER).or(params.settings.get(COMPILER)).cloned()
         {
-            for settings in [&mut earlier.settings, &mut terms.settings] {
+            for settings in [&mut earlier.settings, &mut params.settings] {
                 settings.entry(COMPILER.to_owned()).or_insert_with(|| compiler.clone());
             }
         }
-        if !std::mem::replace(&mut terms.is_binding, true) {
-            terms.adopt_grader_of(&earlier);
+        if !std::mem::replace(&mut params.is_binding, true) {
+            params.adopt_grader_of(&earlier);
         }
         if !seed_given {
-            terms.seed = self.seed;
+            params.seed = self.seed;
         }
-        let why = match difference(&earlier.settings, &terms.settings) {
-            Some(why) => why,
-            None if self.seed != terms.seed => {
-                format!("the seed was {} and is {}", self.seed, terms.seed)
+        let reason = match difference(&earlier.settings, &params.settings) {
+            Some(reason) => reason,
+            None if self.seed != params.seed => {
+                format!("the seed was {} and is {}", self.seed, params.seed)
             }
             None => return Ok(()),
         };
         Err(Stop::usage(format!(
-            "a class was graded into {folder} with other settings: {why}; {advice}"
+            "a class was graded into {folder} with other settings: {reason}; {advice}"
         )))
     }
 
-    /// If another grader began a class on the terms `earlier`, takes over all of them except the
-    /// selection of tests.
+    /// If `earlier` comes from a different grader, records the difference and adopts all settings
+    /// of `earlier` except those in `SELECTION_SETTINGS`.
     fn adopt_grader_of(&mut self, earlier: &Self) {
         self.other_grader = if earlier.schema == self.schema {
-            let [was, is] = [earlier, self].map(|terms| of_the_grader(&terms.settings));
-            // The version says what to install, which a hash does not.
-            let other = was.get("version").filter(|old| is.get("version") != Some(old));
-            other.map(|version| format!("version {version}")).or_else(|| difference(&was, &is))
+            let [earlier_grader, current_grader] =
+                [earlier, self].map(|params| of_the_grader(&params.settings));
+            // Prefer the version number to a hash, because the version tells the instructor what to
+            // install.
+            let other_version = earlier_grader
+                .get("version")
+                .filter(|old| current_grader.get("version") != Some(old));
+            other_version
+                .map(|version| format!("version {version}"))
+                .or_else(|| difference(&earlier_grader, &current_grader))
         } else {
             Some(format!("its journal is {}", earlier.schema))
         };
         if self.other_grader.is_some() {
-            let mut own = std::mem::replace(&mut self.settings, earlier.settings.clone());
-            let selection = SELECTION.map(|key| (key.into(), own.remove(key).unwrap_or_default()));
+            let mut current_settings =
+                std::mem::replace(&mut self.settings, earlier.settings.clone());
+            let selection = SELECTION_SETTINGS
+                .map(|key| (key.into(), current_settings.remove(key).unwrap_or_default()));
             self.settings.extend(selection);
             self.schema.clone_from(&earlier.schema);
         }
     }
 
-    /// The terms with this seed and these settings.
+    /// Creates the parameters for a new journal from `seed` and `settings`.
     pub fn new(seed: u64, settings: BTreeMap<String, String>) -> Self {
         Self { schema: SCHEMA.to_owned(), seed, settings, is_binding: false, other_grader: None }
     }
 }
 
-/// The content of a journal.
-struct Content {
-    /// The terms of the class; none in an empty journal.
-    terms: Option<Terms>,
-    grades: Grades,
-    /// Bytes of its whole lines.
-    end: u64,
+/// The parsed content of a journal file.
+struct JournalContent {
+    /// The seed and the settings from the first line. `None` if the journal is empty.
+    params: Option<GradingParams>,
+    grades: RecordedGrades,
+    /// Total length of the journal's complete lines, in bytes.
+    end_offset: u64,
 }
 
-impl Content {
+impl JournalContent {
     /// Reads the journal at `path`.
     fn read(path: &Path) -> Result<Self> {
         let bytes = files::bytes(path, JOURNAL_CAP, Links::Followed)
-            .map_err(|why| Stop::new(SETUP, format!("the journal {} {why}", path.display())))?;
-        let end = bytes.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
-        let damaged = |line: usize, why: serde_json::Error| {
+            .map_err(|error| Stop::new(SETUP, format!("the journal {} {error}", path.display())))?;
+        let end_offset = bytes.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
+        let damage_error = |line: usize, error: serde_json::Error| {
             let path = path.display();
-            Stop::new(SETUP, format!("the journal {path} is damaged in line {line}: {why}"))
+            Stop::new(SETUP, format!("the journal {path} is damaged in line {line}: {error}"))
         };
-        let mut lines = bytes[..end].split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
-        let terms = lines.next().map(serde_json::from_slice::<Terms>).transpose();
-        let terms = terms.map_err(|why| damaged(1, why))?;
-        let schema = terms.as_ref().map_or(SCHEMA, |terms| &terms.schema);
+        let mut lines =
+            bytes[..end_offset].split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
+        let params = lines.next().map(serde_json::from_slice::<GradingParams>).transpose();
+        let params = params.map_err(|error| damage_error(1, error))?;
+        let schema = params.as_ref().map_or(SCHEMA, |params| &params.schema);
         if ![SCHEMA, SCHEMA_1].contains(&schema) {
             let (path, schema) = (path.display(), harmless::line(schema));
-            let reads = format!("this version reads up to {SCHEMA}: use a newer version");
-            return Err(Stop::new(SETUP, format!("the journal {path} is {schema}, and {reads}")));
+            let advice = format!("this version reads up to {SCHEMA}: use a newer version");
+            return Err(Stop::new(SETUP, format!("the journal {path} is {schema}, and {advice}")));
         }
-        let mut grades = Grades { is_version_1: schema == SCHEMA_1, ..Grades::default() };
+        let mut grades =
+            RecordedGrades { is_version_1: schema == SCHEMA_1, ..RecordedGrades::default() };
         for (number, line) in lines.enumerate() {
             grades.insert(
-                harmless::from_json(line, &["path"]).map_err(|why| damaged(number + 2, why))?,
+                harmless::from_json(line, &["path"])
+                    .map_err(|error| damage_error(number + 2, error))?,
             );
         }
-        Ok(Self { terms, grades, end: end as u64 })
+        Ok(Self { params, grades, end_offset: end_offset as u64 })
     }
 }
 
-/// The grades in `folder`, for a call that changes none; there need not be a journal.
-pub(crate) fn peek(folder: &Path) -> Result<Grades> {
-    if !folder.join(FILE).exists() {
-        return Ok(Grades::default());
+/// Reads the grades from the journal in `folder` without modifying the file. Returns empty grades
+/// if there is no journal.
+pub(crate) fn read_grades(folder: &Path) -> Result<RecordedGrades> {
+    if !folder.join(JOURNAL_FILE).exists() {
+        return Ok(RecordedGrades::default());
     }
-    Ok(Content::read(&folder.join(FILE))?.grades)
+    Ok(JournalContent::read(&folder.join(JOURNAL_FILE))?.grades)
 }
 
-/// All that another machine graded into `folder`, on the same terms as these. Unless a seed was
-/// given, `terms` get the one from there.
+/// Reads the grades that another machine wrote to `folder`, and checks that they were graded with
+/// `params`. Copies the seed of that journal to `params` unless `seed_given` is true.
 ///
 /// # Errors
-/// When there is no journal, or a damaged one, or the terms differ.
-pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Grades> {
-    let Content { terms: theirs, grades, .. } = Content::read(&folder.join(FILE))?;
-    if let Some(theirs) = theirs {
-        if theirs.schema != SCHEMA {
+/// Fails if the journal is missing or damaged, or if its seed or settings differ from `params`.
+pub(crate) fn read_shard_grades(
+    folder: &Path,
+    params: &mut GradingParams,
+    seed_given: bool,
+) -> Result<RecordedGrades> {
+    let JournalContent { params: shard_params, grades, .. } =
+        JournalContent::read(&folder.join(JOURNAL_FILE))?;
+    if let Some(shard_params) = shard_params {
+        if shard_params.schema != SCHEMA {
             let folder = folder.display();
             return Err(Stop::usage(format!(
                 "{folder} was graded by a version of the grader that had no shards, and cannot be \
@@ -313,24 +358,26 @@ pub(crate) fn graded(folder: &Path, terms: &mut Terms, seed_given: bool) -> Resu
             )));
         }
         let advice = "all shards need the same settings as this call";
-        theirs.agree(terms, seed_given, folder, advice)?;
+        shard_params.check_compatible(params, seed_given, folder, advice)?;
     }
     Ok(grades)
 }
 
 impl Journal {
-    /// Opens the journal in `folder`, or begins it with `terms`. The seed of a journal that was
-    /// begun before stands, unless `seed_given`; so does its grader. All else must be the same.
+    /// Opens the journal in `folder`, or creates it with `params`.
+    ///
+    /// For an existing journal, `params` adopts the journal's grader version, and also its seed
+    /// unless `seed_given` is true. All other settings must match.
     ///
     /// # Errors
-    /// When it cannot be read or written, it is damaged, or was begun on
-    /// other terms.
-    pub fn open(folder: &Path, terms: &mut Terms, seed_given: bool) -> Result<Self> {
-        let path = folder.join(FILE);
-        let cannot = |what: &str, error: io::Error| {
+    /// Fails if the journal cannot be read or written, is damaged, or was created with different
+    /// settings.
+    pub fn open(folder: &Path, params: &mut GradingParams, seed_given: bool) -> Result<Self> {
+        let path = folder.join(JOURNAL_FILE);
+        let io_error = |action: &str, error: io::Error| {
             Stop::new(
                 WRITE_FAILED,
-                format!("cannot {what} the journal {}: {error}", path.display()),
+                format!("cannot {action} the journal {}: {error}", path.display()),
             )
         };
         let file = OpenOptions::new()
@@ -339,72 +386,76 @@ impl Journal {
             .create(true)
             .truncate(false)
             .open(&path)
-            .map_err(|error| cannot("write", error))?;
-        let shown = folder.display();
+            .map_err(|error| io_error("write", error))?;
+        let out = folder.display();
         let mut journal = Self {
             path: path.clone(),
             file,
-            end: 0,
-            grades: Grades::default(),
-            terms: terms.clone(),
+            end_offset: 0,
+            grades: RecordedGrades::default(),
+            params: params.clone(),
         };
-        let before = Content::read(&path)?;
-        journal.file.set_len(before.end).map_err(|error| cannot("mend", error))?;
-        journal.end = before.end;
-        // If a broken machine may have failed the whole class, it has no grade to keep.
-        let handed_in = || before.grades.all().filter(|done| done.has_work());
-        let is_void = handed_in().next().is_some() && handed_in().all(Done::is_doubtful);
-        let has_lines = before.grades.all().chain(before.grades.results()).next().is_some();
-        let grades = before.grades;
-        match before.terms {
-            Some(before) if has_lines && !is_void => {
-                let advice = format!("choose another --out (to regrade, add --take-over {shown})");
-                before.agree(terms, seed_given, folder, &advice)?;
-                journal.terms.clone_from(terms);
+        let content = JournalContent::read(&path)?;
+        journal.file.set_len(content.end_offset).map_err(|error| io_error("mend", error))?;
+        journal.end_offset = content.end_offset;
+        // If every submission has a zero that a broken machine may have caused, the journal has no
+        // grade worth keeping.
+        let handed_in = || content.grades.rows().filter(|entry| entry.has_work());
+        let is_all_unverified =
+            handed_in().next().is_some() && handed_in().all(JournalEntry::is_unverified_zero);
+        let has_lines = content.grades.rows().chain(content.grades.results()).next().is_some();
+        let grades = content.grades;
+        match content.params {
+            Some(stored_params) if has_lines && !is_all_unverified => {
+                let advice = format!("choose another --out (to regrade, add --take-over {out})");
+                stored_params.check_compatible(params, seed_given, folder, &advice)?;
+                journal.params.clone_from(params);
                 journal.grades = grades;
             }
-            // Nothing was graded yet, so nothing is bound to any terms.
+            // The journal has no valid grade yet, so restart it with the current seed and settings.
             _ => {
-                journal.end = 0;
-                journal.file.set_len(0).map_err(|error| cannot("write", error))?;
-                journal.append(terms)?;
-                // Its name, too, is on the disk from now on.
+                journal.end_offset = 0;
+                journal.file.set_len(0).map_err(|error| io_error("write", error))?;
+                journal.append(params)?;
+                // Sync the folder, so that the journal's directory entry also survives a crash.
                 let folder = File::open(folder).and_then(|folder| folder.sync_all());
-                folder.map_err(|error| cannot("write", error))?;
+                folder.map_err(|error| io_error("write", error))?;
             }
         }
         Ok(journal)
     }
 
-    /// How the grader that began the class differs from this one, if it does.
+    /// Returns a description of how the grader that created the journal differs from the running
+    /// grader, or `None` if there is no difference.
     pub(crate) fn other_grader(&self) -> Option<&str> {
-        self.terms.other_grader.as_deref()
+        self.params.other_grader.as_deref()
     }
 
-    /// The bytes of its lines.
+    /// Returns the length of the journal in bytes.
     pub(crate) fn length(&self) -> u64 {
-        self.end
+        self.end_offset
     }
 
-    /// Adds a line. When this returns, it is on the disk.
-    pub(crate) fn add(&mut self, done: Done) -> Result<()> {
-        self.append(&done)?;
-        self.grades.insert(done);
+    /// Appends `entry` to the journal, and syncs the file to disk before returning.
+    pub(crate) fn add(&mut self, entry: JournalEntry) -> Result<()> {
+        self.append(&entry)?;
+        self.grades.insert(entry);
         Ok(())
     }
 
     fn append(&mut self, line: &impl Serialize) -> Result<()> {
         let mut bytes = serde_json::to_vec(line).expect("a line is always JSON");
         bytes.push(b'\n');
-        // From the end of the last whole line, since what a full disk left of one must not stay.
-        let written = self.file.seek(SeekFrom::Start(self.end)).and_then(|_| {
+        // Seek to the end of the last complete line, to overwrite any partial line that a full disk
+        // left behind.
+        let write_result = self.file.seek(SeekFrom::Start(self.end_offset)).and_then(|_| {
             self.file.write_all(&bytes)?;
             self.file.sync_data()
         });
-        match written {
-            Ok(()) => self.end += bytes.len() as u64,
+        match write_result {
+            Ok(()) => self.end_offset += bytes.len() as u64,
             Err(error) => {
-                let _ = self.file.set_len(self.end);
+                let _ = self.file.set_len(self.end_offset);
                 let path = self.path.display();
                 return Err(Stop::new(
                     WRITE_FAILED,
@@ -420,26 +471,26 @@ impl Journal {
 mod tests {
     use super::*;
 
-    fn done(id: &str, digest: &str) -> Done {
-        Done::new(id, digest, Row::new(id))
+    fn sample_entry(id: &str, digest: &str) -> JournalEntry {
+        JournalEntry::new(id, digest, Row::new(id))
     }
 
-    fn terms(seed: u64, count: &str) -> Terms {
-        Terms::new(seed, [("count".to_owned(), count.to_owned())].into())
+    fn sample_params(seed: u64, count: &str) -> GradingParams {
+        GradingParams::new(seed, [("count".to_owned(), count.to_owned())].into())
     }
 
     fn open(folder: &Path) -> Journal {
-        Journal::open(folder, &mut terms(1, "20"), true).expect("open")
+        Journal::open(folder, &mut sample_params(1, "20"), true).expect("open")
     }
 
     #[test]
     fn what_was_done_last_is_found_again() {
         let folder = tempfile::tempdir().expect("a folder");
-        open(folder.path()).add(done("ann", "1")).expect("written");
-        open(folder.path()).add(done("bob", "1")).expect("written");
-        open(folder.path()).add(done("ann", "2")).expect("written");
+        open(folder.path()).add(sample_entry("ann", "1")).expect("written");
+        open(folder.path()).add(sample_entry("bob", "1")).expect("written");
+        open(folder.path()).add(sample_entry("ann", "2")).expect("written");
         let journal = open(folder.path());
-        let digests: Vec<&str> = journal.grades.all().map(|done| done.digest.as_str()).collect();
+        let digests: Vec<&str> = journal.grades.rows().map(|entry| entry.digest.as_str()).collect();
         assert_eq!(digests, ["2", "1"]);
         assert!(journal.grades.get("bob").is_some() && journal.grades.get("cy").is_none());
         assert!(journal.grades.result("ann", "1").is_some(), "an earlier result stays");
@@ -448,90 +499,97 @@ mod tests {
     #[test]
     fn half_a_line_is_cut_off_wherever_the_machine_died() {
         let folder = tempfile::tempdir().expect("a folder");
-        open(folder.path()).add(done("ann", "1")).expect("written");
-        let path = folder.path().join(FILE);
-        let whole = std::fs::read(&path).expect("read");
-        open(folder.path()).add(done("bob", "1")).expect("written");
-        let longer = std::fs::read(&path).expect("read");
-        for cut in whole.len()..longer.len() {
-            std::fs::write(&path, &longer[..cut]).expect("written");
+        open(folder.path()).add(sample_entry("ann", "1")).expect("written");
+        let path = folder.path().join(JOURNAL_FILE);
+        let one_entry = std::fs::read(&path).expect("read");
+        open(folder.path()).add(sample_entry("bob", "1")).expect("written");
+        let two_entries = std::fs::read(&path).expect("read");
+        for cut in one_entry.len()..two_entries.len() {
+            std::fs::write(&path, &two_entries[..cut]).expect("written");
             let mut journal = open(folder.path());
             assert!(journal.grades.get("ann").is_some() && journal.grades.get("bob").is_none());
-            journal.add(done("bob", "1")).expect("written");
+            journal.add(sample_entry("bob", "1")).expect("written");
             drop(journal);
-            assert_eq!(std::fs::read(&path).expect("read"), longer);
+            assert_eq!(std::fs::read(&path).expect("read"), two_entries);
         }
-        // Also where it died before the first line was whole.
-        std::fs::write(&path, &longer[..10]).expect("written");
+        // The journal must also open if the machine crashed before the first line was complete.
+        std::fs::write(&path, &two_entries[..10]).expect("written");
         assert!(open(folder.path()).grades.get("ann").is_none());
     }
 
     #[test]
     fn other_terms_and_damage_are_named() {
         let folder = tempfile::tempdir().expect("a folder");
-        open(folder.path()).add(done("ann", "1")).expect("written");
-        let refused = |terms: &mut Terms, seed_given| {
-            Journal::open(folder.path(), terms, seed_given).expect_err("refused").message
+        open(folder.path()).add(sample_entry("ann", "1")).expect("written");
+        let error_message = |params: &mut GradingParams, seed_given| {
+            Journal::open(folder.path(), params, seed_given).expect_err("refused").message
         };
-        let count = refused(&mut terms(1, "50"), true);
+        let count = error_message(&mut sample_params(1, "50"), true);
         assert!(count.contains("count was \"20\" and is \"50\"; choose another --out"), "{count}");
-        assert!(refused(&mut terms(2, "20"), true).contains("the seed was 1 and is 2"));
-        let mut fresh = terms(2, "20");
-        Journal::open(folder.path(), &mut fresh, false).expect("the old seed stands");
-        assert_eq!(fresh.seed, 1);
-        let path = folder.path().join(FILE);
+        assert!(
+            error_message(&mut sample_params(2, "20"), true).contains("the seed was 1 and is 2")
+        );
+        let mut new_params = sample_params(2, "20");
+        Journal::open(folder.path(), &mut new_params, false).expect("the old seed stands");
+        assert_eq!(new_params.seed, 1);
+        let path = folder.path().join(JOURNAL_FILE);
         let text = std::fs::read_to_string(&path).expect("read");
         std::fs::write(&path, text + "{}\n").expect("written");
-        assert!(refused(&mut terms(1, "20"), true).contains("is damaged in line 3"));
+        assert!(error_message(&mut sample_params(1, "20"), true).contains("is damaged in line 3"));
     }
 
     #[test]
     fn a_newer_journal_is_named_as_such_and_stays_as_it_is() {
         let folder = tempfile::tempdir().expect("a folder");
         let text = "{\"schema\":\"lab-class-journal/3\",\"seed\":1,\"settings\":{}}\n{}\n";
-        std::fs::write(folder.path().join(FILE), text).expect("written");
-        let refused = Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("newer");
-        assert!(refused.message.ends_with("use a newer version"), "{refused:?}");
-        assert_eq!(std::fs::read_to_string(folder.path().join(FILE)).expect("read"), text);
+        std::fs::write(folder.path().join(JOURNAL_FILE), text).expect("written");
+        let error =
+            Journal::open(folder.path(), &mut sample_params(1, "20"), true).expect_err("newer");
+        assert!(error.message.ends_with("use a newer version"), "{error:?}");
+        assert_eq!(std::fs::read_to_string(folder.path().join(JOURNAL_FILE)).expect("read"), text);
     }
 
     #[test]
     fn shards_of_another_grader_are_merged_only_with_each_other() {
-        let of = |compiler: &str| Terms::new(1, [("compiler".into(), compiler.into())].into());
+        let with_compiler =
+            |compiler: &str| GradingParams::new(1, [("compiler".into(), compiler.into())].into());
         let shard = |compiler| {
             let folder = tempfile::tempdir().expect("a folder");
-            let mut journal = Journal::open(folder.path(), &mut of(compiler), true).expect("open");
-            journal.add(done("ann", "1")).expect("written");
+            let mut journal =
+                Journal::open(folder.path(), &mut with_compiler(compiler), true).expect("open");
+            journal.add(sample_entry("ann", "1")).expect("written");
             folder
         };
         let (old, new, out) = (shard("old"), shard("new"), tempfile::tempdir().expect("a folder"));
-        let mut terms = of("new");
-        graded(old.path(), &mut terms, true).expect("a shard of the old grader");
-        graded(new.path(), &mut terms, true).expect_err("shards of two graders");
-        Journal::open(new.path(), &mut terms, true).expect_err("into a class of the new one");
-        let mut merged = Journal::open(out.path(), &mut terms, true).expect("into an empty folder");
+        let mut params = with_compiler("new");
+        read_shard_grades(old.path(), &mut params, true).expect("a shard of the old grader");
+        read_shard_grades(new.path(), &mut params, true).expect_err("shards of two graders");
+        Journal::open(new.path(), &mut params, true).expect_err("into a class of the new one");
+        let mut merged =
+            Journal::open(out.path(), &mut params, true).expect("into an empty folder");
         assert!(merged.other_grader().is_some());
-        merged.add(done("ann", "1")).expect("written");
+        merged.add(sample_entry("ann", "1")).expect("written");
         drop(merged);
-        let again = Journal::open(out.path(), &mut of("new"), true).expect("open");
-        assert_eq!(again.other_grader(), Some("compiler was \"old\" and is \"new\""));
+        let reopened = Journal::open(out.path(), &mut with_compiler("new"), true).expect("open");
+        assert_eq!(reopened.other_grader(), Some("compiler was \"old\" and is \"new\""));
     }
 
     #[test]
     fn terms_bind_once_something_is_graded() {
         let folder = tempfile::tempdir().expect("a folder");
         open(folder.path());
-        Journal::open(folder.path(), &mut terms(2, "50"), true).expect("other terms");
-        let journal = Journal::open(folder.path(), &mut terms(2, "50"), true);
-        journal.expect("the same").add(done("ann", "1")).expect("written");
-        Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("other terms");
+        Journal::open(folder.path(), &mut sample_params(2, "50"), true).expect("other terms");
+        let journal = Journal::open(folder.path(), &mut sample_params(2, "50"), true);
+        journal.expect("the same").add(sample_entry("ann", "1")).expect("written");
+        Journal::open(folder.path(), &mut sample_params(1, "20"), true).expect_err("other terms");
     }
 
     #[test]
     fn what_is_no_journal_keeps_nobody_waiting() {
         let folder = tempfile::tempdir().expect("a folder");
-        crate::make_pipe(&folder.path().join(FILE));
-        let refused = Journal::open(folder.path(), &mut terms(1, "20"), true).expect_err("a pipe");
-        assert!(refused.message.ends_with("journal.jsonl is not a regular file"), "{refused:?}");
+        crate::create_fifo(&folder.path().join(JOURNAL_FILE));
+        let error =
+            Journal::open(folder.path(), &mut sample_params(1, "20"), true).expect_err("a pipe");
+        assert!(error.message.ends_with("journal.jsonl is not a regular file"), "{error:?}");
     }
 }

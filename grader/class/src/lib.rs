@@ -1,39 +1,41 @@
-//! A whole class: every submission read, run and reported on, several at once.
+//! Implements `grader class`, which reads, tests and reports on all submissions of a class. Several
+//! submissions are graded in parallel.
 //!
 //! ```text
-//! download ─► record ─► books ─► decide ─► publish ─► summary, exports
+//! download ─► record ─► state ─► decide ─► publish ─► summary, exports
 //!               ▲         ▲        │
 //!               │         └─ runs ◄┤  work without a result
 //!               └──────────────────┘  commits and versions that were not read yet
 //! ```
 //!
-//! `grader-intake` reads and `grader-ledger` decides. This crate keeps the ledger on the disk, and
-//! does what a decision needs. A result's reports are on the disk before its line in the journal
-//! is, so whatever ends a call, the next one goes on where it stopped.
+//! `grader-intake` reads the uploads, and `grader-ledger` computes the grades. This crate stores
+//! the ledger on disk. It also reads and tests the submissions that `grader-ledger` still needs for
+//! a grade. The reports for a test result are written before the result is added to the journal, so
+//! the next invocation can resume after any interruption.
 //!
-//! This crate is a part of the command `grader`, and no public interface. A module uses only those
-//! above it in this table.
+//! This crate is internal to the `grader` command and is not a public API. Each module uses only
+//! the modules above it in this table.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`folders`], [`lock`] | the grades folder, and the right to write to it |
-//! | [`journal`] | the results, and the row that was written last for each student |
-//! | [`copies`], [`results`] | the files of each hand-in, and the reports on each result |
-//! | [`plan`] | flags, environment and settings, resolved |
-//! | [`books`] | the ledger, the answers and the facts, on the disk |
-//! | [`record`] | uploads and commits as hand-ins in the ledger |
-//! | [`grace`], [`policy`] | the days that earlier labs used, and all else about each student |
-//! | [`rulings`], [`upgrade`] | answers as rulings, and the classes of earlier versions |
-//! | [`checks`] | mistakes of the instructor for which a call is refused |
-//! | [`naming`], [`repairs`] | the rows that flags name, and the instructor's edits of uploads |
-//! | [`class`] | a class that is read, with its decision |
-//! | [`choice`] | the rows that one call grades |
-//! | [`examiner`], [`grade`], [`progress`] | builds and runs of one work |
-//! | [`pages`], [`places`], [`writer`] | the reports on one row |
-//! | [`publish`], [`merge`] | rows from grades, and results from other machines |
-//! | [`questions`], [`summary`], [`export`], [`feedback`] | what is written for the whole class |
-//! | [`withdrawal`], [`runs`] | the results that must go, and the runs that a decision needs |
-//! | [`overview`], [`call`] | one call, in order |
+//! | [`folders`], [`lock`] | the layout of the grades folder, and its lock |
+//! | [`journal`] | the log of test results and of the rows written for each student |
+//! | [`copies`], [`results`] | stored copies of submissions, and the reports for each result |
+//! | [`plan`] | the resolved flags, environment variables and settings |
+//! | [`state`] | loads and saves the ledger, the instructor's answers and `facts.json` |
+//! | [`record`] | records uploads and commits in the ledger |
+//! | [`grace`], [`policy`] | grace days used in earlier labs, and the rules for each student |
+//! | [`rulings`], [`upgrade`] | applies answers, and converts classes of earlier versions |
+//! | [`checks`] | rejects likely mistakes of the instructor |
+//! | [`row_lookup`], [`repairs`] | finds rows by name, and manages the instructor's edits |
+//! | [`class`] | a loaded class, and its computed grades |
+//! | [`selection`] | selects the rows that one invocation grades |
+//! | [`examiner`], [`grade`], [`progress`] | builds and tests one submission |
+//! | [`student_view`], [`redaction`], [`writer`] | writes the reports for one row |
+//! | [`publish`], [`merge`] | writes graded rows, and merges results from other machines |
+//! | [`questions`], [`summary`], [`export`], [`feedback`] | output for the whole class |
+//! | [`withdrawal`], [`runs`] | withdraws invalid results, and runs the missing tests |
+//! | [`overview`], [`invocation`] | the steps of one invocation, in order |
 
 #![allow(
     clippy::disallowed_methods,
@@ -48,10 +50,7 @@
     reason = "only the command uses this crate"
 )]
 
-mod books;
-pub mod call;
 mod checks;
-mod choice;
 pub mod class;
 mod copies;
 pub mod examiner;
@@ -60,23 +59,26 @@ mod feedback;
 pub mod folders;
 mod grace;
 mod grade;
+pub mod invocation;
 pub mod journal;
 pub mod lock;
 mod merge;
-mod naming;
 mod overview;
-mod pages;
-mod places;
 pub mod plan;
 mod policy;
 mod progress;
 mod publish;
 mod questions;
 mod record;
+mod redaction;
 mod repairs;
 mod results;
+mod row_lookup;
 mod rulings;
 mod runs;
+mod selection;
+mod state;
+mod student_view;
 pub mod summary;
 mod upgrade;
 mod withdrawal;
@@ -94,9 +96,9 @@ use grader_core::{build, cli, grading, session, settings};
 use grader_course::{intake, proof, workers};
 use reports::suggest;
 
-/// Makes a pipe with a name, which nobody writes to.
+/// Creates a named pipe (FIFO) at `path` that has no writer.
 #[cfg(test)]
-fn make_pipe(path: &std::path::Path) {
+fn create_fifo(path: &std::path::Path) {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
     let mode = Mode::RUSR | Mode::WUSR;
     mknodat(CWD, path, FileType::Fifo, mode, 0).expect("a pipe");

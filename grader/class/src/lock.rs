@@ -1,4 +1,4 @@
-//! The right to write to a grades folder, which one call has at a time.
+//! Locks a grades folder, so that only one `grader` process writes to it at a time.
 
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -6,39 +6,37 @@ use std::path::{Path, PathBuf};
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::terminal;
 
-const FILE: &str = ".lock";
+const LOCK_FILE: &str = ".lock";
 
-/// The lock on a grades folder, which is held until this is dropped.
+/// An exclusive lock on a grades folder. The lock is released on drop.
 #[derive(Debug)]
 pub struct FolderLock {
     file: File,
     folder: PathBuf,
-    /// Whether this call has made the folder.
+    /// Whether this process created the grades folder.
     is_new: bool,
 }
 
 impl FolderLock {
-    /// Makes `folder` unless it is there, and locks it. Fails if another call has it.
-    pub fn take(folder: &Path) -> Result<Self> {
-        let shown = folder.display();
+    /// Creates `folder` if it does not exist, and locks it. Fails if another process holds the
+    /// lock.
+    pub fn acquire(folder: &Path) -> Result<Self> {
+        let path = folder.display();
         let is_new = folder.symlink_metadata().is_err();
-        let open = || File::options().append(true).create(true).open(folder.join(FILE));
+        let open = || File::options().append(true).create(true).open(folder.join(LOCK_FILE));
         let file = fs::create_dir_all(folder).and_then(|()| open()).map_err(|error| {
-            Stop::new(
-                WRITE_FAILED,
-                format!("cannot write reports into the folder {shown}: {error}"),
-            )
+            Stop::new(WRITE_FAILED, format!("cannot write reports into the folder {path}: {error}"))
         })?;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 return Err(Stop::usage(format!(
-                    "another grader is writing to {shown}; wait for it, or choose another --out"
+                    "another grader is writing to {path}; wait for it, or choose another --out"
                 )));
             }
-            // Some network file systems have no locks.
+            // Only warn, because some network file systems do not support locks.
             Err(TryLockError::Error(error)) => terminal::warn(&format!(
-                "cannot lock {shown}: {error}; see to it that no other grader writes there"
+                "cannot lock {path}: {error}; see to it that no other grader writes there"
             )),
         }
         Ok(Self { file, folder: folder.to_owned(), is_new })
@@ -47,13 +45,15 @@ impl FolderLock {
 
 impl Drop for FolderLock {
     fn drop(&mut self) {
-        // A call that was refused leaves no empty folder behind.
+        // Remove the folder if this process created it and it contains only the lock file, so that
+        // a rejected command leaves no empty folder behind.
         if self.is_new && confine::walk::entries(&self.folder).nth(1).is_none() {
-            let _ =
-                fs::remove_file(self.folder.join(FILE)).and_then(|()| fs::remove_dir(&self.folder));
+            let _ = fs::remove_file(self.folder.join(LOCK_FILE))
+                .and_then(|()| fs::remove_dir(&self.folder));
         }
-        // Closing the file is not enough: a process that another thread starts at this moment has
-        // it open, and thereby locked, until it executes its program.
+        // Unlock explicitly, because closing the file is not enough. A subprocess that another
+        // thread is spawning at this moment inherits the open file, and holds the lock until it
+        // calls `exec`.
         let _ = self.file.unlock();
     }
 }

@@ -1,4 +1,4 @@
-//! Takes over the results that other machines have in their grades folders.
+//! Imports test results from the grades folders of other machines (`--merge`).
 
 use std::path::Path;
 
@@ -7,55 +7,64 @@ use reports::Report;
 
 use crate::exit::Result;
 use crate::folders::ReportFolders;
-use crate::journal::{Done, Grades, Journal};
-use crate::results::{self, JSON};
+use crate::journal::{Journal, JournalEntry, RecordedGrades};
+use crate::results::{self, JSON_REPORT};
 use crate::{publish, terminal};
 
-/// Adds to `journal` each result in `theirs`, the grades in `folder`, that it lacks. A row is taken
-/// as it is there, and is brought up to date like any other.
-pub(crate) fn take_results(
+/// Adds each result of `shard_grades` that is missing from `journal`, and copies its reports from
+/// the shard's grades folder `folder`. Rows are copied unchanged, and are later updated like all
+/// other rows.
+pub(crate) fn import_results(
     folder: &Path,
-    theirs: &Grades,
+    shard_grades: &RecordedGrades,
     folders: &ReportFolders,
     journal: &mut Journal,
 ) -> Result<()> {
-    let is_new = |done: &Done, grades: &Grades| match done.account.as_deref() {
-        None | Some("") => grades.get(&done.row.id).is_none(),
+    let is_new = |entry: &JournalEntry, grades: &RecordedGrades| match entry.account.as_deref() {
+        None | Some("") => grades.get(&entry.row.id).is_none(),
         Some(account) => {
-            let own = grades.result(account, &done.digest);
-            let is_partners =
-                |own: &Done| own.is_same_result(done) && grades.get(&done.row.id).is_none();
-            !done.digest.is_empty() && own.is_none_or(is_partners)
+            let local_entry = grades.result(account, &entry.digest);
+            let is_for_teammate = |local_entry: &JournalEntry| {
+                local_entry.is_same_result(entry) && grades.get(&entry.row.id).is_none()
+            };
+            !entry.digest.is_empty() && local_entry.is_none_or(is_for_teammate)
         }
     };
-    for done in theirs.all() {
-        let from = folder.join(reports_of(&done.row.id));
-        if is_new(done, &journal.grades) && can_be_read(done, &from) {
-            publish::shelve(&done.row.id, &journal.grades, folders)?;
-            results::copy(&from, &folders.of(&done.row.id))?;
-            // Its pages are written again, with this machine's settings and paths.
-            journal.add(Done { marked: String::new(), ..done.clone() })?;
+    for entry in shard_grades.rows() {
+        let from = folder.join(reports_of(&entry.row.id));
+        if is_new(entry, &journal.grades) && is_report_readable(entry, &from) {
+            publish::archive_and_clear(&entry.row.id, &journal.grades, folders)?;
+            results::copy(&from, &folders.submission_folder(&entry.row.id))?;
+            // Clear the hash, so that the reports are regenerated with the settings and paths of
+            // this machine.
+            journal.add(JournalEntry { marked: String::new(), ..entry.clone() })?;
         }
     }
-    for done in theirs.results() {
-        let is_known = done
+    for entry in shard_grades.results() {
+        let is_known = entry
             .account
             .as_ref()
-            .is_some_and(|account| journal.grades.result(account, &done.digest).is_some());
-        let shelf = results::shelf_of(folder, done);
-        if !is_known && shelf.is_dir() && can_be_read(done, &shelf) {
-            results::copy(&shelf, &results::shelf_of(folders.folder(), done))?;
-            journal.add(Done { is_other: true, ..done.clone() })?;
+            .is_some_and(|account| journal.grades.result(account, &entry.digest).is_some());
+        let result_folder = results::storage_folder_for(folder, entry);
+        if !is_known && result_folder.is_dir() && is_report_readable(entry, &result_folder) {
+            results::copy(&result_folder, &results::storage_folder_for(folders.folder(), entry))?;
+            journal.add(JournalEntry { is_other: true, ..entry.clone() })?;
         }
     }
     Ok(())
 }
 
-fn can_be_read(done: &Done, folder: &Path) -> bool {
-    let why =
-        done.row.status.has_report().then(|| Report::read(&folder.join(JSON)).err()).flatten();
-    if let Some(why) = &why {
-        terminal::warn(&format!("{} is graded anew: {why}", done.row.id));
+/// Returns whether the report for `entry` in `folder` is readable or is not needed. Prints a
+/// warning otherwise.
+fn is_report_readable(entry: &JournalEntry, folder: &Path) -> bool {
+    let error = entry
+        .row
+        .status
+        .has_report()
+        .then(|| Report::read(&folder.join(JSON_REPORT)).err())
+        .flatten();
+    if let Some(error) = &error {
+        terminal::warn(&format!("{} is graded anew: {error}", entry.row.id));
     }
-    why.is_none()
+    error.is_none()
 }

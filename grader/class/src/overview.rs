@@ -1,4 +1,5 @@
-//! Says how a class was read: the shape of its download, and all that was not used.
+//! Prints an overview of the input of a class: the format of the download, and all input that was
+//! not used.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -14,59 +15,61 @@ use grader_intake::table::column::Column;
 use grader_intake::upload::Upload;
 use handin::time;
 
-/// Names that a line shows; the rest are counted.
+/// Maximum number of names that one message lists. Further names are only counted.
 const MAX_NAMES: usize = 500;
 
-/// Warns of each file, folder, student, line and column that is not used.
-pub(crate) fn warn(plan: &ClassPlan, roster: &Roster, leavers: &[String]) {
+/// Prints a warning for each file, folder, student, table line and column that is not used.
+pub(crate) fn warn_about_unused(plan: &ClassPlan, roster: &Roster, leavers: &[String]) {
     let download = plan.download.display();
     let mut warnings = roster.download.warnings.clone();
     if !roster.download.unused.is_empty() {
-        warnings.push(format!("not used in {download}: {}", listed(&roster.download.unused)));
+        warnings.push(format!("not used in {download}: {}", join_names(&roster.download.unused)));
     }
     if let Some(list) = &plan.list {
         let file = list.file.display();
         warnings.extend(list.table.remarks.iter().map(|remark| format!("{file}: {remark}")));
         if !leavers.is_empty() {
-            let leavers = listed(leavers);
+            let leavers = join_names(leavers);
             warnings.push(format!("no longer in {file}, and so without a row: {leavers}"));
         }
         if !roster.unlisted.is_empty() {
-            let fate = if list.has_paths() { "not graded" } else { "graded all the same" };
+            let treatment = if list.has_paths() { "not graded" } else { "graded all the same" };
             warnings.push(format!(
-                "handed in but not in {file}, and {fate}: {}; if they enrolled later, download the \
-                 list again",
-                listed(&roster.unlisted)
+                "handed in but not in {file}, and {treatment}: {}; if they enrolled later, \
+                 download the list again",
+                join_names(&roster.unlisted)
             ));
         }
     }
     warnings.iter().chain(&plan.exceptions.remarks).for_each(|warning| terminal::warn(warning));
 }
 
-/// Prints the shape of the download, the use of the list's columns, and when work is due.
+/// Prints the format of the download, how the columns of the student list are used, and the due
+/// date.
 pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     let mut text = String::new();
-    let mut shapes = BTreeMap::<String, u64>::new();
+    let mut formats = BTreeMap::<String, u64>::new();
     for upload in &roster.download.uploads {
-        *shapes.entry(shape(upload, &roster.download.other_platform)).or_default() += 1;
+        *formats.entry(upload_format(upload, &roster.download.other_platform)).or_default() += 1;
     }
-    // A folder of folders needs no word.
-    if plan.download.is_file() || shapes.keys().any(|shape| shape != "folder") {
-        let words = |(shape, many): (&String, &u64)| match shape.as_str() {
-            "repository" if *many > 1 => format!("{many} repositories"),
-            "folder" | "archive" | "file" | "repository" => plural(*many, shape),
-            platform => format!("{platform}, with {}", plural(*many, "upload")),
+    // Print nothing about the download if it is a plain folder with one subfolder per student.
+    if plan.download.is_file() || formats.keys().any(|format| format != "folder") {
+        let describe = |(format, count): (&String, &u64)| match format.as_str() {
+            "repository" if *count > 1 => format!("{count} repositories"),
+            "folder" | "archive" | "file" | "repository" => plural(*count, format),
+            platform => format!("{platform}, with {}", plural(*count, "upload")),
         };
-        let shapes: Vec<String> = shapes.iter().map(words).collect();
-        let _ = writeln!(text, "{}: {}", plan.download.display(), shapes.join("; "));
+        let formats: Vec<String> = formats.iter().map(describe).collect();
+        let _ = writeln!(text, "{}: {}", plan.download.display(), formats.join("; "));
     }
     if let Some(list) = &plan.list {
         let table = &list.table;
-        let is_time = |it| plan.late.is_some() && matches!(it, Column::Submitted | Column::Due);
+        let is_time =
+            |column| plan.late.is_some() && matches!(column, Column::Submitted | Column::Due);
         let is_worksheet = plan.late.is_some() && table.exactly(Column::Identifier).is_some();
         let mut uses = [("times from", Vec::new()), ("only copied to the summary:", Vec::new())];
         for (meaning, heading) in
-            table.headings.iter().map(|it| (Column::of(it), format!("`{it}`")))
+            table.headings.iter().map(|heading| (Column::of(heading), format!("`{heading}`")))
         {
             match meaning {
                 Some(meaning) if is_time(meaning) => uses[0].1.push(heading),
@@ -80,8 +83,8 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
         if !roster.matched_by.is_empty() {
             let _ = write!(text, ", matched by {}", roster.matched_by.join(", then by "));
         }
-        for (what, headings) in uses.iter().filter(|(_, headings)| !headings.is_empty()) {
-            let _ = write!(text, "; {what} {}", listed(headings));
+        for (usage, headings) in uses.iter().filter(|(_, headings)| !headings.is_empty()) {
+            let _ = write!(text, "; {usage} {}", join_names(headings));
         }
         text.push('\n');
     }
@@ -93,13 +96,15 @@ pub(crate) fn print(plan: &ClassPlan, roster: &Roster) -> Result<()> {
     Screen::Stdout.print(&text)
 }
 
-fn shape(upload: &Upload, other_platform: &str) -> String {
+fn upload_format(upload: &Upload, other_platform: &str) -> String {
     let path = upload.parts.first().map(|part| &part.path);
     match (upload.handed_in.platform, path) {
         (Some(Platform::Other), _) => format!("a download with the file names of {other_platform}"),
         (Some(platform), _) => format!("a download from {platform}"),
         (None, Some(path)) if path.join(".git").is_dir() => "repository".to_owned(),
-        (None, Some(path)) if path.extension().is_some_and(|it| it == "rs" || it == "go") => {
+        (None, Some(path))
+            if path.extension().is_some_and(|extension| extension == "rs" || extension == "go") =>
+        {
             "file".to_owned()
         }
         (None, Some(path)) if path.is_file() => "archive".to_owned(),
@@ -107,7 +112,7 @@ fn shape(upload: &Upload, other_platform: &str) -> String {
     }
 }
 
-fn listed(names: &[String]) -> String {
+fn join_names(names: &[String]) -> String {
     match names.len().saturating_sub(MAX_NAMES) {
         0 => names.join(", "),
         more => format!("{} and {more} more", names[..MAX_NAMES].join(", ")),

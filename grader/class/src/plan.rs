@@ -1,4 +1,5 @@
-//! The plan of `grader class`: flags, environment and settings file, resolved.
+//! Resolves the flags, environment variables and settings file of `grader class` into a
+//! `ClassPlan`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,7 +7,7 @@ use std::time::Duration;
 
 use go_labs::plan::course::Course;
 use grader_core::plan::TestPlan;
-use grader_core::plan::marking::Marking;
+use grader_core::plan::marking::ScoringRules;
 use grader_intake::exceptions::Exceptions;
 use grader_intake::list::List;
 use grader_intake::platforms::pattern::NamePattern;
@@ -20,109 +21,119 @@ use protocol::Isolation;
 use reports::Shard;
 use reports::class::Class;
 
-use crate::cli::values::Span;
+use crate::cli::values::TimeSpan;
 use crate::cli::{self, ClassArgs};
 use crate::exit::{Result, SETUP, Stop};
-use crate::intake::finder::Lab;
+use crate::intake::finder::SubmissionKind;
 use crate::journal;
 use crate::lock::FolderLock;
 use crate::settings::Settings;
-use crate::workers::SUBMISSION_TIME;
+use crate::workers::DEFAULT_SUBMISSION_TIME;
 
-/// The folder, in that of the class's reports, with the summary of a grading that was taken over.
-pub(crate) const TAKEN_OVER: &str = "earlier";
+/// Name of the subfolder of the grades folder that stores the summary of the `--take-over` folder.
+pub(crate) const TAKEN_OVER_FOLDER: &str = "earlier";
 
-/// The plan for a class.
+/// The resolved flags and settings of one `grader class` invocation.
 #[derive(Debug)]
 pub struct ClassPlan {
-    /// The download, as it was named.
+    /// Path of the folder or archive with the submissions, as given on the command line.
     pub download: PathBuf,
-    /// The kind of work that is handed in.
-    pub lab: Lab,
-    /// The course's own starter.
+    /// The kind of submission that the lab accepts.
+    pub lab: SubmissionKind,
+    /// Path of the course's own starter, if one is configured.
     pub(crate) starter: Option<PathBuf>,
-    /// The course's files and folders, canonical, which may lie among the submissions.
-    pub(crate) own_files: Vec<PathBuf>,
-    /// The course's pattern for the names of files, if it has one.
+    /// Canonical paths of the course's own files and folders. They may be located among the
+    /// submissions.
+    pub(crate) course_files: Vec<PathBuf>,
+    /// The course's pattern for the file names of uploads, if one is configured.
     pub(crate) pattern: Option<NamePattern>,
     pub(crate) calendar: Calendar,
     pub(crate) late: Option<Late>,
     pub(crate) grace_days: Option<u64>,
-    /// The grades folders of the term's other labs.
+    /// The grades folders of the other labs of the semester, from which the used grace days are
+    /// read.
     pub(crate) earlier_labs: Vec<PathBuf>,
+    /// Whether the latest or the best version of a student's work is graded. `None` selects the
+    /// default rules.
     pub(crate) counts: Option<Counts>,
     pub(crate) branch: Option<String>,
     pub(crate) staff: Vec<String>,
-    /// See `--answer`.
+    /// The instructor's answers to questions, from `--answer`.
     pub(crate) answers: Vec<String>,
-    /// See `--explain`.
+    /// The students whose submitted versions are all tested and listed, from `--explain`.
     pub(crate) explain: Vec<String>,
-    /// The list of its students, if there is one.
+    /// The student list, if one was given or stored by an earlier invocation.
     pub list: Option<List>,
-    /// The summary that the last call wrote.
+    /// The class summary that the previous invocation wrote. Falls back to the summary of the
+    /// `--take-over` folder.
     pub summary: Option<Class>,
-    /// The platforms for which grades are written.
+    /// The learning platforms to which the grades are exported.
     pub(crate) exports: Vec<&'static Importer>,
-    /// See `--assignment`.
+    /// The assignment in the platform's gradebook that receives the grades, from `--assignment`.
     pub assignment: Option<String>,
-    /// See `--only`.
+    /// The students to whom grading is restricted, from `--only`.
     pub only: Vec<String>,
-    /// See `--again`.
+    /// The students whose submissions are tested again, from `--again`.
     pub again: Vec<String>,
-    /// See `--repair`.
+    /// The students whose submissions are copied for the instructor to edit, from `--repair`.
     pub repair: Vec<String>,
-    /// See `--take-over`.
+    /// The earlier grades folder whose submissions, answers and repairs are imported, from
+    /// `--take-over`.
     pub(crate) take_over: Option<PathBuf>,
-    /// The summary of the grading that was taken over, in this call or an earlier one.
+    /// The summary of the grades folder that was imported with `--take-over`, in this invocation or
+    /// an earlier one.
     pub(crate) taken_over: Option<Class>,
-    /// The part of the class that is graded here.
+    /// The shard of the class that this invocation grades.
     pub shard: Shard,
-    /// Wall seconds that submissions took before, by their ids, where that is known.
-    pub costs: BTreeMap<String, f64>,
-    /// Folders with the reports of other machines.
+    /// Wall-clock seconds that each submission took in an earlier grading, keyed by row ID. They
+    /// are used to balance the shards.
+    pub durations_s: BTreeMap<String, f64>,
+    /// The grades folders of other machines whose results are merged, from `--merge`.
     pub merge: Vec<PathBuf>,
-    /// Where the class's time zone comes from, in words.
+    /// A phrase for the user that explains where the time zone of the class comes from.
     pub(crate) zone_source: &'static str,
-    /// Exceptions for single submissions.
+    /// The instructor's exceptions for individual students, such as extensions and bonuses.
     pub(crate) exceptions: Exceptions,
-    /// Whether submissions that are not there were not handed in, and that replaces earlier grades.
+    /// Whether a submission that is missing from the download is treated as not submitted, even if
+    /// it was graded before (`--accept-missing`).
     pub accept_missing: bool,
-    /// The folder for the reports.
+    /// The grades folder, to which all reports are written.
     pub out: PathBuf,
     _lock: FolderLock,
-    /// Which tests, how often and how.
+    /// The tests to run, the number of runs, and the options for running them.
     pub tests: TestPlan,
-    /// Whether the base seed was given, and not drawn.
+    /// Whether the user specified the base seed. Otherwise the seed is random.
     pub(crate) seed_given: bool,
-    /// How points are given, and what students do not see.
-    pub marking: Marking,
-    /// Whether pages are written, too.
+    /// The scoring rules, and the tests that are hidden from students.
+    pub marking: ScoringRules,
+    /// Whether HTML reports are written in addition to the text reports.
     pub html: bool,
-    /// Wall time for the tests of one submission.
+    /// Wall-clock time limit for the tests of one submission.
     pub submission_time: Duration,
-    /// Wall time for all, after which none is begun.
+    /// Wall-clock time from the start of the command after which no further submission is started.
     pub deadline: Option<Duration>,
 }
 
-/// Where the reports go, if nobody says otherwise: beside the class.
-const OUT: &str = "grades";
+/// Suffix of the default grades folder. For example, `submissions` is graded into
+/// `submissions-grades`.
+const DEFAULT_OUT_SUFFIX: &str = "grades";
 
-/// The pattern that `file-names` in `[class]` sets.
+/// Parses the setting `file-names` in `[class]`. Returns `None` if it is not set.
 fn name_pattern(settings: &Settings) -> Result<Option<NamePattern>> {
     let (Some(text), Some(file)) = (&settings.class.file_names, &settings.file) else {
         return Ok(None);
     };
-    let pattern = text.parse().map_err(|why| {
-        Stop::usage(format!("{}: `file-names` in [class]: {why:#}", file.path.display()))
+    let pattern = text.parse().map_err(|error| {
+        Stop::usage(format!("{}: `file-names` in [class]: {error:#}", file.path.display()))
     });
     pattern.map(Some)
 }
 
-fn lab(settings: &Settings) -> Result<Lab> {
+fn lab_from_settings(settings: &Settings) -> Result<SubmissionKind> {
     Ok(match &settings.go.tests {
-        Some(tests) => Lab::Go(Course::read(tests, &settings.go, None)?),
-        None if settings.build.rust_only => Lab::Rust,
-        None => Lab::Any,
+        Some(tests) => SubmissionKind::Go(Course::read(tests, &settings.go, None)?),
+        None if settings.build.rust_only => SubmissionKind::Rust,
+        None => SubmissionKind::Any,
     })
 }
 
@@ -137,54 +148,54 @@ fn grace_days(settings: &Settings, has_due: bool, earlier_labs: &[PathBuf]) -> R
 }
 
 impl ClassPlan {
-    /// Resolves the flags, and locks the folder for the reports.
+    /// Combines the flags with the settings, and locks the grades folder.
     pub fn new(mut args: ClassArgs, settings: &Settings) -> Result<Self> {
-        refuse_settings_of(&args.folder, settings)?;
+        reject_student_settings(&args.folder, settings)?;
         let class = &settings.class;
         let pattern = name_pattern(settings)?;
         args.tests.explore = args.tests.explore.or(class.explore);
         let seed = args.tests.batch.seed.or(settings.seed);
-        let (seed_given, shard) = (seed.is_some(), args.shard.with_seed(seed)?);
+        let (seed_given, shard) = (seed.is_some(), args.shard.validated_shard(seed)?);
         let shard = shard.unwrap_or(Shard::ALL);
         args.tests.names = args.names;
         let mut tests = TestPlan::new(args.tests, settings)?;
-        tests.selection.whole_labs = true;
-        tests.check_whole()?;
-        let marking = Marking::new(settings)?;
-        marking.check_count(tests.count)?;
-        let span = |span: Span| span.0;
+        tests.selection.selects_whole_labs = true;
+        tests.reject_fail_fast()?;
+        let marking = ScoringRules::new(settings)?;
+        marking.check_run_count(tests.count)?;
+        let span = |span: TimeSpan| span.0;
         let exceptions = args.exceptions.or_else(|| class.exceptions.clone());
         let list = args.list.or_else(|| class.list.clone());
         let out = args.out.or_else(|| class.out.clone());
-        let out = out.unwrap_or_else(|| beside(&args.folder, shard));
-        let lock = FolderLock::take(&out)?;
-        let lab = lab(settings)?;
+        let out = out.unwrap_or_else(|| default_out_folder(&args.folder, shard));
+        let lock = FolderLock::acquire(&out)?;
+        let lab = lab_from_settings(settings)?;
         let starter = args.starter.starter.or_else(|| settings.starter.clone());
-        let earlier = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER));
-        let taken_over = Class::read(&earlier).ok();
+        let earlier_folder = args.take_over.clone().unwrap_or_else(|| out.join(TAKEN_OVER_FOLDER));
+        let taken_over = Class::read(&earlier_folder).ok();
         let summary = Class::read(&out).ok();
         let file = settings.file.as_ref().map(|file| file.path.clone());
-        let own = [&list, &exceptions, &starter, &settings.go.tests, &file];
-        let own_files = own
+        let course_paths = [&list, &exceptions, &starter, &settings.go.tests, &file];
+        let course_files = course_paths
             .into_iter()
             .flatten()
             .chain([&out])
             .filter_map(|path| path.canonicalize().ok())
             .collect();
-        let of_journal = |folder: &PathBuf| {
-            journal::peek(folder).ok()?.all().find_map(|done| done.time_zone.clone())
+        let zone_from_journal = |folder: &PathBuf| {
+            journal::read_grades(folder).ok()?.rows().find_map(|entry| entry.time_zone.clone())
         };
-        let zones = [&out].into_iter().chain(&args.merge).filter_map(of_journal);
+        let zones = [&out].into_iter().chain(&args.merge).filter_map(zone_from_journal);
         let zones = zones.chain(taken_over.iter().filter_map(|class| class.time_zone.clone()));
-        let (zone, zone_source) = time_zone(settings, zones)?;
+        let (zone, zone_source) = resolve_time_zone(settings, zones)?;
         let calendar = Calendar { zone, order: settings.late.date_order };
-        let late = settings.late.rules(settings.late.due(&calendar)?)?;
+        let late = settings.late.rules(settings.late.resolve_due(&calendar)?)?;
         let due = late.as_ref().map(|late| &late.due);
         let exceptions =
             exceptions.map(|file| Exceptions::read_for(&file, &calendar, due)).transpose()?;
-        let remembered = || {
-            let own = summary.as_ref().and_then(|class| List::of_summary(class, &out));
-            own.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier))
+        let stored_list = || {
+            let summary_list = summary.as_ref().and_then(|class| List::of_summary(class, &out));
+            summary_list.or_else(|| List::of_summary(taken_over.as_ref()?, &earlier_folder))
         };
         let earlier_labs =
             if args.earlier.is_empty() { class.earlier.clone() } else { args.earlier };
@@ -194,26 +205,26 @@ impl ClassPlan {
             download: args.folder,
             lab,
             starter,
-            own_files,
+            course_files,
             pattern,
             calendar,
             late,
             grace_days,
             earlier_labs,
             counts: class.counts.map(|counts| match counts {
-                cli::Counts::Latest => Counts::Latest,
-                cli::Counts::Best => Counts::Best,
+                cli::UploadSelection::Latest => Counts::Latest,
+                cli::UploadSelection::Best => Counts::Best,
             }),
             branch: class.branch.clone(),
             staff: class.staff.clone(),
             answers: args.answer,
             explain: args.explain,
-            list: list.as_deref().map(List::read).transpose()?.or_else(remembered),
+            list: list.as_deref().map(List::read).transpose()?.or_else(stored_list),
             summary: summary.or_else(|| taken_over.clone()),
             out,
             exports: match args.export.export {
-                typed if typed.is_empty() => importers(class.export.as_slice()),
-                typed => importers(&typed),
+                from_flags if from_flags.is_empty() => importers(class.export.as_slice()),
+                from_flags => importers(&from_flags),
             },
             assignment: args.export.assignment.or_else(|| class.assignment.clone()),
             only: args.only,
@@ -222,7 +233,9 @@ impl ClassPlan {
             take_over: args.take_over,
             taken_over,
             shard,
-            costs: args.costs.map_or_else(|| Ok(BTreeMap::new()), |folder| costs(&folder))?,
+            durations_s: args
+                .costs
+                .map_or_else(|| Ok(BTreeMap::new()), |folder| read_durations(&folder))?,
             merge: args.merge,
             zone_source,
             exceptions: exceptions.unwrap_or_default(),
@@ -234,20 +247,21 @@ impl ClassPlan {
             submission_time: args
                 .submission_time
                 .or(class.submission_time)
-                .map_or(SUBMISSION_TIME, span),
+                .map_or(DEFAULT_SUBMISSION_TIME, span),
             deadline: args.deadline.or(class.deadline).map(span),
         })
     }
 
-    /// All that runs depend on besides the submission and the seed, in words. What they are worth
-    /// may change.
-    pub(crate) fn terms(
+    /// Returns all settings that affect the test runs, other than the submission and the seed, as
+    /// names and values. The points of the tests are not included, because they may change without
+    /// new runs.
+    pub(crate) fn run_settings(
         &self,
-        of_builder: Vec<(&'static str, String)>,
+        build_settings: Vec<(&'static str, String)>,
     ) -> BTreeMap<String, String> {
         let TestPlan { selection, count, explore, world, .. } = &self.tests;
-        let test = selection.test.as_ref().map_or_else(String::new, ToString::to_string);
-        let terms = [
+        let test = selection.test_pattern.as_ref().map_or_else(String::new, ToString::to_string);
+        let settings = [
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
             ("suite", [&selection.suites[..], &selection.names].concat().join(", ")),
             ("test", test),
@@ -259,27 +273,30 @@ impl ClassPlan {
             ("vlevel", world.vlevel.to_string()),
             ("submission-time", humantime::format_duration(self.submission_time).to_string()),
         ];
-        let shared = (world.isolation != Isolation::Full)
+        let isolation = (world.isolation != Isolation::Full)
             .then(|| ("isolation", world.isolation.to_string()));
-        let terms = terms.into_iter().chain(shared).chain(of_builder);
-        reports::terms::from(terms)
+        let settings = settings.into_iter().chain(isolation).chain(build_settings);
+        reports::terms::from(settings)
     }
 
-    /// The name of the class's time zone, where anything is due.
+    /// Returns the name of the time zone of the class, or `None` if the class has no due date.
     pub(crate) fn time_zone(&self) -> Option<String> {
         let Self { late, calendar, .. } = self;
         late.as_ref().map(|late| time::zone_name(&calendar.zone, late.due.timestamp()))
     }
 }
 
-/// The platforms that a flag or a setting names.
-pub fn importers(named: &[cli::Gradebook]) -> Vec<&'static Importer> {
-    let is_named = |importer: &&Importer| named.iter().any(|name| name.is_called(importer.name));
+/// Returns the importers for the platforms in `gradebooks`, which come from a flag or a setting.
+pub fn importers(gradebooks: &[cli::Gradebook]) -> Vec<&'static Importer> {
+    let is_named =
+        |importer: &&Importer| gradebooks.iter().any(|name| name.has_name(importer.name));
     platforms::importers().into_iter().filter(is_named).collect()
 }
 
-/// The time zone of a class that was graded in the first of `zones`, and the words for its source.
-fn time_zone(
+/// Returns the time zone of the class and a phrase that explains its source. The `time-zone`
+/// setting has priority, then the first of the previously recorded `zones`, then the system's time
+/// zone.
+fn resolve_time_zone(
     settings: &Settings,
     mut zones: impl Iterator<Item = String>,
 ) -> Result<(TimeZone, &'static str)> {
@@ -295,38 +312,40 @@ fn time_zone(
     Ok((zone, "as when the class was first graded"))
 }
 
-/// Refuses a settings file that was found below the folder of the class: somebody who is graded may
-/// have written it.
-fn refuse_settings_of(class: &Path, settings: &Settings) -> Result<()> {
-    let Some(found) = settings.file.as_ref().filter(|file| !file.is_named) else {
+/// Fails if the settings file was found automatically in a subfolder of the submissions folder
+/// `class`, because a student may have written that file.
+fn reject_student_settings(class: &Path, settings: &Settings) -> Result<()> {
+    let Some(settings_file) = settings.file.as_ref().filter(|file| !file.is_explicit) else {
         return Ok(());
     };
     let class = class.canonicalize().unwrap_or_else(|_| class.to_owned());
-    let folder = found.path.parent().unwrap_or(Path::new(""));
+    let folder = settings_file.path.parent().unwrap_or(Path::new(""));
     if folder == class || !folder.starts_with(&class) {
         return Ok(());
     }
-    let (file, class) = (found.path.display(), class.display());
+    let (file, class) = (settings_file.path.display(), class.display());
     Err(Stop::usage(format!(
         "{file} lies in the class in {class}, so somebody who is graded may have written it; \
          start in a folder of yours, or name a settings file with --config"
     )))
 }
 
-/// Wall seconds of each submission in the grading whose reports are in `folder`.
-fn costs(folder: &Path) -> Result<BTreeMap<String, f64>> {
-    let earlier = Class::read(folder).map_err(|why| Stop::usage(why.to_string()))?;
-    Ok(earlier.submissions.into_iter().map(|row| (row.id, row.wall_s)).collect())
+/// Reads the wall-clock seconds that each submission took from the summary in the grades folder
+/// `folder`.
+fn read_durations(folder: &Path) -> Result<BTreeMap<String, f64>> {
+    let summary = Class::read(folder).map_err(|error| Stop::usage(error.to_string()))?;
+    Ok(summary.submissions.into_iter().map(|row| (row.id, row.wall_s)).collect())
 }
 
-/// Beside the class, not in it: there it would be taken for a submission.
-fn beside(class: &Path, shard: Shard) -> PathBuf {
+/// Returns the default grades folder. It is next to the submissions folder `class`, because a
+/// folder inside `class` would be mistaken for a submission.
+fn default_out_folder(class: &Path, shard: Shard) -> PathBuf {
     let class = std::path::absolute(class).unwrap_or_else(|_| class.to_owned());
     let name = class.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let name = archive::stem(&name).filter(|_| class.is_file()).unwrap_or(&name);
-    let part = match shard {
+    let shard_suffix = match shard {
         Shard::ALL => String::new(),
         _ => format!("-{}-of-{}", shard.number(), shard.of()),
     };
-    class.with_file_name(format!("{name}-{OUT}{part}"))
+    class.with_file_name(format!("{name}-{DEFAULT_OUT_SUFFIX}{shard_suffix}"))
 }

@@ -1,4 +1,5 @@
-//! The policy of a class: its settings, and what its tables say about each student.
+//! Builds the grading rules (`Policy`) of a class from its settings, its student list and its
+//! exceptions table.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,75 +16,86 @@ use grader_ledger::policy::{Policy, Student, Students};
 use jiff::Timestamp;
 use reports::class::{Row, Status, Topic};
 
-use crate::books::Books;
 use crate::exit::{Result, Stop};
 use crate::grace;
-use crate::journal::{self, Grades};
+use crate::journal::{self, RecordedGrades};
 use crate::plan::ClassPlan;
+use crate::state::ClassState;
 
-/// Notes in `ledger` whose each account is today, and gives the members of `roster` the accounts
-/// that are not `in_download`. Without a list, whoever was graded stays a member.
-pub(crate) fn join_accounts(
+/// Records the current owners of each account in `ledger`. An account is the name under which
+/// uploads arrive. Accounts that are not `in_download` are assigned to their earlier owners in
+/// `roster`.
+///
+/// If there is no student list, a student who was graded before stays in the roster.
+pub(crate) fn assign_accounts(
     roster: &mut Roster,
     in_download: &BTreeSet<String>,
     ledger: &mut Ledger,
-    grades: &Grades,
+    grades: &RecordedGrades,
     plan: &ClassPlan,
 ) {
     for name in in_download {
         ledger.accounts.get_mut(name).into_iter().for_each(|account| account.owners.clear());
     }
-    let mut places = BTreeMap::new();
-    for (at, member) in roster.members.iter().enumerate() {
-        places.extend(member.listed_as.iter().chain([&member.id]).map(|id| (id.clone(), at)));
+    let mut member_indices = BTreeMap::new();
+    for (index, member) in roster.members.iter().enumerate() {
+        member_indices
+            .extend(member.listed_as.iter().chain([&member.id]).map(|id| (id.clone(), index)));
         for name in member.accounts.iter().filter(|name| in_download.contains(*name)) {
             let owner = Owner { id: member.id.clone(), listed_as: member.listed_as.clone() };
             ledger.account_mut(name).owners.push(owner);
         }
     }
-    let graded: names::Ids<'_> =
-        grades.all().filter(|done| done.has_work()).map(|done| &*done.row.id).collect();
+    let graded_ids: names::Ids<'_> =
+        grades.rows().filter(|entry| entry.has_work()).map(|entry| &*entry.row.id).collect();
     for (name, account) in ledger.accounts.iter().filter(|(name, _)| !in_download.contains(*name)) {
         if account.hand_ins.values().all(|hand_in| hand_in.is_withdrawn) {
             continue;
         }
         for Owner { id, listed_as } in &account.owners {
-            let mut at = places.get(id).or_else(|| places.get(listed_as.as_ref()?)).copied();
-            if at.is_none() && plan.list.is_none() && !plan.accept_missing && graded.overlap(id) {
-                at = Some(*places.entry(id.clone()).or_insert(roster.members.len()));
+            let mut index =
+                member_indices.get(id).or_else(|| member_indices.get(listed_as.as_ref()?)).copied();
+            if index.is_none()
+                && plan.list.is_none()
+                && !plan.accept_missing
+                && graded_ids.overlap(id)
+            {
+                index = Some(*member_indices.entry(id.clone()).or_insert(roster.members.len()));
                 roster.members.push(Member { id: id.clone(), ..Member::default() });
             }
-            let Some(at) = at.filter(|at| !roster.members[*at].accounts.contains(name)) else {
+            let Some(index) = index.filter(|index| !roster.members[*index].accounts.contains(name))
+            else {
                 continue;
             };
-            if roster.members[at].accounts.is_empty() {
-                rename(roster, at, id);
+            if roster.members[index].accounts.is_empty() {
+                rename_member(roster, index, id);
             }
-            roster.members[at].accounts.push(name.clone());
+            roster.members[index].accounts.push(name.clone());
         }
     }
     for member in roster.members.iter_mut().filter(|_| plan.list.is_none()) {
-        // What a list said when the student was graded is not forgotten without it.
-        if let Some(done) = grades.get(&member.id) {
-            member.name = done.row.name.clone().or(member.name.take());
-            member.columns.clone_from(&done.row.columns);
+        // Without a student list, keep the name and columns from the list that was used when the
+        // student was graded.
+        if let Some(entry) = grades.get(&member.id) {
+            member.name = entry.row.name.clone().or(member.name.take());
+            member.columns.clone_from(&entry.row.columns);
         }
     }
 }
 
-/// Gives the member at `at` the `id` under which the student was graded, since a gradebook may
-/// have that.
-pub(crate) fn rename(roster: &mut Roster, at: usize, id: &str) {
-    let former = std::mem::replace(&mut roster.members[at].id, id.to_owned());
-    roster.members[at].aliases.insert(key(&former));
+/// Changes the ID of the roster member at `index` to `id`, under which the student was graded
+/// before. The earlier ID is kept because a gradebook may already contain it.
+pub(crate) fn rename_member(roster: &mut Roster, index: usize, id: &str) {
+    let former_id = std::mem::replace(&mut roster.members[index].id, id.to_owned());
+    roster.members[index].aliases.insert(key(&former_id));
     for line in
-        roster.list.iter_mut().flat_map(|list| &mut list.lines).filter(|line| line.id == former)
+        roster.list.iter_mut().flat_map(|list| &mut list.lines).filter(|line| line.id == former_id)
     {
         id.split('/').next().unwrap_or(id).clone_into(&mut line.id);
     }
 }
 
-/// Withdraws the earlier work of each of `members` for whom today's download has no package.
+/// Withdraws the earlier submissions of each member who has no package in the current download.
 pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
     for member in members {
         if ledger.present(&member.accounts).any(|hand_in| hand_in.work().is_package()) {
@@ -97,37 +109,40 @@ pub(crate) fn withdraw_missing(members: &[Member], ledger: &mut Ledger) {
     }
 }
 
-/// The policy for `members`. Its full score is not known yet.
-pub(crate) fn new(
+/// Builds the grading rules for `members`. The caller must set `full_score` in the result, because
+/// the maximum score is not known here.
+pub(crate) fn build(
     plan: &ClassPlan,
     members: &[Member],
-    books: &mut Books,
-    grades: &Grades,
+    state: &mut ClassState,
+    grades: &RecordedGrades,
 ) -> Result<Policy> {
-    let exceptions = checked_exceptions(plan, members, books, grades)?;
+    let exceptions = checked_exceptions(plan, members, state, grades)?;
     let columns: Vec<_> =
         members.iter().map(|member| (member.id.as_str(), &member.columns)).collect();
     let listings =
         list::listings(&columns, &plan.calendar, plan.late.as_ref().map(|late| &late.due))?;
     let out = plan.out.canonicalize().unwrap_or_default();
-    let spent =
-        plan.grace_days.map(|allowed| grace::spent(members, &books.earlier_labs, &out, allowed));
-    let mut spent = spent.transpose()?.unwrap_or_default().into_iter();
-    let earlier = plan.taken_over.iter().flat_map(|class| &class.submissions);
-    let is_lost = |row: &&Row| {
+    let used_grace = plan
+        .grace_days
+        .map(|allowed| grace::used_grace_days(members, &state.earlier_labs, &out, allowed));
+    let mut used_grace = used_grace.transpose()?.unwrap_or_default().into_iter();
+    let earlier_rows = plan.taken_over.iter().flat_map(|class| &class.submissions);
+    let is_only_in_earlier = |row: &&Row| {
         row.progress() != Status::NoSubmission
             && row.score.points > 0.0
-            && !grades.get(&row.id).is_some_and(journal::Done::has_work)
+            && !grades.get(&row.id).is_some_and(journal::JournalEntry::has_work)
     };
-    let earlier: BTreeMap<&str, &Row> =
-        earlier.filter(is_lost).map(|row| (&*row.id, row)).collect();
+    let earlier_by_id: BTreeMap<&str, &Row> =
+        earlier_rows.filter(is_only_in_earlier).map(|row| (&*row.id, row)).collect();
     let mut students = Vec::with_capacity(members.len());
     for (member, listing) in members.iter().zip(listings) {
-        let inside = format!("{}/", member.id);
-        let of_folders = exceptions.range(inside.clone()..).map_while(|(id, exception)| {
-            Some((id.strip_prefix(&inside)?.to_owned(), exception.clone()))
-        });
-        let has_clone = member.accounts.iter().any(|name| books.ledger.history(name).is_some());
+        let id_prefix = format!("{}/", member.id);
+        let folder_exceptions =
+            exceptions.range(id_prefix.clone()..).map_while(|(id, exception)| {
+                Some((id.strip_prefix(&id_prefix)?.to_owned(), exception.clone()))
+            });
+        let has_clone = member.accounts.iter().any(|name| state.ledger.history(name).is_some());
         students.push(Student {
             id: member.id.clone(),
             accounts: member.accounts.clone(),
@@ -137,20 +152,21 @@ pub(crate) fn new(
             listing,
             exception: exceptions::of(&exceptions, &member.id).cloned().unwrap_or_default(),
             has_exception_line: exceptions::of(&exceptions, &member.id).is_some(),
-            exceptions_by_folder: of_folders.collect(),
-            grace: spent.next().unwrap_or_default(),
-            earlier_score: earlier.get(&*member.id).map(|row| row.score),
+            exceptions_by_folder: folder_exceptions.collect(),
+            grace: used_grace.next().unwrap_or_default(),
+            earlier_score: earlier_by_id.get(&*member.id).map(|row| row.score),
             questions: member.questions.clone(),
         });
-        // Before the first upload, the row was called after the list's id.
-        let statements = &mut books.ledger.statements;
-        if let Some(given) = member
+        // Move the stated times and manual grades to the student's current ID. Before the first
+        // upload, they were stored under the ID from the student list.
+        let statements = &mut state.ledger.statements;
+        if let Some(moved_statements) = member
             .listed_as
             .as_ref()
             .filter(|id| **id != member.id)
             .and_then(|id| statements.remove(id))
         {
-            statements.entry(member.id.clone()).or_default().extend(given);
+            statements.entry(member.id.clone()).or_default().extend(moved_statements);
         }
     }
     Ok(Policy {
@@ -165,15 +181,16 @@ pub(crate) fn new(
         now: Timestamp::now(),
         takes_runs: true,
         accepts_missing: plan.accept_missing,
-        doubts: skeletons(plan),
+        doubts: skeleton_doubts(plan),
         students: Students::new(students),
     })
 }
 
-/// A doubt about each skeleton that a course in Go has left among its tests. Such a file replaces
-/// everybody's work or collides with it, so no grade is certain.
-fn skeletons(plan: &ClassPlan) -> Vec<Doubt> {
-    let labs = plan.lab.course().map(Course::each).unwrap_or_default();
+/// Returns a `Doubt` (a possible question for the instructor) for each unimplemented skeleton file
+/// among the tests of a Go course. Such a file replaces every student's code or conflicts with it,
+/// so all grades are uncertain.
+fn skeleton_doubts(plan: &ClassPlan) -> Vec<Doubt> {
+    let labs = plan.lab.go_course().map(Course::each).unwrap_or_default();
     let doubt = |(file, content): (std::path::PathBuf, String)| {
         let file = file.to_string_lossy();
         let text = format!(
@@ -186,30 +203,31 @@ fn skeletons(plan: &ClassPlan) -> Vec<Doubt> {
     labs.iter().flat_map(Course::skeletons).map(doubt).collect()
 }
 
-/// The exceptions by the ids of their rows. Refuses those for nobody, and the loss of those that
-/// were made before.
+/// Returns the instructor's exceptions, keyed by row ID. Fails if an exception matches no student,
+/// or if an exception that was applied earlier is missing.
 fn checked_exceptions(
     plan: &ClassPlan,
     members: &[Member],
-    books: &Books,
-    grades: &Grades,
+    state: &ClassState,
+    grades: &RecordedGrades,
 ) -> Result<BTreeMap<String, Exception>> {
-    let today: names::Ids<'_> = members.iter().map(|member| &*member.id).collect();
-    let leavers = books.facts.leavers();
-    let left: names::Ids<'_> = leavers.iter().map(|leaver| &*leaver.id).collect();
+    let current_ids: names::Ids<'_> = members.iter().map(|member| &*member.id).collect();
+    let leavers = state.facts.leavers();
+    let leaver_ids: names::Ids<'_> = leavers.iter().map(|leaver| &*leaver.id).collect();
     let mut ids: Vec<String> =
         members.iter().chain(&leavers).map(|member| member.id.clone()).collect();
     for member in members {
-        let works = books.ledger.hand_ins(&member.accounts).flat_map(HandIn::works);
+        let works = state.ledger.hand_ins(&member.accounts).flat_map(HandIn::works);
         let folders = works.filter_map(|work| work.folder.as_ref());
         ids.extend(folders.map(|folder| format!("{}/{folder}", member.id)));
     }
-    // The line of a row that has gone may stay, unless its id now stands for a member.
-    let gone: Vec<&String> =
-        grades.all().map(|done| &done.row.id).filter(|id| !today.cover(id)).collect();
+    // Allow an exception for a row that has disappeared, unless the ID of that row is an alias of a
+    // current student.
+    let gone_ids: Vec<&String> =
+        grades.rows().map(|entry| &entry.row.id).filter(|id| !current_ids.cover(id)).collect();
     let is_alias = |id: &&String| members.iter().any(|member| member.aliases.contains(&key(id)));
-    ids.extend(gone.into_iter().filter(|id| !is_alias(id)).cloned());
-    let without_row = leavers.iter().filter(|leaver| !today.overlap(&leaver.id));
+    ids.extend(gone_ids.into_iter().filter(|id| !is_alias(id)).cloned());
+    let without_row = leavers.iter().filter(|leaver| !current_ids.overlap(&leaver.id));
     let exceptions = if leavers.is_empty() {
         plan.exceptions.by_id(members, &ids)?
     } else {
@@ -222,18 +240,22 @@ fn checked_exceptions(
              work is due",
         ));
     }
-    let taken_over = plan.take_over.as_deref().map(journal::peek).transpose()?;
-    let before = grades.all().chain(taken_over.iter().flat_map(Grades::all));
-    let before = before.filter(|done| done.is_exception).map(|done| &done.row.id);
-    let last = plan
+    let taken_over = plan.take_over.as_deref().map(journal::read_grades).transpose()?;
+    let earlier_entries = grades.rows().chain(taken_over.iter().flat_map(RecordedGrades::rows));
+    let exception_ids =
+        earlier_entries.filter(|entry| entry.is_exception).map(|entry| &entry.row.id);
+    let previous_ids = plan
         .summary
         .as_ref()
         .map(|class| class.submissions.iter().map(|row| &*row.id).collect::<names::Ids<'_>>());
-    // Whoever left and has come back has had no row in between.
-    let had_row = |id: &str| last.as_ref().is_none_or(|last| last.cover(id));
-    let is_needed =
-        |id: &&String| had_row(id) && !left.cover(id) && (today.cover(id) || exceptions.is_empty());
-    let before: BTreeSet<String> = before.filter(is_needed).cloned().collect();
-    exceptions::check_kept(&exceptions, &Vec::from_iter(before))?;
+    // Require an earlier exception only if the student had a row in the previous summary. A student
+    // who left the class and returned had no row in between.
+    let had_row =
+        |id: &str| previous_ids.as_ref().is_none_or(|previous_ids| previous_ids.cover(id));
+    let is_needed = |id: &&String| {
+        had_row(id) && !leaver_ids.cover(id) && (current_ids.cover(id) || exceptions.is_empty())
+    };
+    let required_ids: BTreeSet<String> = exception_ids.filter(is_needed).cloned().collect();
+    exceptions::check_kept(&exceptions, &Vec::from_iter(required_ids))?;
     Ok(exceptions)
 }

@@ -1,4 +1,4 @@
-//! The lines that are shown while a class is graded.
+//! Formats the progress lines that are printed while a class is graded.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,31 +8,32 @@ use reports::units::{duration, plural};
 
 use crate::session::event::{Event, Reporter};
 
-/// How far each submission is that is being graded, in words, by its id.
+/// The progress text of each submission that is currently being graded, keyed by submission ID.
 #[derive(Debug, Default)]
-pub(crate) struct UnderWay(Mutex<BTreeMap<String, String>>);
+pub(crate) struct ActiveSubmissions(Mutex<BTreeMap<String, String>>);
 
-/// Keeps one submission's words up to date, until it is dropped.
-pub(crate) struct Tracker<'a> {
-    all: &'a UnderWay,
+/// Updates the progress text of one submission, and removes the text on drop.
+pub(crate) struct ProgressTracker<'a> {
+    submissions: &'a ActiveSubmissions,
     id: &'a str,
-    /// Runs that have ended, and runs that are planned.
-    runs: (u64, u64),
+    /// The number of finished runs and the number of planned runs.
+    run_counts: (u64, u64),
 }
 
-impl UnderWay {
+impl ActiveSubmissions {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds the submission `id`.
-    pub(crate) fn track<'a>(&'a self, id: &'a str) -> Tracker<'a> {
+    /// Starts tracking the progress of the submission `id`.
+    pub(crate) fn track<'a>(&'a self, id: &'a str) -> ProgressTracker<'a> {
         self.lock().insert(id.to_owned(), "building".to_owned());
-        Tracker { all: self, id, runs: (0, 0) }
+        ProgressTracker { submissions: self, id, run_counts: (0, 0) }
     }
 
-    /// "ann: 12 of 60 runs; bob: building".
-    pub(crate) fn line(&self) -> String {
+    /// Returns the progress of all active submissions in one line, such as "ann: 12 of 60 runs;
+    /// bob: building".
+    pub(crate) fn status_line(&self) -> String {
         self.lock()
             .iter()
             .map(|(id, stage)| format!("{id}: {stage}"))
@@ -41,27 +42,30 @@ impl UnderWay {
     }
 }
 
-impl Reporter for Tracker<'_> {
-    fn see(&mut self, event: &Event<'_>) {
+impl Reporter for ProgressTracker<'_> {
+    fn on_event(&mut self, event: &Event<'_>) {
         match event {
-            Event::Started(session) => self.runs.1 = session.all_planned(),
-            Event::RunFinished { .. } => self.runs.0 += 1,
+            Event::Started(session) => self.run_counts.1 = session.total_planned_runs(),
+            Event::RunFinished { .. } => self.run_counts.0 += 1,
             Event::Confirming { .. } => {}
             Event::RunStarted { .. } | Event::TestDecided { .. } | Event::Ended => return,
         }
-        let runs = || format!("{} of {}", self.runs.0, plural(self.runs.1, "run"));
-        self.all.lock().insert(self.id.to_owned(), event.confirming().unwrap_or_else(runs));
+        let runs = || format!("{} of {}", self.run_counts.0, plural(self.run_counts.1, "run"));
+        self.submissions
+            .lock()
+            .insert(self.id.to_owned(), event.confirming_message().unwrap_or_else(runs));
     }
 }
 
-impl Drop for Tracker<'_> {
+impl Drop for ProgressTracker<'_> {
     fn drop(&mut self) {
-        self.all.lock().remove(self.id);
+        self.submissions.lock().remove(self.id);
     }
 }
 
-/// "ann: 12 of 20 points; 8 pass, 1 flaky, 3 fail (4.2 s)".
-pub(crate) fn line(row: &Row) -> String {
+/// Formats the result of a graded `row` in one line, such as "ann: 12 of 20 points; 8 pass, 1
+/// flaky, 3 fail (4.2 s)".
+pub(crate) fn result_line(row: &Row) -> String {
     let Row { id, score, tests, wall_s, .. } = row;
     let provisional = if row.status == Status::Review { ", under review" } else { "" };
     let points = format!("{} of {} points{provisional}", score.points, score.of);

@@ -1,10 +1,11 @@
-//! Writes each row that has a grade: its reports, and then its line in the journal.
+//! Writes each summary row that has a grade. The reports of a row are written first, and then its
+//! journal entry.
 
 use std::fs;
 
 use grader_intake::files::reports_of;
 use grader_intake::member::Member;
-use grader_intake::roster::ABSENT;
+use grader_intake::roster::NO_UPLOAD_MESSAGE;
 use grader_ledger::grade::{Counted, Grade, other_report};
 use grader_ledger::hand_in::Source;
 use grader_ledger::penalty::{Adjustment, Deadline, When};
@@ -15,24 +16,25 @@ use crate::class::DecidedClass;
 use crate::exit::Result;
 use crate::files::folder_name;
 use crate::folders::ReportFolders;
-use crate::journal::{Done, Grades, Journal};
-use crate::places::Places;
+use crate::journal::{Journal, JournalEntry, RecordedGrades};
+use crate::redaction::PathRedactor;
 use crate::results;
 use crate::writer::ReportWriter;
 
-/// Where rows are written.
+/// Writes the reports and journal entries for the graded rows of a class.
 #[derive(Clone, Copy)]
 pub(crate) struct Publisher<'a> {
     pub(crate) class: &'a DecidedClass,
     pub(crate) folders: &'a ReportFolders,
-    pub(crate) places: &'a Places,
+    pub(crate) redactor: &'a PathRedactor,
 }
 
-/// Whether `done` is the row of `grade` with the work that counts now.
-pub(crate) fn shows(done: &Done, grade: &Grade) -> bool {
+/// Returns whether `grade` has points and `entry` refers to the submission that `grade` is based
+/// on.
+pub(crate) fn is_entry_for_grade(entry: &JournalEntry, grade: &Grade) -> bool {
     let is_same = match grade.package() {
-        Some(counted) => done.digest == counted.work.digest,
-        None => !done.has_work(),
+        Some(counted) => entry.digest == counted.work.digest,
+        None => !entry.has_work(),
     };
     is_same && grade.points.is_some()
 }
@@ -44,153 +46,176 @@ impl<'a> Publisher<'a> {
             marking: &plan.marking,
             html: plan.html,
             folders: self.folders,
-            of: policy.full_score,
+            full_score: policy.full_score,
             adjustment,
             is_provisional: grade.questions.iter().any(|question| !question.is_tentative),
             overrules_real_clock: grade
                 .package()
                 .is_some_and(|counted| counted.overrules_real_clock),
             time_zone: plan.time_zone(),
-            places: self.places,
+            redactor: self.redactor,
         }
     }
 
-    /// Writes the row of `grade`, which has points, unless it is written already. `fresh` is a
-    /// result that the journal lacks. Returns whether it wrote anything.
+    /// Writes the reports and the journal entry for `grade`, unless they are already up to date.
+    /// `grade` must have points. `new_result` is a test result that is not in the journal yet.
+    /// Returns whether anything was written.
     pub(crate) fn publish(
         &self,
         grade: &'a Grade,
-        fresh: Option<&Done>,
+        new_result: Option<&JournalEntry>,
         journal: &mut Journal,
     ) -> Result<bool> {
         let out = self.folders.folder();
         let grades = &journal.grades;
-        let Some(result) = self.result(grade, fresh, grades).filter(Done::can_be_rescored) else {
+        let Some(result) =
+            self.result_entry(grade, new_result, grades).filter(JournalEntry::can_be_rescored)
+        else {
             return Ok(false);
         };
-        let before = grades.get(&grade.row);
-        let mut done = Done { is_other: false, ..result.clone() };
-        self.describe(&mut done, grade, before)?;
+        let old_entry = grades.get(&grade.row);
+        let mut entry = JournalEntry { is_other: false, ..result.clone() };
+        self.fill_row_metadata(&mut entry, grade, old_entry)?;
         let writer = self.writer(grade, &grade.adjustment);
-        let shelf = results::shelf_of(out, &done);
-        let before = match before {
-            Some(before) if before.is_same_result(&done) && !shelf.is_dir() => {
-                if writer.is_current(&done, &before.marked) {
+        let result_folder = results::storage_folder_for(out, &entry);
+        let old_entry = match old_entry {
+            Some(old_entry) if old_entry.is_same_result(&entry) && !result_folder.is_dir() => {
+                if writer.is_current(&entry, &old_entry.marked) {
                     return Ok(false);
                 }
-                before
+                old_entry
             }
             _ => {
                 let from = results::locate(out, grades, &result).filter(|_| grade.has_package());
-                shelve(&grade.row, grades, self.folders)?;
-                from.map_or(Ok(()), |from| results::copy(&from, &self.folders.of(&grade.row)))?;
+                archive_and_clear(&grade.row, grades, self.folders)?;
+                from.map_or(Ok(()), |from| {
+                    results::copy(&from, &self.folders.submission_folder(&grade.row))
+                })?;
                 &result
             }
         };
-        writer.print(&mut done, &before.row.path)?;
-        journal.add(done)?;
-        let _ = fs::remove_dir_all(shelf);
+        writer.rescore_and_write(&mut entry, &old_entry.row.path)?;
+        journal.add(entry)?;
+        let _ = fs::remove_dir_all(result_folder);
         Ok(true)
     }
 
-    /// The result of the work that counts for `grade`, or a line that says why there is no work.
-    fn result(&self, grade: &Grade, fresh: Option<&Done>, grades: &Grades) -> Option<Done> {
+    /// Returns the test result of the submission that `grade` is based on, or `None` if that
+    /// submission has no result yet. If there is no submission, returns an entry that gives the
+    /// reason.
+    fn result_entry(
+        &self,
+        grade: &Grade,
+        new_result: Option<&JournalEntry>,
+        grades: &RecordedGrades,
+    ) -> Option<JournalEntry> {
         let Some(counted) = grade.package() else {
-            let why = grade.counted.as_ref().and_then(|counted| counted.work.why_missing());
+            let reason = grade.counted.as_ref().and_then(|counted| counted.work.why_missing());
             let row = Row { status: Status::NoSubmission, ..Row::new(&grade.row) };
-            return Some(Done {
-                cause: Some(why.unwrap_or(ABSENT).to_owned()),
-                ..Done::new("", "", row)
+            return Some(JournalEntry {
+                cause: Some(reason.unwrap_or(NO_UPLOAD_MESSAGE).to_owned()),
+                ..JournalEntry::new("", "", row)
             });
         };
         let digest = &counted.work.digest;
         let student = &self.class.policy.students[grade.student];
-        let (account, _) = self.class.books.ledger.result(student, digest)?;
-        let fresh = fresh
-            .filter(|fresh| fresh.digest == *digest && fresh.account.as_ref() == Some(account));
-        fresh.or_else(|| grades.result(account, digest)).cloned()
+        let (account, _) = self.class.state.ledger.result(student, digest)?;
+        let new_result = new_result.filter(|new_result| {
+            new_result.digest == *digest && new_result.account.as_ref() == Some(account)
+        });
+        new_result.or_else(|| grades.result(account, digest)).cloned()
     }
 
-    /// Writes into `done` all that is known about the row of `grade` besides its runs.
-    fn describe(&self, done: &mut Done, grade: &Grade, before: Option<&Done>) -> Result<()> {
+    /// Fills `entry` with the row's data that does not come from test runs, such as the student's
+    /// name and the submission time.
+    fn fill_row_metadata(
+        &self,
+        entry: &mut JournalEntry,
+        grade: &Grade,
+        old_entry: Option<&JournalEntry>,
+    ) -> Result<()> {
         let DecidedClass { roster, policy, recorder, .. } = self.class;
         let member = &roster.members[grade.student];
         let student = &policy.students[grade.student];
         let mut exceptions = student.exceptions_by_folder.values().chain([&student.exception]);
-        done.is_exception = exceptions.any(|exception| *exception != Exception::default());
+        entry.is_exception = exceptions.any(|exception| *exception != Exception::default());
         let counted = grade.counted.as_deref();
-        done.row = Row {
+        entry.row = Row {
             id: grade.row.clone(),
             name: member.name.clone(),
             columns: member.columns.clone(),
-            reports: before
-                .map_or_else(|| reports_of(&grade.row), |before| before.row.reports.clone()),
-            handed_in: handed_in(member, counted, before),
+            reports: old_entry
+                .map_or_else(|| reports_of(&grade.row), |old_entry| old_entry.row.reports.clone()),
+            handed_in: submission_metadata(member, counted, old_entry),
             grace: grade.grace,
             path: match counted {
-                Some(counted) => self.path(counted)?,
+                Some(counted) => self.submission_path(counted)?,
                 None => {
                     recorder.folder.join(folder_name(&member.id)).to_string_lossy().into_owned()
                 }
             },
-            ..done.row.clone()
+            ..entry.row.clone()
         };
         Ok(())
     }
 
-    /// The folder of the `counted` work. An upload that has gone is restored from its copy.
-    fn path(&self, counted: &Counted) -> Result<String> {
-        let hand_in = self.class.books.ledger.hand_in(&counted.hand_in);
-        let is_gone = hand_in
-            .is_some_and(|one| !one.is_present && !matches!(one.source, Source::Commit { .. }));
+    /// Returns the path of the folder with the graded submission `counted`. If the upload is
+    /// missing from the download, restores it from its stored copy first.
+    fn submission_path(&self, counted: &Counted) -> Result<String> {
+        let hand_in = self.class.state.ledger.hand_in(&counted.hand_in);
+        let is_gone = hand_in.is_some_and(|hand_in| {
+            !hand_in.is_present && !matches!(hand_in.source, Source::Commit { .. })
+        });
         Ok(match counted.work.copy.as_ref().filter(|_| is_gone) {
             Some(copy) => self.class.recorder.copies.restore(copy)?.to_string_lossy().into_owned(),
             None => counted.work.path.clone(),
         })
     }
 
-    /// Gives the row of `grade`, whose new work has no result yet, the points and the hidden tests
-    /// that the settings say now for its earlier work. Returns whether it wrote anything.
+    /// Applies the current points and hidden tests to the previous result of a row whose new
+    /// submission has not been tested yet. Returns whether anything was written.
     pub(crate) fn rescore_outdated(&self, grade: &Grade, journal: &mut Journal) -> Result<bool> {
-        let Some(mut done) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
+        let Some(mut entry) = journal.grades.get(&grade.row).cloned() else { return Ok(false) };
         let exception = &self.class.policy.students[grade.student].exception;
-        let grace_left = done.row.grace.map_or(0, |days| days.used);
+        let grace_left = entry.row.grace.map_or(0, |days| days.used);
         let deadline = Deadline { late: self.class.policy.late.as_ref(), due: None, grace_left };
-        let when = done.row.days_late.map_or(When::Unknown, When::DaysLate);
+        let when = entry.row.days_late.map_or(When::Unknown, When::DaysLate);
         let adjustment = Adjustment::new(&deadline, when, exception)
             .explained(deadline.explain(when, ""), exception);
         let publisher: Publisher<'_> = *self;
         let writer = publisher.writer(grade, &adjustment);
-        if done.marked.starts_with(&writer.settings())
-            || !done.can_be_rescored()
-            || !done.has_work()
-            || done.is_doubtful()
+        if entry.marked.starts_with(&writer.settings_hash())
+            || !entry.can_be_rescored()
+            || !entry.has_work()
+            || entry.is_unverified_zero()
         {
             return Ok(false);
         }
-        let path = done.row.path.clone();
-        writer.print(&mut done, &path)?;
-        journal.add(done).map(|()| true)
+        let path = entry.row.path.clone();
+        writer.rescore_and_write(&mut entry, &path)?;
+        journal.add(entry).map(|()| true)
     }
 
-    /// The file of the instructor's report `name` on the row of `grade`, relative to the folder of
-    /// the class's reports. A report on work that does not count is written if it is not there.
-    pub(crate) fn report(
+    /// Returns the path of the instructor's report `name` for the row of `grade`, relative to the
+    /// grades folder. A report for a version that is not used for the grade is written on demand.
+    /// Returns `None` if there is no result for such a report.
+    pub(crate) fn report_path(
         &self,
         grade: &'a Grade,
         name: &str,
-        grades: &Grades,
+        grades: &RecordedGrades,
     ) -> Result<Option<String>> {
         let folder = reports_of(&grade.row);
-        let counted = grade.package().map(|counted| other_report(&counted.work.digest));
-        if name == "report" || counted.as_deref() == Some(name) {
+        let counted_name =
+            grade.package().map(|counted_name| other_report(&counted_name.work.digest));
+        if name == "report" || counted_name.as_deref() == Some(name) {
             return Ok(Some(format!("{folder}/report.txt")));
         }
         let writer = self.writer(grade, &grade.adjustment);
-        let file = writer.other_file(&grade.row, name);
+        let file = writer.other_version_file(&grade.row, name);
         if !self.folders.file(&grade.row, &file).is_file() {
             let accounts =
-                self.class.books.ledger.accounts_of(&self.class.policy.students[grade.student]);
+                self.class.state.ledger.accounts_of(&self.class.policy.students[grade.student]);
             let mut results = accounts.flat_map(|(name, account)| {
                 account.results.keys().map(move |digest| (name, digest))
             });
@@ -198,44 +223,61 @@ impl<'a> Publisher<'a> {
             let other = other.and_then(|(account, digest)| grades.result(account, digest));
             let from =
                 other.and_then(|other| results::locate(self.folders.folder(), grades, other));
-            let (Some(other), Some(from), Some(own)) = (other, from, grades.get(&grade.row)) else {
+            let (Some(other), Some(from), Some(row_entry)) = (other, from, grades.get(&grade.row))
+            else {
                 return Ok(None);
             };
-            writer.write_other(&own.row, &file, other, &from)?;
+            writer.write_other_version(&row_entry.row, &file, other, &from)?;
         }
         Ok(Some(format!("{folder}/{file}")))
     }
 }
 
-/// Empties the folder of the row `id`. The reports on its result go to their shelf.
-pub(crate) fn shelve(id: &str, grades: &Grades, folders: &ReportFolders) -> Result<()> {
-    let is_result = |done: &&Done| {
-        let result = done.account.as_ref().and_then(|account| grades.result(account, &done.digest));
-        result.is_some_and(|result| result.is_same_result(done))
+/// Removes the report folder of the row `id`. If the row's test result is still valid, first copies
+/// the reports to that result's storage folder.
+pub(crate) fn archive_and_clear(
+    id: &str,
+    grades: &RecordedGrades,
+    folders: &ReportFolders,
+) -> Result<()> {
+    let is_result = |entry: &&JournalEntry| {
+        let result =
+            entry.account.as_ref().and_then(|account| grades.result(account, &entry.digest));
+        result.is_some_and(|result| result.is_same_result(entry))
     };
-    if let Some(done) = grades.get(id).filter(is_result) {
-        let shelf = results::shelf_of(folders.folder(), done);
-        if !shelf.is_dir() {
-            results::copy(&folders.of(id), &shelf)?;
+    if let Some(entry) = grades.get(id).filter(is_result) {
+        let result_folder = results::storage_folder_for(folders.folder(), entry);
+        if !result_folder.is_dir() {
+            results::copy(&folders.submission_folder(id), &result_folder)?;
         }
     }
     folders.clear(id)
 }
 
-/// The facts about the `counted` hand-in, with the names that the platform has for `member`.
-fn handed_in(member: &Member, counted: Option<&Counted>, before: Option<&Done>) -> HandedIn {
+/// Returns the metadata of the graded submission `counted`, combined with the user name and email
+/// address that the platform has for `member`.
+fn submission_metadata(
+    member: &Member,
+    counted: Option<&Counted>,
+    old_entry: Option<&JournalEntry>,
+) -> HandedIn {
     let mut facts = counted.map(|counted| counted.handed_in.clone()).unwrap_or_default();
-    let today = &member.handed_in;
-    let known = before
-        .map(|done| &done.row.handed_in)
-        .filter(|_| member.places.is_empty() && counted.is_some());
-    let HandedIn { user, email, .. } = known.unwrap_or(today).clone();
+    let current = &member.handed_in;
+    let recorded = old_entry
+        .map(|entry| &entry.row.handed_in)
+        .filter(|_| member.upload_paths.is_empty() && counted.is_some());
+    let HandedIn { user, email, .. } = recorded.unwrap_or(current).clone();
     facts.notes.extend(
-        today.notes.iter().filter(|note| !facts.notes.contains(note)).cloned().collect::<Vec<_>>(),
+        current
+            .notes
+            .iter()
+            .filter(|note| !facts.notes.contains(note))
+            .cloned()
+            .collect::<Vec<_>>(),
     );
     HandedIn {
-        platform: today.platform.or(facts.platform),
-        origin: today.origin.clone(),
+        platform: current.platform.or(facts.platform),
+        origin: current.origin.clone(),
         user,
         email,
         ..facts

@@ -1,4 +1,4 @@
-//! Reads uploads, commits and repairs, and records each as a hand-in in the ledger.
+//! Reads uploads, commits and repairs, and records each of them as a `HandIn` in the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use grader_intake::git::history;
 use grader_intake::git::repository::Repository;
 use grader_intake::names;
 use grader_intake::package::finder::{Finder as _, Found};
-use grader_intake::package::reader::{Contents, Reader};
+use grader_intake::package::reader::{Reader, UploadContents};
 use grader_intake::roster::{Inbox, UNPACKED};
 use grader_intake::unpack::content;
 use grader_intake::unpack::workspace::Workspace;
@@ -22,38 +22,41 @@ use grader_ledger::ledger::Ledger;
 use reports::class::{HandedIn, Topic};
 use runner::parallel;
 
-use crate::copies::Copies;
+use crate::copies::CopyStore;
 use crate::exit::{Result, SETUP, Stop};
 use crate::intake::finder::Finder;
 
-/// The folder for repairs, in that of the class's reports.
-pub(crate) const REPAIRS: &str = "repairs";
+/// Name of the subfolder of the grades folder that contains the repairs (submissions edited by the
+/// instructor).
+pub(crate) const REPAIRS_FOLDER: &str = "repairs";
 
-/// Accounts that are read before they are recorded.
-const BATCH: usize = 256;
+/// Number of accounts whose uploads are read in parallel before they are added to the ledger.
+const ACCOUNTS_PER_BATCH: usize = 256;
 
-/// All that is needed to read the work of a class.
+/// Reads the submissions of a class and records them in the ledger.
 pub(crate) struct Recorder {
     pub(crate) finder: Finder,
-    /// The folder of the class's reports, canonical.
+    /// Canonical path of the grades folder.
     pub(crate) out: PathBuf,
     pub(crate) workspace: Workspace,
-    pub(crate) copies: Copies,
-    /// The folder that holds the download, canonical.
+    pub(crate) copies: CopyStore,
+    /// Canonical path of the folder that contains the downloaded submissions.
     pub(crate) folder: PathBuf,
-    /// What today's download has in each account.
+    /// The upload of each account in the current download, keyed by account name.
     pub(crate) inboxes: BTreeMap<String, Inbox>,
-    /// Whether the class has a deadline, so that the times of commits and uploads matter.
+    /// Whether the class has a deadline. The times of commits and uploads matter only if it does.
     pub(crate) has_deadline: bool,
-    /// The branch that the course grades, if it names one.
+    /// The git branch that the course grades, if one is configured.
     pub(crate) branch: Option<String>,
-    /// Whether any work is a package in Rust, and whether any is servers in another language.
+    /// Whether any submission that was read so far is a Rust package.
     pub(crate) has_rust: AtomicBool,
+    /// Whether any submission that was read so far is a server program that speaks the JSON lines
+    /// protocol.
     pub(crate) has_servers: AtomicBool,
 }
 
-/// What today's download has in one account.
-struct Arrival {
+/// The submitted versions and the git history that were read from the upload of one account.
+struct InboxContents {
     hand_ins: Vec<HandIn>,
     history: Option<History>,
 }
@@ -64,7 +67,7 @@ impl Recorder {
         Self {
             finder,
             workspace: Workspace::of_class(&out.join(UNPACKED)),
-            copies: Copies::new(&out),
+            copies: CopyStore::new(&out),
             out,
             folder: PathBuf::new(),
             inboxes: BTreeMap::new(),
@@ -75,14 +78,15 @@ impl Recorder {
         }
     }
 
-    /// Records each upload of today's download, and the history of each repository.
+    /// Records each upload of the current download and the history of each git repository in
+    /// `ledger`.
     pub(crate) fn record_download(&self, ledger: &mut Ledger) -> Result<()> {
         let accounts: Vec<&String> = self.inboxes.keys().collect();
-        // In batches, so that a large class is not in memory twice.
-        for batch in accounts.chunks(BATCH) {
-            let arrivals = parallel::map(batch, |account| self.read_inbox(account, ledger));
-            for (account, arrival) in batch.iter().zip(arrivals) {
-                let Arrival { hand_ins, history } = arrival?;
+        // Read the accounts in batches, so that the data of a large class is not in memory twice.
+        for batch in accounts.chunks(ACCOUNTS_PER_BATCH) {
+            let batch_contents = parallel::map(batch, |account| self.read_inbox(account, ledger));
+            for (account, inbox_contents) in batch.iter().zip(batch_contents) {
+                let InboxContents { hand_ins, history } = inbox_contents?;
                 for hand_in in hand_ins {
                     ledger.record(account, hand_in);
                 }
@@ -92,31 +96,32 @@ impl Recorder {
         Ok(())
     }
 
-    /// Reads the commits and the further readings among `needs`, and records them.
-    pub(crate) fn supply(&self, needs: &BTreeSet<&Need>, ledger: &mut Ledger) -> Result<()> {
-        let mut wanted: Vec<(HandInId, Option<HandIn>, &Assumptions)> = Vec::new();
-        let nothing = Assumptions::new();
+    /// Reads the commits and the alternative interpretations of uploads that `needs` requests, and
+    /// records them in `ledger`. Requests for test runs are ignored.
+    pub(crate) fn record_needed(&self, needs: &BTreeSet<&Need>, ledger: &mut Ledger) -> Result<()> {
+        let mut requests: Vec<(HandInId, Option<HandIn>, &Assumptions)> = Vec::new();
+        let no_assumptions = Assumptions::new();
         for need in needs {
             match need {
                 Need::Commit { account, commit, folder, branch } => {
                     let id =
                         HandInId { account: account.clone(), key: format!("{commit} {folder}") };
-                    let is_new = wanted.last().is_none_or(|(last, ..)| *last != id);
+                    let is_new = requests.last().is_none_or(|(last, ..)| *last != id);
                     let commit = ledger.unread_commit(account, commit, folder, branch.clone());
-                    wanted.extend(is_new.then_some((id, Some(commit), &nothing)));
+                    requests.extend(is_new.then_some((id, Some(commit), &no_assumptions)));
                 }
                 Need::Reading { hand_in, assumptions } => {
-                    wanted.push((hand_in.clone(), None, assumptions));
+                    requests.push((hand_in.clone(), None, assumptions));
                 }
                 Need::Run { .. } => {}
             }
         }
-        let readings = parallel::map(&wanted, |(id, commit, assumptions)| {
+        let readings = parallel::map(&requests, |(id, commit, assumptions)| {
             let hand_in =
                 commit.as_ref().or_else(|| ledger.hand_in(id)).expect("it was decided on");
-            self.read(&id.account, hand_in, assumptions, ledger)
+            self.read_hand_in(&id.account, hand_in, assumptions, ledger)
         });
-        for ((id, commit, _), reading) in wanted.into_iter().zip(readings) {
+        for ((id, commit, _), reading) in requests.into_iter().zip(readings) {
             match commit {
                 Some(commit) => {
                     ledger.record(&id.account, HandIn { readings: vec![reading?], ..commit });
@@ -127,8 +132,9 @@ impl Recorder {
         Ok(())
     }
 
-    /// The package with this `digest` in the hand-in `id`, from the download or else from its copy.
-    pub(crate) fn package(
+    /// Returns the package with this `digest` from the upload, commit or repair `id`. If the
+    /// current download does not contain the package, restores it from its stored copy.
+    pub(crate) fn load_package(
         &self,
         ledger: &Ledger,
         id: &HandInId,
@@ -136,13 +142,13 @@ impl Recorder {
         digest: &str,
     ) -> Result<Package> {
         let hand_in = ledger.hand_in(id).expect("it was decided on");
-        let is_it = |package: &Package| self.finder.digest(package) == digest;
-        let packages = |contents: Contents<Package>| {
+        let has_digest = |package: &Package| self.finder.digest(package) == digest;
+        let packages = |contents: UploadContents<Package>| {
             contents.found.into_iter().flat_map(|found| found.package)
         };
         if hand_in.is_present
-            && let Ok(contents) = self.open(&id.account, hand_in, assumptions, ledger)?
-            && let Some(package) = packages(contents).find(is_it)
+            && let Ok(contents) = self.open_hand_in(&id.account, hand_in, assumptions, ledger)?
+            && let Some(package) = packages(contents).find(has_digest)
         {
             return Ok(package);
         }
@@ -156,45 +162,54 @@ impl Recorder {
         })
     }
 
-    fn read_inbox(&self, account: &str, ledger: &Ledger) -> Result<Arrival> {
+    fn read_inbox(&self, account: &str, ledger: &Ledger) -> Result<InboxContents> {
         let inbox = &self.inboxes[account];
         let uploads = inbox.upload.after_each_attempt();
-        let mut arrival = Arrival { hand_ins: Vec::new(), history: None };
+        let mut inbox_contents = InboxContents { hand_ins: Vec::new(), history: None };
         for (attempt, upload) in uploads.iter().enumerate() {
-            let earlier = (attempt + 1 < uploads.len()).then_some(attempt as u64);
-            let contents = self.open_upload(account, upload, earlier, &Assumptions::new())?;
-            // The address for feedback is always taken from the latest download.
+            let earlier_attempt = (attempt + 1 < uploads.len()).then_some(attempt as u64);
+            let contents =
+                self.open_upload(account, upload, earlier_attempt, &Assumptions::new())?;
+            // Do not store `origin` in the ledger, because the address for feedback is always taken
+            // from the latest download.
             let mut handed_in = HandedIn { origin: None, ..upload.handed_in.clone() };
             handed_in.time = contents.attempt.time.or(handed_in.time);
             handed_in.is_late = contents.attempt.is_late.or(handed_in.is_late);
             let name = upload.last_names().join(", ");
             let mut source =
                 Source::Upload { name, attempt: attempt as u64, serial: upload.serial() };
-            let around = |at| contents.repository(upload, at).map(|(repository, _)| repository);
-            let repository = around(0).filter(|first| {
-                (1..contents.found.len()).all(|at| around(at).as_ref() == Some(first))
+            let repository_at =
+                |index| contents.repository(upload, index).map(|(repository, _)| repository);
+            let repository = repository_at(0).filter(|first| {
+                (1..contents.found.len()).all(|index| repository_at(index).as_ref() == Some(first))
             });
             if let Some(folder) = repository {
                 match self.read_history(&folder, ledger) {
                     Ok(history) => {
-                        arrival.history = Some(history);
+                        inbox_contents.history = Some(history);
                         source = Source::WorkingTree;
                     }
-                    Err(error) if self.has_deadline => return Err(without_git(account, &error)),
+                    Err(error) if self.has_deadline => return Err(git_error(account, &error)),
                     Err(_) => handed_in
                         .notes
                         .push("without git, its branches were not looked at".to_owned()),
                 }
             }
-            let names_rows = inbox.root.is_none();
-            let reading =
-                self.reading(account, contents, &Assumptions::new(), names_rows, ledger)?;
-            // Such an upload gets its time from a list, which may be newer than the download.
+            let row_per_package = inbox.root.is_none();
+            let reading = self.build_reading(
+                account,
+                contents,
+                &Assumptions::new(),
+                row_per_package,
+                ledger,
+            )?;
+            // Record the content hash of a platform upload that has no timestamp. Its time comes
+            // from the student list, which may be newer than the download.
             let is_untimed = handed_in.platform.is_some() && handed_in.time.is_none();
             let states =
                 (self.has_deadline && is_untimed).then(|| upload.content()).into_iter().collect();
             let readings = vec![reading];
-            arrival.hand_ins.push(HandIn {
+            inbox_contents.hand_ins.push(HandIn {
                 source,
                 handed_in,
                 states,
@@ -202,25 +217,27 @@ impl Recorder {
                 ..HandIn::default()
             });
         }
-        Ok(arrival)
+        Ok(inbox_contents)
     }
 
     fn read_history(&self, folder: &Path, ledger: &Ledger) -> std::io::Result<History> {
         let name = names::of_path(folder.strip_prefix(&self.folder).unwrap_or(folder));
-        let chosen = ledger.branch_rulings.get(&format!("{name}/")).and_then(|ruling| {
+        let chosen_commit = ledger.branch_rulings.get(&format!("{name}/")).and_then(|ruling| {
             if let Line::Branch { commit, .. } = &ruling.chosen {
                 Some(commit.as_str())
             } else {
                 None
             }
         });
-        let known: Vec<&str> = chosen.into_iter().chain(self.branch.as_deref()).collect();
-        let history = history::read(&Repository::open(folder)?, &known)?;
+        let known_refs: Vec<&str> =
+            chosen_commit.into_iter().chain(self.branch.as_deref()).collect();
+        let history = history::read(&Repository::open(folder)?, &known_refs)?;
         Ok(History { name, path: folder.to_string_lossy().into_owned(), ..history })
     }
 
-    /// The reading of `hand_in`, which today's download has in `account`, under `assumptions`.
-    pub(crate) fn read(
+    /// Reads `hand_in` of `account` from the current download, and returns the packages found in
+    /// it. `assumptions` contains the assumed answers to questions about which files to use.
+    pub(crate) fn read_hand_in(
         &self,
         account: &str,
         hand_in: &HandIn,
@@ -228,20 +245,20 @@ impl Recorder {
         ledger: &Ledger,
     ) -> Result<Reading> {
         let is_upload = matches!(hand_in.source, Source::Upload { .. } | Source::WorkingTree);
-        let names_rows = is_upload && self.inboxes[account].root.is_none();
-        let why = match self.open(account, hand_in, assumptions, ledger)? {
+        let row_per_package = is_upload && self.inboxes[account].root.is_none();
+        let reason = match self.open_hand_in(account, hand_in, assumptions, ledger)? {
             Ok(contents) => {
-                return self.reading(account, contents, assumptions, names_rows, ledger);
+                return self.build_reading(account, contents, assumptions, row_per_package, ledger);
             }
-            Err(why) => why,
+            Err(reason) => reason,
         };
         let commit = hand_in.handed_in.commit.as_deref().unwrap_or_default();
-        let text = format!("Its {why}: can you clone it again, whole and without a filter?");
+        let text = format!("Its {reason}: can you clone it again, whole and without a filter?");
         let doubt = Doubt::new(Topic::Commit, &[account, "gap", short(commit)], &text);
         Ok(Reading {
             works: vec![Work {
                 digest: commit.to_owned(),
-                kind: WorkKind::Missing(why),
+                kind: WorkKind::Missing(reason),
                 ..Work::default()
             }],
             doubts: vec![doubt.or_else(Role::IfBetter).or_accept("let the score stand")],
@@ -249,18 +266,19 @@ impl Recorder {
         })
     }
 
-    /// The contents of `hand_in` under `assumptions`, or why git cannot give its files.
-    fn open(
+    /// Unpacks or checks out `hand_in` under `assumptions`, and returns its contents. The inner
+    /// error is the reason why git cannot provide the files of a commit.
+    fn open_hand_in(
         &self,
         account: &str,
         hand_in: &HandIn,
         assumptions: &Assumptions,
         ledger: &Ledger,
-    ) -> Result<Result<Contents<Package>, String>> {
-        let inside = match &hand_in.source {
+    ) -> Result<Result<UploadContents<Package>, String>> {
+        let subfolder = match &hand_in.source {
             Source::Commit { folder, .. } => folder,
             Source::Repair { name, .. } => {
-                let folder = self.out.join(REPAIRS).join(name);
+                let folder = self.out.join(REPAIRS_FOLDER).join(name);
                 return self
                     .open_folder(&folder, &format!("repair of {name}"), assumptions)
                     .map(Ok);
@@ -272,76 +290,94 @@ impl Recorder {
             }
             Source::Upload { attempt, .. } => {
                 let uploads = self.inboxes[account].upload.after_each_attempt();
-                let earlier = Some(*attempt).filter(|attempt| attempt + 1 < uploads.len() as u64);
+                let earlier_attempt =
+                    Some(*attempt).filter(|attempt| attempt + 1 < uploads.len() as u64);
                 return self
-                    .open_upload(account, &uploads[*attempt as usize], earlier, assumptions)
+                    .open_upload(account, &uploads[*attempt as usize], earlier_attempt, assumptions)
                     .map(Ok);
             }
         };
         let history = ledger.history(account).expect("a commit has a repository");
         let commit = hand_in.handed_in.commit.as_deref().unwrap_or_default();
-        let repository = Repository::open(history.path.as_ref())
-            .map_err(|error| without_git(account, &error))?;
+        let repository =
+            Repository::open(history.path.as_ref()).map_err(|error| git_error(account, &error))?;
         let workspace = self.workspace.part(&history.name);
         let (files, notes) = match repository.check_out(commit, &workspace)? {
             (files, Ok(notes)) => (files, notes),
-            (_, Err(why)) => return Ok(Err(why)),
+            (_, Err(reason)) => return Ok(Err(reason)),
         };
-        let upload =
-            Upload::named(history.name.clone().into(), files.join(inside).components().collect());
+        let upload = Upload::named(
+            history.name.clone().into(),
+            files.join(subfolder).components().collect(),
+        );
         let workspace =
-            workspace.part(&folder_name(&format!("{} {inside}", short(commit)), assumptions));
+            workspace.part(&workspace_name(&format!("{} {subfolder}", short(commit)), assumptions));
         let reader = Reader { finder: &self.finder, assumptions, has_one_row: true };
         let mut contents = reader.read(&upload, &files, &workspace)?;
         contents.notes.splice(0..0, notes);
         Ok(Ok(contents))
     }
 
-    /// Reads `upload`, which is the last attempt in `account` unless it is an `earlier` one.
+    /// Unpacks and reads `upload` of `account`. `earlier_attempt` is the index of the attempt, or
+    /// `None` for the latest attempt.
     fn open_upload(
         &self,
         account: &str,
         upload: &Upload,
-        earlier: Option<u64>,
+        earlier_attempt: Option<u64>,
         assumptions: &Assumptions,
-    ) -> Result<Contents<Package>> {
-        let own_root = self.inboxes[account].root.as_deref();
-        let around = upload.parts.first().and_then(|part| part.path.parent());
-        let name = earlier.map_or_else(
+    ) -> Result<UploadContents<Package>> {
+        let listed_root = self.inboxes[account].root.as_deref();
+        let parent_folder = upload.parts.first().and_then(|part| part.path.parent());
+        let name = earlier_attempt.map_or_else(
             || account.to_owned(),
             |attempt| format!("{account} attempt {}", attempt + 1),
         );
-        let reader = Reader { finder: &self.finder, assumptions, has_one_row: own_root.is_some() };
-        let workspace = self.workspace.part(&folder_name(&name, assumptions));
-        Ok(reader.read(upload, own_root.or(around).unwrap_or(&self.folder), &workspace)?)
+        let reader =
+            Reader { finder: &self.finder, assumptions, has_one_row: listed_root.is_some() };
+        let workspace = self.workspace.part(&workspace_name(&name, assumptions));
+        Ok(reader.read(
+            upload,
+            listed_root.or(parent_folder).unwrap_or(&self.folder),
+            &workspace,
+        )?)
     }
 
-    /// Reads `folder` as an upload, so that single files are laid over the starter in `name`.
+    /// Reads `folder` as if it were an upload. If `folder` contains only loose files, they are
+    /// copied over the starter in the workspace folder `name`.
     fn open_folder(
         &self,
         folder: &Path,
         name: &str,
         assumptions: &Assumptions,
-    ) -> Result<Contents<Package>> {
-        let real = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
-        let upload = Upload::named(folder.file_name().unwrap_or_default().into(), real.clone());
+    ) -> Result<UploadContents<Package>> {
+        let canonical = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+        let upload =
+            Upload::named(folder.file_name().unwrap_or_default().into(), canonical.clone());
         let reader = Reader { finder: &self.finder, assumptions, has_one_row: true };
-        Ok(reader.read(&upload, &real, &self.workspace.part(&folder_name(name, assumptions)))?)
+        Ok(reader.read(
+            &upload,
+            &canonical,
+            &self.workspace.part(&workspace_name(name, assumptions)),
+        )?)
     }
 
-    /// `contents` as the ledger has them. Several packages may each name a row.
-    fn reading(
+    /// Converts `contents` to the `Reading` that the ledger stores. If `row_per_package` is true
+    /// and there are several packages, each package records its folder, which becomes part of its
+    /// row ID.
+    fn build_reading(
         &self,
         account: &str,
-        contents: Contents<Package>,
+        contents: UploadContents<Package>,
         assumptions: &Assumptions,
-        names_rows: bool,
+        row_per_package: bool,
         ledger: &Ledger,
     ) -> Result<Reading> {
         let work = |found: &Found<Package>| {
-            let inside = found.path.strip_prefix(&contents.folder).unwrap_or(&found.path);
-            let folder = (names_rows && contents.found.len() > 1).then(|| names::of_path(inside));
-            Ok(Work { folder, ..self.work(account, found, contents.is_work, ledger)? })
+            let relative_path = found.path.strip_prefix(&contents.folder).unwrap_or(&found.path);
+            let folder = (row_per_package && contents.found.len() > 1)
+                .then(|| names::of_path(relative_path));
+            Ok(Work { folder, ..self.build_work(account, found, contents.is_work, ledger)? })
         };
         let mut works: Vec<Work> = contents.found.iter().map(work).collect::<Result<_>>()?;
         works.shrink_to_fit();
@@ -355,8 +391,9 @@ impl Recorder {
         })
     }
 
-    /// What was `found` as a work, whose files are copied unless `account` has had them before.
-    fn work(
+    /// Converts the package in `found` to a `Work` for the ledger. Stores a copy of the package's
+    /// files, unless `account` already has a copy with the same digest.
+    fn build_work(
         &self,
         account: &str,
         found: &Found<Package>,
@@ -365,14 +402,14 @@ impl Recorder {
     ) -> Result<Work> {
         let package = match &found.package {
             Ok(package) => package,
-            Err(why) => {
+            Err(reason) => {
                 return Ok(Work {
                     digest: if found.path.exists() {
-                        content::of(&found.path)
+                        content::hash(&found.path)
                     } else {
                         String::new()
                     },
-                    kind: WorkKind::Missing(why.0.clone()),
+                    kind: WorkKind::Missing(reason.0.clone()),
                     path: found.path.to_string_lossy().into_owned(),
                     ..Work::default()
                 });
@@ -381,11 +418,11 @@ impl Recorder {
         self.has_rust.fetch_or(package.package().is_some(), Ordering::Relaxed);
         self.has_servers.fetch_or(package.servers().is_some(), Ordering::Relaxed);
         let digest = self.finder.digest(package);
-        let mut known = ledger.hand_ins([account]).flat_map(HandIn::works);
-        let copy = known.find_map(|work| work.copy.clone().filter(|_| work.digest == digest));
+        let mut known_works = ledger.hand_ins([account]).flat_map(HandIn::works);
+        let copy = known_works.find_map(|work| work.copy.clone().filter(|_| work.digest == digest));
         let is_starter = !is_work && self.finder.is_starter(package);
         Ok(Work {
-            copy: Some(copy.map_or_else(|| self.copies.keep(package), Ok)?),
+            copy: Some(copy.map_or_else(|| self.copies.store(package), Ok)?),
             digest,
             kind: if is_starter { WorkKind::Starter } else { WorkKind::Solution },
             path: package.path().to_string_lossy().into_owned(),
@@ -394,15 +431,16 @@ impl Recorder {
     }
 }
 
-/// The name of a folder for `name` that the work under other `assumptions` does not share.
-fn folder_name(name: &str, assumptions: &Assumptions) -> String {
+/// Returns a workspace folder name that combines `name` and `assumptions`, so that different
+/// assumptions use different folders.
+fn workspace_name(name: &str, assumptions: &Assumptions) -> String {
     assumptions
         .iter()
         .fold(name.to_owned(), |name, (doubt, answer)| format!("{name} if {doubt} {answer}"))
 }
 
-fn without_git(account: &str, error: &std::io::Error) -> Stop {
-    let what = format!("cannot read the repository of {account}");
-    let why = format!("{error}; git finds the last commit before the due time; install it");
-    grader_intake::Error::Machine { what, why }.into()
+fn git_error(account: &str, error: &std::io::Error) -> Stop {
+    let description = format!("cannot read the repository of {account}");
+    let reason = format!("{error}; git finds the last commit before the due time; install it");
+    grader_intake::Error::Machine { what: description, why: reason }.into()
 }

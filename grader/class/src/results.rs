@@ -1,7 +1,8 @@
-//! The reports on each result.
+//! Locates and copies the report files of each test result.
 //!
-//! They lie in the folder of a row that shows the result, or else in `OUT/ledger/results`. There
-//! they wait after their runs, and there they go when another result takes their place.
+//! The reports are in the folder of a summary row that displays the result, or otherwise in a
+//! storage folder under `OUT/ledger/results`. New reports are written to the storage folder first.
+//! They are moved back there when the row switches to another result.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -13,34 +14,37 @@ use reports::Report;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
-use crate::folders::LEDGER;
-use crate::journal::{Done, Grades};
+use crate::folders::LEDGER_FOLDER;
+use crate::journal::{JournalEntry, RecordedGrades};
 
-/// The report as a machine reads it, and as a text. Work that was not run has only the text.
-pub(crate) const JSON: &str = "report.json";
-pub(crate) const TEXT: &str = "report.txt";
-pub(crate) const LOGS: &str = "logs";
+/// File name of the machine-readable report. It does not exist for a submission whose tests were
+/// not run.
+pub(crate) const JSON_REPORT: &str = "report.json";
+pub(crate) const TEXT_REPORT: &str = "report.txt";
+pub(crate) const LOGS_FOLDER: &str = "logs";
 
-/// The folder in `out` in which the reports on a result wait.
-pub(crate) fn shelf(out: &Path, account: &str, digest: &str) -> PathBuf {
+/// Returns the storage folder for the reports of a test result, inside the grades folder `out`. The
+/// reports are stored there while no summary row displays the result.
+pub(crate) fn storage_folder(out: &Path, account: &str, digest: &str) -> PathBuf {
     let name = format!("{:016x}", xxh3_64(format!("{account}\0{digest}").as_bytes()));
-    out.join(LEDGER).join("results").join(name)
+    out.join(LEDGER_FOLDER).join("results").join(name)
 }
 
-/// The [`shelf`] of `done`.
-pub(crate) fn shelf_of(out: &Path, done: &Done) -> PathBuf {
-    shelf(out, done.account.as_deref().unwrap_or_default(), &done.digest)
+/// Returns the [`storage_folder`] for the test result in `entry`.
+pub(crate) fn storage_folder_for(out: &Path, entry: &JournalEntry) -> PathBuf {
+    storage_folder(out, entry.account.as_deref().unwrap_or_default(), &entry.digest)
 }
 
-/// The folder with the reports on `done`, in the class with these `grades` in `out`.
-pub(crate) fn locate(out: &Path, grades: &Grades, done: &Done) -> Option<PathBuf> {
-    let rows = grades.get(&done.row.id).into_iter().chain(grades.all());
-    let mut rows = rows.filter(|row| row.is_same_result(done));
-    let of_row = || rows.next().map(|row| out.join(reports_of(&row.row.id)));
-    Some(shelf_of(out, done)).filter(|shelf| shelf.is_dir()).or_else(of_row)
+/// Returns the folder that currently contains the reports for `entry`. This is the storage folder
+/// if it exists, and otherwise the folder of a row with the same result.
+pub(crate) fn locate(out: &Path, grades: &RecordedGrades, entry: &JournalEntry) -> Option<PathBuf> {
+    let rows = grades.get(&entry.row.id).into_iter().chain(grades.rows());
+    let mut rows = rows.filter(|row| row.is_same_result(entry));
+    let row_folder = || rows.next().map(|row| out.join(reports_of(&row.row.id)));
+    Some(storage_folder_for(out, entry)).filter(|folder| folder.is_dir()).or_else(row_folder)
 }
 
-/// Copies the reports on a result from one folder to another.
+/// Copies the reports and logs of a test result from the folder `from` to the folder `to`.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     try_copy(from, to).map_err(|error| {
         let (from, to) = (from.display(), to.display());
@@ -50,27 +54,28 @@ pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
 
 fn try_copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    if from.join(LOGS).is_dir() {
-        fs::create_dir_all(to.join(LOGS))?;
-        for entry in walk::list(&from.join(LOGS), Links::Refused) {
+    if from.join(LOGS_FOLDER).is_dir() {
+        fs::create_dir_all(to.join(LOGS_FOLDER))?;
+        for entry in walk::list(&from.join(LOGS_FOLDER), Links::Refused) {
             let entry = entry?;
             if entry.kind.is_file() {
-                fs::copy(entry.path, to.join(LOGS).join(entry.relative))?;
+                fs::copy(entry.path, to.join(LOGS_FOLDER).join(entry.relative))?;
             }
         }
     }
-    if from.join(TEXT).is_file() {
-        fs::copy(from.join(TEXT), to.join(TEXT))?;
+    if from.join(TEXT_REPORT).is_file() {
+        fs::copy(from.join(TEXT_REPORT), to.join(TEXT_REPORT))?;
     }
-    if let Ok(mut report) = Report::read(&from.join(JSON)) {
-        report.move_logs(&to.join(LOGS));
-        fs::write(to.join(JSON), reports::json::render(&report))?;
+    if let Ok(mut report) = Report::read(&from.join(JSON_REPORT)) {
+        report.move_logs(&to.join(LOGS_FOLDER));
+        fs::write(to.join(JSON_REPORT), reports::json::render(&report))?;
     }
     Ok(())
 }
 
-/// What a compiler said about the work without a report whose text is in `folder`.
-pub(crate) fn details(folder: &Path) -> String {
-    let text = fs::read_to_string(folder.join(TEXT)).unwrap_or_default();
+/// Returns the compiler output from the text report in `folder`, for a submission whose tests were
+/// not run.
+pub(crate) fn read_failure_details(folder: &Path) -> String {
+    let text = fs::read_to_string(folder.join(TEXT_REPORT)).unwrap_or_default();
     text.split_once("\n\n").map_or("", |(_heading, details)| details).to_owned()
 }

@@ -1,5 +1,5 @@
-//! Classes that are read with the grader's own rules for what a submission is. They go through the
-//! released interface of `classroom`, which uses the same readers as the command.
+//! Tests reading a class with the grader's real rules for recognizing a submission. The tests use
+//! the public API of `classroom`, which uses the same readers as the command.
 
 #![allow(deprecated, reason = "the released interface must keep working")]
 
@@ -10,7 +10,7 @@ use std::os::unix::fs::symlink;
 
 use crate::exit::Result;
 use crate::intake::digests::Digests;
-use crate::intake::finder::{Finder, Lab};
+use crate::intake::finder::{Finder, SubmissionKind};
 use crate::intake::starter::Starters;
 use classroom::list::List;
 use classroom::roster::{Intake, Roster};
@@ -20,11 +20,11 @@ use std::path::Path;
 
 type Entry = classroom::entry::Entry<Source>;
 
-/// Where no class lies.
-const NOWHERE: &str = "/nowhere";
-const SUBMISSION: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
+/// A path that does not exist. Tests pass it as the grades folder.
+const NONEXISTENT_PATH: &str = "/nowhere";
+const SUBMISSION_MANIFEST: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
 
-fn class(files: &[(&str, &str)]) -> tempfile::TempDir {
+fn create_class(files: &[(&str, &str)]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     for (file, text) in files {
         let path = folder.path().join(file);
@@ -34,102 +34,117 @@ fn class(files: &[(&str, &str)]) -> tempfile::TempDir {
     folder
 }
 
-fn read(list: Option<&Path>, folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
+fn read_entries(
+    list: Option<&Path>,
+    folder: &Path,
+    out: &Path,
+    lab: &SubmissionKind,
+) -> Result<Vec<Entry>> {
     let finder =
-        Finder { lab: lab.clone(), starters: Starters::default(), digests: Digests::default() };
+        Finder { kind: lab.clone(), starters: Starters::default(), digests: Digests::default() };
     let list = list.map(List::read).transpose()?;
     let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
     let intake = Intake::new(folder, out, finder, calendar, &[]);
     Ok(Roster::read(&intake, list.as_ref())?.entries)
 }
 
-fn of_folder(folder: &Path, out: &Path, lab: &Lab) -> Result<Vec<Entry>> {
-    read(None, folder, out, lab)
+fn read_folder(folder: &Path, out: &Path, lab: &SubmissionKind) -> Result<Vec<Entry>> {
+    read_entries(None, folder, out, lab)
 }
 
-fn of_list(list: &Path, folder: &Path, lab: &Lab) -> Result<Vec<Entry>> {
-    read(Some(list), folder, NOWHERE.as_ref(), lab)
+fn read_with_list(list: &Path, folder: &Path, lab: &SubmissionKind) -> Result<Vec<Entry>> {
+    read_entries(Some(list), folder, NONEXISTENT_PATH.as_ref(), lab)
 }
 
-fn found(folder: &Path) -> Vec<(String, Option<String>)> {
-    let entries = of_folder(folder, NOWHERE.as_ref(), &Lab::Any).expect("a class");
-    entries.into_iter().map(|entry| (entry.id, entry.package.err().map(|why| why.0))).collect()
+fn ids_and_errors(folder: &Path) -> Vec<(String, Option<String>)> {
+    let entries =
+        read_folder(folder, NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any).expect("a class");
+    entries.into_iter().map(|entry| (entry.id, entry.package.err().map(|error| error.0))).collect()
 }
 
 #[test]
 fn every_submission_is_found_and_every_folder_without_one() {
-    let class = class(&[
-        ("ann/Cargo.toml", SUBMISSION),
-        ("ann/target/x/Cargo.toml", SUBMISSION),
-        ("bob smith/lab3/raft/Cargo.toml", SUBMISSION),
+    let class = create_class(&[
+        ("ann/Cargo.toml", SUBMISSION_MANIFEST),
+        ("ann/target/x/Cargo.toml", SUBMISSION_MANIFEST),
+        ("bob smith/lab3/raft/Cargo.toml", SUBMISSION_MANIFEST),
         ("bob smith/lab3/tool/Cargo.toml", "[package]\nname = 'tool'\n"),
         ("cy/notes.txt", ""),
         ("dee/Cargo.toml", "[workspace]\nmembers = ['raft']\n"),
-        ("dee/raft/Cargo.toml", SUBMISSION),
+        ("dee/raft/Cargo.toml", SUBMISSION_MANIFEST),
         ("eve/Cargo.toml", "[workspace]\n"),
-        ("fay/a/Cargo.toml", SUBMISSION),
-        ("fay/b/Cargo.toml", SUBMISSION),
+        ("fay/a/Cargo.toml", SUBMISSION_MANIFEST),
+        ("fay/b/Cargo.toml", SUBMISSION_MANIFEST),
     ]);
-    let found = found(class.path());
-    let ids: Vec<&str> = found.iter().map(|(id, _)| id.as_str()).collect();
+    let entries = ids_and_errors(class.path());
+    let ids: Vec<&str> = entries.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["ann", "bob smith", "cy", "dee", "eve", "fay/a", "fay/b"]);
-    assert!(found[0].1.is_none() && found[1].1.is_none() && found[3].1.is_none());
-    assert!(found[2].1.as_ref().is_some_and(|why| why.contains("it has no code")));
-    assert!(found[4].1.as_ref().is_some_and(|why| why.contains("has no [package]")));
+    assert!(entries[0].1.is_none() && entries[1].1.is_none() && entries[3].1.is_none());
+    assert!(entries[2].1.as_ref().is_some_and(|error| error.contains("it has no code")));
+    assert!(entries[4].1.as_ref().is_some_and(|error| error.contains("has no [package]")));
 }
 
 #[test]
 fn where_only_rust_counts_a_command_for_servers_does_not() {
-    let class = class(&[
-        ("ann/Cargo.toml", SUBMISSION),
+    let class = create_class(&[
+        ("ann/Cargo.toml", SUBMISSION_MANIFEST),
         ("ann/node.toml", "command = 'cheat'"),
         ("bob/node.toml", "command = 'python3 raft.py'"),
     ]);
-    let of = |lab: &Lab| {
-        let entries = of_folder(class.path(), NOWHERE.as_ref(), lab).expect("a class");
-        let package = |entry: &Entry| matches!(entry.package, Ok(Source::Package(_)));
-        entries.iter().map(package).collect::<Vec<_>>()
+    let rust_flags_for = |lab: &SubmissionKind| {
+        let entries = read_folder(class.path(), NONEXISTENT_PATH.as_ref(), lab).expect("a class");
+        let is_package = |entry: &Entry| matches!(entry.package, Ok(Source::Package(_)));
+        entries.iter().map(is_package).collect::<Vec<_>>()
     };
-    assert_eq!(of(&Lab::Rust), [true, false]);
-    assert_eq!(of(&Lab::Any), [false, false]);
+    assert_eq!(rust_flags_for(&SubmissionKind::Rust), [true, false]);
+    assert_eq!(rust_flags_for(&SubmissionKind::Any), [false, false]);
 }
 
 #[test]
 fn odd_names_are_shown_plainly_and_links_out_are_refused() {
-    let elsewhere = class(&[("raft/Cargo.toml", SUBMISSION)]);
-    let class = class(&[("new\nline/Cargo.toml", SUBMISSION), ("real/Cargo.toml", SUBMISSION)]);
-    let odd = class.path().join(OsStr::from_bytes(b"b\xffd"));
-    fs::create_dir(&odd).expect("made");
-    fs::write(odd.join("Cargo.toml"), SUBMISSION).expect("written");
+    let elsewhere = create_class(&[("raft/Cargo.toml", SUBMISSION_MANIFEST)]);
+    let class = create_class(&[
+        ("new\nline/Cargo.toml", SUBMISSION_MANIFEST),
+        ("real/Cargo.toml", SUBMISSION_MANIFEST),
+    ]);
+    let non_utf8_path = class.path().join(OsStr::from_bytes(b"b\xffd"));
+    fs::create_dir(&non_utf8_path).expect("made");
+    fs::write(non_utf8_path.join("Cargo.toml"), SUBMISSION_MANIFEST).expect("written");
     symlink(elsewhere.path().join("raft"), class.path().join("stolen")).expect("linked");
     symlink(class.path().join("real"), class.path().join("twin")).expect("linked");
-    let found = found(class.path());
-    let ids: Vec<&str> = found.iter().map(|(id, _)| id.as_str()).collect();
+    let entries = ids_and_errors(class.path());
+    let ids: Vec<&str> = entries.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["b\\xffd", "new\\nline", "real", "stolen", "twin"]);
-    let out = "is a symbolic link out of the folder of the submissions";
-    assert_eq!(found[3].1.as_deref(), Some(out));
-    assert_eq!(found[4].1, None);
+    let expected_error = "is a symbolic link out of the folder of the submissions";
+    assert_eq!(entries[3].1.as_deref(), Some(expected_error));
+    assert_eq!(entries[4].1, None);
 }
 
 #[test]
 fn whose_link_leads_nowhere_has_a_row() {
-    let class = class(&[("ann/Cargo.toml", SUBMISSION), ("notes.txt", "")]);
+    let class = create_class(&[("ann/Cargo.toml", SUBMISSION_MANIFEST), ("notes.txt", "")]);
     let path = |name: &str| class.path().join(name);
     symlink("/nowhere/bob", path("bob")).expect("linked");
     symlink("notes.txt", path("notes")).expect("linked");
-    let found = found(class.path());
-    let ids: Vec<&str> = found.iter().map(|(id, _)| id.as_str()).collect();
+    let entries = ids_and_errors(class.path());
+    let ids: Vec<&str> = entries.iter().map(|(id, _)| id.as_str()).collect();
     assert_eq!(ids, ["ann", "bob"]);
-    assert!(found[1].1.as_ref().is_some_and(|why| why.contains("No such file")), "{found:?}");
+    assert!(
+        entries[1].1.as_ref().is_some_and(|error| error.contains("No such file")),
+        "{entries:?}"
+    );
 }
 
 #[test]
 fn two_that_print_alike_are_told_apart() {
-    let class = class(&[("b\\xffd/Cargo.toml", SUBMISSION), ("ann/Cargo.toml", SUBMISSION)]);
-    let odd = class.path().join(OsStr::from_bytes(b"b\xffd"));
-    fs::create_dir(&odd).expect("made");
-    fs::write(odd.join("Cargo.toml"), SUBMISSION).expect("written");
-    let ids = || found(class.path()).into_iter().map(|(id, _)| id).collect::<Vec<_>>();
+    let class = create_class(&[
+        ("b\\xffd/Cargo.toml", SUBMISSION_MANIFEST),
+        ("ann/Cargo.toml", SUBMISSION_MANIFEST),
+    ]);
+    let non_utf8_path = class.path().join(OsStr::from_bytes(b"b\xffd"));
+    fs::create_dir(&non_utf8_path).expect("made");
+    fs::write(non_utf8_path.join("Cargo.toml"), SUBMISSION_MANIFEST).expect("written");
+    let ids = || ids_and_errors(class.path()).into_iter().map(|(id, _)| id).collect::<Vec<_>>();
     let first = ids();
     assert_eq!(first[0], "ann");
     assert!(first[1..].iter().all(|id| id.starts_with("b\\xffd #")), "{first:?}");
@@ -140,47 +155,48 @@ fn two_that_print_alike_are_told_apart() {
 #[test]
 #[ignore = "slow"]
 fn nothing_in_a_folder_keeps_a_class_waiting() {
-    let class = class(&[
+    let class = create_class(&[
         ("pipe/x", ""),
         ("endless/x", ""),
         ("sparse/x", ""),
         ("odd/Cargo.toml", "[package]\nname = 'a\0'\n"),
-        ("summary.csv/Cargo.toml", SUBMISSION),
+        ("summary.csv/Cargo.toml", SUBMISSION_MANIFEST),
         ("journal.jsonl/x", ""),
     ]);
-    let manifest = |of: &str| class.path().join(of).join("Cargo.toml");
-    crate::make_pipe(&manifest("pipe"));
+    let manifest = |name: &str| class.path().join(name).join("Cargo.toml");
+    crate::create_fifo(&manifest("pipe"));
     symlink("/dev/zero", manifest("endless")).expect("linked");
     let sparse = fs::File::create(manifest("sparse")).expect("made");
     sparse.set_len(3 << 30).expect("sparse");
-    let found = found(class.path());
-    let why = |of: &str| {
-        let (_, why) = found.iter().find(|(id, _)| id == of).expect(of);
-        why.clone().unwrap_or_default()
+    let entries = ids_and_errors(class.path());
+    let error_of = |name: &str| {
+        let (_, error) = entries.iter().find(|(id, _)| id == name).expect(name);
+        error.clone().unwrap_or_default()
     };
-    for (of, reason) in [
+    for (name, reason) in [
         ("pipe", "its Cargo.toml is not a regular file"),
         ("endless", "its Cargo.toml is a symbolic link; hand in the file itself"),
         ("sparse", "its Cargo.toml is longer than 1 MiB"),
         ("odd", "its Cargo.toml is not valid"),
         ("journal.jsonl", "it has no code"),
     ] {
-        assert!(why(of).contains(reason), "{of}: {}", why(of));
+        assert!(error_of(name).contains(reason), "{name}: {}", error_of(name));
     }
-    assert_eq!(why("summary.csv"), "");
-    assert_eq!(found.len(), 6);
+    assert_eq!(error_of("summary.csv"), "");
+    assert_eq!(entries.len(), 6);
 }
 
 #[test]
 fn a_list_names_its_submissions_and_whose_they_are() {
-    let class = class(&[
-        ("a/Cargo.toml", SUBMISSION),
+    let class = create_class(&[
+        ("a/Cargo.toml", SUBMISSION_MANIFEST),
         ("list.csv", "name,path,email\n\"Ann, A.\",a,ann@x\nBob,b,bob@x\n"),
         ("semicolons.csv", "name;path;email\nAnn, A.;a;ann@x\nBob;b;bob@x\n"),
         ("twice.csv", "path\na\na\n"),
         ("none.csv", "room\na\n"),
     ]);
-    let list = |file: &str| of_list(&class.path().join(file), class.path(), &Lab::Any);
+    let list =
+        |file: &str| read_with_list(&class.path().join(file), class.path(), &SubmissionKind::Any);
     let entries = list("list.csv").expect("a list");
     assert_eq!(entries[0].name.as_deref(), Some("Ann, A."));
     assert_eq!(entries[0].columns["email"], "ann@x");
@@ -194,50 +210,53 @@ fn a_list_names_its_submissions_and_whose_they_are() {
 
 #[test]
 fn who_has_no_id_in_the_list_is_called_like_the_folder() {
-    let class = class(&[("list.csv", "path,id\nann,17\ndee,\n")]);
-    let entries = of_list(&class.path().join("list.csv"), class.path(), &Lab::Any).expect("a list");
+    let class = create_class(&[("list.csv", "path,id\nann,17\ndee,\n")]);
+    let entries =
+        read_with_list(&class.path().join("list.csv"), class.path(), &SubmissionKind::Any)
+            .expect("a list");
     assert_eq!((&*entries[0].id, &*entries[1].id), ("17", "dee"));
 }
 
 #[test]
 fn who_looks_like_another_has_a_name_of_its_own_and_reports_have_none() {
-    let class = class(&[
-        ("ann/Cargo.toml", SUBMISSION),
-        ("ann /Cargo.toml", SUBMISSION),
-        ("a\u{200d}nn/Cargo.toml", SUBMISSION),
-        (".hidden/Cargo.toml", SUBMISSION),
+    let class = create_class(&[
+        ("ann/Cargo.toml", SUBMISSION_MANIFEST),
+        ("ann /Cargo.toml", SUBMISSION_MANIFEST),
+        ("a\u{200d}nn/Cargo.toml", SUBMISSION_MANIFEST),
+        (".hidden/Cargo.toml", SUBMISSION_MANIFEST),
         (".git/config", ""),
         ("grades/reports/ann/report.txt", ""),
     ]);
     let out = class.path().join("grades");
-    let entries = of_folder(class.path(), &out, &Lab::Any).expect("a class");
+    let entries = read_folder(class.path(), &out, &SubmissionKind::Any).expect("a class");
     let ids: Vec<String> = entries.into_iter().map(|entry| entry.id).collect();
     assert_eq!(ids.len(), 4, "{ids:?}");
     assert_eq!(ids.iter().filter(|id| id.contains(" #")).count(), 3, "{ids:?}");
     assert!(ids.contains(&".hidden".to_owned()), "{ids:?}");
-    let inside = of_folder(class.path(), class.path(), &Lab::Any).expect_err("among them");
-    assert!(inside.message.ends_with("name another folder with --out"), "{}", inside.message);
+    let error =
+        read_folder(class.path(), class.path(), &SubmissionKind::Any).expect_err("among them");
+    assert!(error.message.ends_with("name another folder with --out"), "{}", error.message);
 }
 
 #[test]
 fn a_folder_that_is_no_class_is_refused() {
-    let one = class(&[("Cargo.toml", SUBMISSION)]);
+    let submission = create_class(&[("Cargo.toml", SUBMISSION_MANIFEST)]);
     assert!(
-        of_folder(one.path(), NOWHERE.as_ref(), &Lab::Any)
+        read_folder(submission.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
             .expect_err("one")
             .message
             .contains("is a submission itself")
     );
-    let empty = class(&[]);
+    let empty = create_class(&[]);
     assert!(
-        of_folder(empty.path(), NOWHERE.as_ref(), &Lab::Any)
+        read_folder(empty.path(), NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
             .expect_err("empty")
             .message
             .contains("there are no submissions in")
     );
-    let gone = empty.path().join("gone");
+    let missing_path = empty.path().join("gone");
     assert!(
-        of_folder(&gone, NOWHERE.as_ref(), &Lab::Any)
+        read_folder(&missing_path, NONEXISTENT_PATH.as_ref(), &SubmissionKind::Any)
             .expect_err("gone")
             .message
             .contains("cannot read the class")

@@ -1,4 +1,5 @@
-//! Turns the instructor's answers into rulings on the doubts that a decision has raised.
+//! Applies the instructor's answers to the uncertain facts (`Doubt`) that came up when the grades
+//! were computed. An applied answer is stored in the ledger as a ruling.
 
 use grader_intake::answers::Answers;
 use grader_ledger::decide::Decision;
@@ -9,9 +10,12 @@ use grader_ledger::policy::Policy;
 
 use crate::upgrade;
 
-/// Records the answers to the doubts of `decision` in `ledger`, and returns whether any is new. A
-/// new ruling may remove the later doubts of its row, so those wait for the next decision.
-pub(crate) fn record(
+/// Records the instructor's `answers` to the doubts of `decision` in `ledger`. Returns whether any
+/// answer was new.
+///
+/// At most one new answer is recorded per row, because it may remove the row's later doubts. The
+/// remaining doubts are handled after the grades are recomputed.
+pub(crate) fn record_answers(
     decision: &Decision,
     policy: &Policy,
     answers: &Answers,
@@ -20,15 +24,15 @@ pub(crate) fn record(
     let mut has_changed = false;
     for grade in decision.grades.iter().filter(|_| answers.has_any()) {
         for doubt in &grade.doubts {
-            let shown_as = shown_as(decision, grade, doubt);
+            let question_id = question_id_for(decision, grade, doubt);
             let is_new = match &doubt.branches {
                 Some(offer) => {
-                    let former =
+                    let legacy_answer =
                         || upgrade::former_branch_answer(grade, offer, policy, answers, ledger);
-                    let chosen = chosen_line(doubt, offer, shown_as, answers, former);
+                    let chosen = chosen_line(doubt, offer, question_id, answers, legacy_answer);
                     chosen.is_some_and(|chosen| record_line(doubt, offer, chosen, answers, ledger))
                 }
-                None => answers.ruling(doubt, shown_as).is_some_and(|choice| {
+                None => answers.ruling(doubt, question_id).is_some_and(|choice| {
                     ledger.rulings.insert(doubt.id.clone(), choice.clone()) != Some(choice)
                 }),
             };
@@ -41,41 +45,47 @@ pub(crate) fn record(
     has_changed
 }
 
-/// The id of the open question that stands for `doubt`.
-fn shown_as<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> Option<&'a str> {
-    let stands_for_it = |id: &&String| {
+/// Returns the ID of the open question of `grade` that covers `doubt`, or `None` if there is no
+/// such question.
+fn question_id_for<'a>(decision: &Decision, grade: &'a Grade, doubt: &Doubt) -> Option<&'a str> {
+    let covers_doubt = |id: &&String| {
         **id == doubt.id || decision.shared.get(*id).is_some_and(|parts| parts.contains(&doubt.id))
     };
-    grade.questions.iter().map(|question| &question.id).find(stands_for_it).map(String::as_str)
+    grade.questions.iter().map(|question| &question.id).find(covers_doubt).map(String::as_str)
 }
 
-/// An answer about branches, with the line that it names.
+/// The instructor's answer to a question about git branches, and the `Line` (branch, checked-out
+/// commit or working tree) that the answer selects.
 type ChosenLine = (String, Line);
 
-/// The line that an answer of this call chooses among those of `offer`, or else the `former` one.
+/// Returns the branch in `offer` that the instructor's answer selects. If there is no such answer,
+/// falls back to `legacy_answer`, which looks up an answer to a question of version 1.1.
 fn chosen_line(
     doubt: &Doubt,
     offer: &BranchOffer,
-    shown_as: Option<&str>,
+    question_id: Option<&str>,
     answers: &Answers,
-    former: impl FnOnce() -> Option<ChosenLine>,
+    legacy_answer: impl FnOnce() -> Option<ChosenLine>,
 ) -> Option<ChosenLine> {
     let line = |answer: &str| offer.lines.get(doubt.position(answer)?).cloned();
-    // The question that led to the stored ruling can be answered again. When it was asked, to
-    // accept meant the branch that is checked out.
-    if let Some((id, stored, _)) = answers.decision(&offer.ruling.repository)
-        && let Some(typed) = answers.typed(id).filter(|typed| *typed != stored)
+    // The instructor may change the answer to the question that produced the stored ruling. When
+    // that question was asked, `accept` meant the checked-out branch.
+    if let Some((id, stored_answer, _)) = answers.decision(&offer.ruling.repository)
+        && let Some(new_answer) =
+            answers.typed(id).filter(|new_answer| *new_answer != stored_answer)
     {
-        let line = if typed == ACCEPT { Some(Line::Head) } else { line(typed) };
-        return Some((typed.to_owned(), line?));
+        let line = if new_answer == ACCEPT { Some(Line::Head) } else { line(new_answer) };
+        return Some((new_answer.to_owned(), line?));
     }
     let is_ruled =
         answers.decision(&offer.ruling.repository).is_some_and(|(id, ..)| id == doubt.id);
-    let answer = (!doubt.is_silent && !is_ruled).then(|| answers.ruling(doubt, shown_as)).flatten();
-    answer.and_then(|answer| Some((answer.clone(), line(&answer)?))).or_else(former)
+    let answer =
+        (!doubt.is_silent && !is_ruled).then(|| answers.ruling(doubt, question_id)).flatten();
+    answer.and_then(|answer| Some((answer.clone(), line(&answer)?))).or_else(legacy_answer)
 }
 
-/// Records the ruling for a `chosen` line, and returns whether it is new.
+/// Records the `chosen` branch in `answers` and `ledger`. Returns `false` if the same choice was
+/// already recorded.
 fn record_line(
     doubt: &Doubt,
     offer: &BranchOffer,
@@ -84,9 +94,9 @@ fn record_line(
     ledger: &mut Ledger,
 ) -> bool {
     let (answer, line) = chosen;
-    let known = ledger.branch_rulings.get(&offer.ruling.repository);
+    let stored_ruling = ledger.branch_rulings.get(&offer.ruling.repository);
     let ruling = BranchRuling { chosen: line, ..offer.ruling.clone() };
-    if known == Some(&ruling) {
+    if stored_ruling == Some(&ruling) {
         return false;
     }
     answers.decide(&doubt.question(), &answer, ruling.clone());

@@ -1,4 +1,5 @@
-//! Runs the work that a decision needs, until it needs no more.
+//! Tests the submissions whose results are still needed for the grades, and repeats until no result
+//! is missing.
 
 use std::collections::BTreeSet;
 
@@ -7,33 +8,34 @@ use grader_ledger::hand_in::{Assumptions, HandInId};
 use reports::units::plural;
 use runner::parallel;
 
-use crate::choice::Choice;
 use crate::class::{DecidedClass, record_result};
 use crate::examiner::Examiner;
 use crate::exit::{CLASS_UNFINISHED, Result, WRITE_FAILED};
 use crate::folders::ReportFolders;
-use crate::grade::{Job, WorkGrader};
-use crate::journal::{Done, Journal};
-use crate::places::Places;
-use crate::progress::{self, UnderWay};
+use crate::grade::{Job, SubmissionGrader};
+use crate::journal::{Journal, JournalEntry};
+use crate::progress::{self, ActiveSubmissions};
 use crate::publish::Publisher;
+use crate::redaction::PathRedactor;
+use crate::selection::RowSelection;
 use crate::terminal::{self, Progress, ProgressMode};
 use crate::workers::{Message, WorkerPool};
 
-/// All that is needed to run work and to write its rows.
-pub(crate) struct Runs<'a> {
+/// Tests submissions in parallel and writes their summary rows.
+pub(crate) struct JobRunner<'a> {
     pub(crate) examiner: &'a dyn Examiner,
     pub(crate) workers: WorkerPool<'a>,
     pub(crate) folders: &'a ReportFolders,
-    pub(crate) places: &'a Places,
+    pub(crate) redactor: &'a PathRedactor,
     pub(crate) progress: ProgressMode,
-    pub(crate) choice: &'a Choice,
+    pub(crate) selection: &'a RowSelection,
 }
 
-/// The runs that `grade` needs; if it `is_explained`, also those of all its other hand-ins.
-pub(crate) fn wanted(class: &DecidedClass, grade: &Grade, is_explained: bool) -> Vec<Need> {
+/// Returns the test runs that `grade` still needs. If `is_explained` is true (`--explain`), also
+/// includes the student's other submitted versions that have no result yet.
+pub(crate) fn needed_runs(class: &DecidedClass, grade: &Grade, is_explained: bool) -> Vec<Need> {
     let mut needs = grade.needs.clone();
-    let ledger = &class.books.ledger;
+    let ledger = &class.state.ledger;
     let student = &class.policy.students[grade.student];
     for (name, account) in ledger.accounts_of(student).filter(|_| is_explained) {
         for (key, hand_in) in &account.hand_ins {
@@ -54,55 +56,60 @@ pub(crate) fn wanted(class: &DecidedClass, grade: &Grade, is_explained: bool) ->
     needs
 }
 
-impl Runs<'_> {
-    /// Runs all that the chosen rows need. Returns the exit code of the first problem, if any.
+impl JobRunner<'_> {
+    /// Runs all tests that the selected rows need. Returns the exit code of the first error, or
+    /// `None` if no job failed.
     pub(crate) fn run_all(
         &self,
         class: &mut DecidedClass,
         journal: &mut Journal,
     ) -> Result<Option<u8>> {
         let mut tried = BTreeSet::new();
-        let mut trouble = None;
+        let mut error_code = None;
         while self.workers.interrupt.signal().is_none() {
-            let mut are_own = true;
-            let mut jobs = self.jobs(class, &mut tried, are_own);
+            let mut for_grades = true;
+            let mut jobs = self.pending_jobs(class, &mut tried, for_grades);
             if jobs.is_empty() {
-                are_own = false;
-                jobs = self.jobs(class, &mut tried, are_own);
+                for_grades = false;
+                jobs = self.pending_jobs(class, &mut tried, for_grades);
             }
             if jobs.is_empty() {
                 break;
             }
-            let counter = terminal::counter(if are_own { "graded" } else { "tried" });
-            let shown = Progress::new(self.progress, Some(jobs.len() as u64), &counter);
-            if !are_own {
-                let many = plural(jobs.len() as u64, "other version");
-                shown.line(&format!("grading {many} of students' work, to compare their points"));
+            let counter = terminal::counter(if for_grades { "graded" } else { "tried" });
+            let progress = Progress::new(self.progress, Some(jobs.len() as u64), &counter);
+            if !for_grades {
+                let versions = plural(jobs.len() as u64, "other version");
+                progress.line(&format!(
+                    "grading {versions} of students' work, to compare their points"
+                ));
             }
-            let problem = self.run(&jobs, &shown, class, journal);
-            trouble = trouble.or(problem);
+            let problem = self.run_jobs(&jobs, &progress, class, journal);
+            error_code = error_code.or(problem);
             class.decide_again()?;
         }
-        Ok(trouble)
+        Ok(error_code)
     }
 
-    /// The runs that were not `tried` yet: those that rows need for their `own` grades, or else
-    /// those that say whether a question matters.
-    fn jobs(
+    /// Returns the jobs that are not in `tried` yet, and adds them to `tried`.
+    ///
+    /// If `for_grades` is true, returns the jobs for rows that have no points yet. Otherwise,
+    /// returns the jobs that test other versions, to find out whether a question affects a grade.
+    fn pending_jobs(
         &self,
         class: &DecidedClass,
         tried: &mut BTreeSet<(String, String)>,
-        own: bool,
+        for_grades: bool,
     ) -> Vec<Job> {
         let mut needs = Vec::new();
-        for grade in class
-            .decision
-            .grades
-            .iter()
-            .filter(|grade| self.choice.has(grade) && grade.points.is_none() == own)
+        for grade in
+            class.decision.grades.iter().filter(|grade| {
+                self.selection.includes(grade) && grade.points.is_none() == for_grades
+            })
         {
-            let wanted = wanted(class, grade, self.choice.explained.contains(&grade.row));
-            for need in wanted.into_iter().take(if own { 1 } else { usize::MAX }) {
+            let row_needs =
+                needed_runs(class, grade, self.selection.explain_ids.contains(&grade.row));
+            for need in row_needs.into_iter().take(if for_grades { 1 } else { usize::MAX }) {
                 let Need::Run { hand_in, assumptions, digest } = need else { continue };
                 let team = class.policy.students[grade.student].accounts.iter().min();
                 if tried.insert((team.cloned().unwrap_or_default(), digest.clone())) {
@@ -110,54 +117,58 @@ impl Runs<'_> {
                 }
             }
         }
-        let DecidedClass { recorder, books, roster, .. } = class;
+        let DecidedClass { recorder, state, roster, .. } = class;
         parallel::map(&needs, |(grade, hand_in, assumptions, digest)| Job {
-            row: grade.row.clone(),
-            student: roster.members[grade.student].id.clone(),
+            row_id: grade.row.clone(),
+            student_id: roster.members[grade.student].id.clone(),
             account: hand_in.account.clone(),
             digest: digest.clone(),
-            source: recorder.package(&books.ledger, hand_in, assumptions, digest),
+            source: recorder.load_package(&state.ledger, hand_in, assumptions, digest),
         })
     }
 
-    /// Runs `jobs`. Returns the exit code of the first problem, if there was one.
-    fn run(
+    /// Runs `jobs` in parallel and records their results. Returns the exit code of the first error,
+    /// or `None` if no job failed.
+    fn run_jobs(
         &self,
         jobs: &[Job],
-        shown: &Progress,
+        progress: &Progress,
         class: &mut DecidedClass,
         journal: &mut Journal,
     ) -> Option<u8> {
         let interrupt = self.workers.interrupt;
         let plan = class.plan.clone();
         let out = self.folders.folder();
-        let grader = WorkGrader {
+        let grader = SubmissionGrader {
             plan: &plan,
             out,
             examiner: self.examiner,
             interrupt,
-            under_way: UnderWay::default(),
+            progress: ActiveSubmissions::default(),
         };
-        let mut trouble = None;
-        self.workers.each(
+        let mut error_code = None;
+        self.workers.run_each(
             jobs,
             |job, turn| grader.grade(job, turn),
             |message| match message {
-                Message::Started(job) => shown.message(job.row.clone()),
+                Message::Started(job) => progress.message(job.row_id.clone()),
                 Message::Quiet => {
-                    let line = grader.under_way.line();
+                    let line = grader.progress.status_line();
                     if !line.is_empty() {
-                        shown.heartbeat(|| format!("under way: {line}"));
-                        shown.message(line);
+                        progress.heartbeat(|| format!("under way: {line}"));
+                        progress.message(line);
                     }
                 }
                 Message::Finished(job, outcome) => {
-                    match (*outcome).and_then(|done| self.record(job, done, class, journal)) {
-                        Ok(line) => shown.done(&line),
+                    match (*outcome)
+                        .and_then(|entry| self.record_job_result(job, entry, class, journal))
+                    {
+                        Ok(line) => progress.done(&line),
                         Err(_) if interrupt.signal().is_some() => {}
                         Err(stop) => {
-                            shown.problem(&format!("not graded: {}: {}", job.row, stop.message));
-                            trouble.get_or_insert(if stop.code == WRITE_FAILED {
+                            progress
+                                .problem(&format!("not graded: {}: {}", job.row_id, stop.message));
+                            error_code.get_or_insert(if stop.code == WRITE_FAILED {
                                 WRITE_FAILED
                             } else {
                                 CLASS_UNFINISHED
@@ -167,56 +178,59 @@ impl Runs<'_> {
                 }
             },
         );
-        trouble
+        error_code
     }
 
-    /// Records `done`, the result of `job`, and writes the rows that have their grades by it.
-    /// Returns the line that is shown for it.
-    fn record(
+    /// Records `entry`, the result of `job`, and writes the rows whose grades are based on that
+    /// result. Returns the progress line to print.
+    fn record_job_result(
         &self,
         job: &Job,
-        done: Done,
+        entry: JournalEntry,
         class: &mut DecidedClass,
         journal: &mut Journal,
     ) -> Result<String> {
-        record_result(&mut class.books.ledger, &done);
-        let recorded = self.write(job, done, class, journal);
-        if recorded.is_err() && journal.grades.result(&job.account, &job.digest).is_none() {
-            class.books.ledger.account_mut(&job.account).results.remove(&job.digest);
+        record_result(&mut class.state.ledger, &entry);
+        let write_result = self.write_result_rows(job, entry, class, journal);
+        if write_result.is_err() && journal.grades.result(&job.account, &job.digest).is_none() {
+            class.state.ledger.account_mut(&job.account).results.remove(&job.digest);
         }
-        recorded
+        write_result
     }
 
-    fn write(
+    fn write_result_rows(
         &self,
         job: &Job,
-        done: Done,
+        entry: JournalEntry,
         class: &DecidedClass,
         journal: &mut Journal,
     ) -> Result<String> {
-        let DecidedClass { books, policy, decision, .. } = class;
+        let DecidedClass { state, policy, decision, .. } = class;
         let team = policy.students.places_of(&job.account).iter();
         let grades: Vec<Grade> =
-            team.flat_map(|student| decision.preview(&books.ledger, policy, *student)).collect();
-        let counts = |grade: &&Grade| {
+            team.flat_map(|student| decision.preview(&state.ledger, policy, *student)).collect();
+        let uses_result = |grade: &&Grade| {
             grade.points.is_some()
                 && grade.package().is_some_and(|counted| counted.work.digest == job.digest)
         };
-        let publisher = Publisher { class, folders: self.folders, places: self.places };
+        let publisher = Publisher { class, folders: self.folders, redactor: self.redactor };
         let mut line = None;
-        for grade in grades.iter().filter(counts) {
-            publisher.publish(grade, Some(&done).filter(|_| line.is_none()), journal)?;
-            let Some(written) = journal.grades.get(&grade.row) else { continue };
-            let open = grade.questions.iter().filter(|question| !question.is_tentative).cloned();
+        for grade in grades.iter().filter(uses_result) {
+            publisher.publish(grade, Some(&entry).filter(|_| line.is_none()), journal)?;
+            let Some(row_entry) = journal.grades.get(&grade.row) else { continue };
+            let open_questions =
+                grade.questions.iter().filter(|question| !question.is_tentative).cloned();
             line.get_or_insert_with(|| {
-                progress::line(&written.row.clone().with_questions(open.collect()))
+                progress::result_line(
+                    &row_entry.row.clone().with_questions(open_questions.collect()),
+                )
             });
         }
         if let Some(line) = line {
             return Ok(line);
         }
-        let points = policy.scheme.score(&done.counts).rounded().points;
-        journal.add(Done { is_other: true, ..done })?;
-        Ok(format!("{}, one of its versions: {points} of {} points", job.row, policy.full_score))
+        let points = policy.scheme.score(&entry.counts).rounded().points;
+        journal.add(JournalEntry { is_other: true, ..entry })?;
+        Ok(format!("{}, one of its versions: {points} of {} points", job.row_id, policy.full_score))
     }
 }

@@ -1,4 +1,4 @@
-//! The summary of a class so far, from its decision and its journal.
+//! Builds and writes the summary of a class from its computed grades and its journal.
 
 use std::collections::BTreeSet;
 
@@ -12,116 +12,125 @@ use reports::{Report, html};
 
 use crate::exit::Result;
 use crate::folders::ReportFolders;
-use crate::journal::Grades;
-use crate::naming::{self, NamedRow};
+use crate::journal::RecordedGrades;
 use crate::plan::ClassPlan;
-use crate::publish::{Publisher, shows};
+use crate::publish::{Publisher, is_entry_for_grade};
 use crate::questions;
-use crate::results::JSON;
-use crate::session::about;
+use crate::results::JSON_REPORT;
+use crate::row_lookup::{self, NamedRow};
+use crate::session::metadata;
 use crate::terminal::Screen;
 
-/// Why a row has an old grade.
+/// The reason that is displayed for an outdated grade if the student has submitted again.
 const HANDED_IN_AGAIN: &str = "handed in again since, and not graded again yet";
 
-/// The summary of the class, in the order of the roster. A grade that was given stays until another
-/// one takes its place.
-pub(crate) fn new(publisher: &Publisher<'_>, grades: &Grades) -> Result<Class> {
+/// Builds the summary of the class, with the rows in roster order. An earlier grade stays in the
+/// summary until a new grade replaces it.
+pub(crate) fn build(publisher: &Publisher<'_>, grades: &RecordedGrades) -> Result<Class> {
     let class = publisher.class;
     let mut waiting = 0;
     let mut rows = Vec::new();
     let mut without_row = BTreeSet::new();
     for grade in &class.decision.grades {
-        let done = grades.get(&grade.row).filter(|done| !done.is_doubtful());
-        let is_current = done.is_some_and(|done| shows(done, grade));
+        let entry = grades.get(&grade.row).filter(|entry| !entry.is_unverified_zero());
+        let is_current = entry.is_some_and(|entry| is_entry_for_grade(entry, grade));
         waiting += u64::from(!is_current);
-        let Some(done) = done else {
+        let Some(entry) = entry else {
             without_row.insert(class.roster.members[grade.student].id.as_str());
             continue;
         };
         let counted = grade.package();
         let row = match counted.and_then(|counted| counted.why_gone.as_ref()) {
-            Some(why) if is_current => with_reason(
-                &done.row,
-                &format!("no submission now ({why}); this is the earlier grade"),
+            Some(reason) if is_current => with_reason(
+                &entry.row,
+                &format!("no submission now ({reason}); this is the earlier grade"),
             ),
-            _ if is_current => done.row.clone(),
-            _ if done.has_work()
-                && counted
-                    .is_some_and(|counted| [&counted.work.digest, ""].contains(&&*done.digest)) =>
+            _ if is_current => entry.row.clone(),
+            _ if entry.has_work()
+                && counted.is_some_and(|counted| {
+                    [&counted.work.digest, ""].contains(&&*entry.digest)
+                }) =>
             {
-                Row { is_outdated: true, ..with_reason(&done.row, "to be graded again") }
+                Row { is_outdated: true, ..with_reason(&entry.row, "to be graded again") }
             }
-            _ => Row { is_outdated: true, ..with_reason(&done.row, HANDED_IN_AGAIN) },
+            _ => Row { is_outdated: true, ..with_reason(&entry.row, HANDED_IN_AGAIN) },
         };
-        rows.push(explained(row, grade, publisher, grades)?);
+        rows.push(with_explanation(row, grade, publisher, grades)?);
     }
-    // Whoever has several packages now, or only one, keeps the earlier row until it is replaced.
-    let shown: names::Ids<'_> =
+    // A student's row IDs change when the number of packages changes from one to several, or back.
+    // Keep the earlier rows until the student has a new row.
+    let shown_ids: names::Ids<'_> =
         rows.iter().map(|row| row.id.split('/').next().unwrap_or_default()).collect();
     let without_row: names::Ids<'_> =
-        without_row.into_iter().filter(|id| !shown.cover(id)).collect();
-    let earlier = grades
-        .all()
-        .filter(|done| done.has_work() && !done.is_doubtful() && without_row.cover(&done.row.id));
-    let earlier = earlier.filter(|_| class.plan.list.is_none());
-    let earlier: Vec<Row> = earlier
-        .map(|done| Row { is_outdated: true, ..with_reason(&done.row, HANDED_IN_AGAIN) })
+        without_row.into_iter().filter(|id| !shown_ids.cover(id)).collect();
+    let earlier_entries = grades.rows().filter(|entry| {
+        entry.has_work() && !entry.is_unverified_zero() && without_row.cover(&entry.row.id)
+    });
+    let earlier_entries = earlier_entries.filter(|_| class.plan.list.is_none());
+    let earlier_rows: Vec<Row> = earlier_entries
+        .map(|entry| Row { is_outdated: true, ..with_reason(&entry.row, HANDED_IN_AGAIN) })
         .collect();
-    rows.extend(earlier);
+    rows.extend(earlier_rows);
     Ok(Class { waiting, ..with_rows(&class.plan, &class.roster, rows) })
 }
 
-/// `row` with the questions and the hand-ins of `grade`, and a report for each that has a result.
-fn explained<'a>(
+/// Returns `row` with the open questions and the submitted versions of `grade`. Adds the path of a
+/// report to each version and answer that has a test result.
+fn with_explanation<'a>(
     mut row: Row,
     grade: &'a Grade,
     publisher: &Publisher<'a>,
-    grades: &Grades,
+    grades: &RecordedGrades,
 ) -> Result<Row> {
     let class = publisher.class;
     let member = &class.roster.members[grade.student];
-    // As the list and the download have it now.
+    // Use the student's details from the current list and download.
     row.name.clone_from(&member.name);
     row.columns.clone_from(&member.columns);
     row.handed_in.origin.clone_from(&member.handed_in.origin);
-    row.hand_ins = class.decision.explain(&class.books.ledger, &class.policy, grade);
-    let mut asked = grade.questions.clone();
-    let of_answers = asked
+    row.hand_ins = class.decision.explain(&class.state.ledger, &class.policy, grade);
+    let mut open_questions = grade.questions.clone();
+    let answer_reports = open_questions
         .iter_mut()
         .flat_map(|question| &mut question.answers)
         .map(|answer| &mut answer.report);
-    for report in of_answers.chain(row.hand_ins.iter_mut().map(|hand_in| &mut hand_in.report)) {
-        *report =
-            report.take().map(|name| publisher.report(grade, &name, grades)).transpose()?.flatten();
+    for report in answer_reports.chain(row.hand_ins.iter_mut().map(|hand_in| &mut hand_in.report)) {
+        *report = report
+            .take()
+            .map(|name| publisher.report_path(grade, &name, grades))
+            .transpose()?
+            .flatten();
     }
-    Ok(questions::held(row, asked))
+    Ok(questions::attach_to_row(row, open_questions))
 }
 
-/// Prints the explanation of each row of `class` that `names` name.
+/// Prints all submitted versions, and why each is or is not graded, for the rows of `class` that
+/// match `names`.
 pub fn print_explanations(class: &Class, names: &[String]) -> Result<()> {
     let rows = class.submissions.iter();
     let rows: Vec<_> = rows
         .map(|row| NamedRow { id: &row.id, name: row.name.as_deref(), columns: &row.columns })
         .collect();
-    let ids = naming::named("--explain", names, &rows)?;
+    let ids = row_lookup::find_row_ids("--explain", names, &rows)?;
     let options = Options { width: Screen::Stdout.width(), color: true };
     let rows = class.submissions.iter().filter(|row| ids.contains(&row.id));
     let texts: Vec<String> = rows.map(|row| class::explanation_to_text(row, options)).collect();
     Screen::Stdout.print(&texts.join("\n"))
 }
 
-/// The summary of the class with these rows.
+/// Creates a class summary that contains the rows `submissions`.
 pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>) -> Class {
-    // An export needs these, and they need not be named in each call.
-    let before = plan.summary.as_ref().map(|class| (class.list.clone(), class.assignment.clone()));
-    let (list, assignment) = before.unwrap_or_default();
+    // Keep the student list and the assignment from the previous summary. Exports need both, and
+    // the instructor does not have to pass them every time.
+    let previous =
+        plan.summary.as_ref().map(|class| (class.list.clone(), class.assignment.clone()));
+    let (list, assignment) = previous.unwrap_or_default();
     let is_unmatched = |member: &&grader_intake::member::Member| {
-        member.questions.iter().any(|asked| asked.topic == Topic::Student)
+        member.questions.iter().any(|question| question.topic == Topic::Student)
     };
     Class {
         schema: class::SCHEMA.to_owned(),
-        tool: about::tool(),
+        tool: metadata::tool_info(),
         seed: reports::Seed(plan.tests.seed),
         clock: plan.tests.world.clock,
         count: plan.tests.count,
@@ -135,23 +144,27 @@ pub(crate) fn with_rows(plan: &ClassPlan, roster: &Roster, submissions: Vec<Row>
     }
 }
 
-fn with_reason(row: &Row, why: &str) -> Row {
-    let reason = row.reason.as_ref().map_or_else(|| why.into(), |was| format!("{why}; {was}"));
-    Row { reason: Some(reason), ..row.clone() }
+fn with_reason(row: &Row, reason: &str) -> Row {
+    let combined = row
+        .reason
+        .as_ref()
+        .map_or_else(|| reason.into(), |old_reason| format!("{reason}; {old_reason}"));
+    Row { reason: Some(combined), ..row.clone() }
 }
 
-/// The page of a class.
-const PAGE: &str = "index.html";
+/// File name of the HTML overview of a class.
+const INDEX_PAGE: &str = "index.html";
 
-/// Writes the class's summary, and as a page if `with_page`.
-pub(crate) fn write(summary: &Class, folders: &ReportFolders, with_page: bool) -> Result<()> {
+/// Writes the class summary as CSV and JSON. Also writes the HTML overview if `with_html` is true
+/// or the overview already exists.
+pub(crate) fn write(summary: &Class, folders: &ReportFolders, with_html: bool) -> Result<()> {
     folders.write_summary("summary.csv", &class::to_csv(summary))?;
     folders.write_summary(class::FILE, &summary.to_json())?;
-    // A page that is there stays true, whoever calls.
-    if !with_page && !folders.folder().join(PAGE).is_file() {
+    // Update an existing HTML overview even without `--html`, so that it does not become outdated.
+    if !with_html && !folders.folder().join(INDEX_PAGE).is_file() {
         return Ok(());
     }
-    let report = |row: &Row| Report::read(&folders.file(&row.id, JSON)).ok();
+    let report = |row: &Row| Report::read(&folders.file(&row.id, JSON_REPORT)).ok();
     let survey = Survey::of(summary, report);
-    folders.write_summary(PAGE, &html::class::render_in(folders.folder(), summary, &survey))
+    folders.write_summary(INDEX_PAGE, &html::class::render_in(folders.folder(), summary, &survey))
 }

@@ -1,5 +1,6 @@
-//! A sample of the ledger's seeded terms, played with real downloads, clones and tables, and the
-//! whole command except for its compiler.
+//! Tests `grader class` on a sample of the randomly generated semesters from the ledger's tests.
+//! The test uses real downloads, git clones and tables. Only building and running the submissions
+//! is faked.
 
 #[path = "../../ledger/tests/terms/story.rs"]
 mod story;
@@ -16,18 +17,18 @@ use reports::class::{Class, Row};
 use self::story::{BRANCH, LAST_DAY, Platform, STAFF, Settings, Team, Term, Version, time};
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 use crate::histories::course::MANIFEST;
-use crate::histories::stand_in::{self, library};
-use crate::histories::{in_processes, seeds};
+use crate::histories::fake_examiner::{self, library_source};
+use crate::histories::{run_in_subprocesses, worker_seeds};
 
 #[test]
 #[ignore = "slow"]
 fn downloads_and_clones_give_the_grades_of_the_story() {
-    let Some(seeds) = seeds(testkit::campaign::size(40, 120), 1) else {
-        return in_processes("terms::downloads_and_clones_give_the_grades_of_the_story");
+    let Some(seeds) = worker_seeds(testkit::campaign::size(40, 120), 1) else {
+        return run_in_subprocesses("terms::downloads_and_clones_give_the_grades_of_the_story");
     };
     for seed in seeds {
         let term = Term::draw(seed);
-        let rows = grade(&term, &seed.to_string());
+        let rows = grade_term(&term, &seed.to_string());
         assert_eq!(rows.len(), term.truths().len(), "{term:?}");
         for (truth, row) in term.truths().iter().zip(rows) {
             let grace_days = row.grace.map_or(0, |days| days.used);
@@ -36,30 +37,33 @@ fn downloads_and_clones_give_the_grades_of_the_story() {
     }
 }
 
-/// The rows of the class after all calls of `term`, which are made in a new `folder`.
-fn grade(term: &Term, folder: &str) -> Vec<Row> {
+/// Runs all `grader class` invocations of the generated semester `term` in the new directory
+/// `folder`. Returns the rows of the final summary.
+fn grade_term(term: &Term, folder: &str) -> Vec<Row> {
     fs::create_dir(folder).and_then(|()| env::set_current_dir(folder)).expect("a folder");
     write_package("starter", Version::default());
-    let class = |more: &str| {
-        let words = format!(
-            "class s --count 1 --seed 1 --list list.csv --exceptions ex.csv --out grades {more}"
+    let run_class = |extra_args: &str| {
+        let args = format!(
+            "class s --count 1 --seed 1 --list list.csv --exceptions ex.csv --out grades \
+             {extra_args}"
         );
-        let ended = stand_in::class(&words);
-        assert!(matches!(ended, Ok(PASSED | CLASS_UNFINISHED)), "{ended:?}\n{term:?}");
+        let outcome = fake_examiner::run_class(&args);
+        assert!(matches!(outcome, Ok(PASSED | CLASS_UNFINISHED)), "{outcome:?}\n{term:?}");
         Class::read("grades".as_ref()).expect("a summary").submissions
     };
     let mut rows = Vec::new();
     for &(hour, settings) in &term.calls {
         write_settings(settings, term.platform);
         write_download(term, hour);
-        rows = class("");
-        let mut first = 0;
+        rows = run_class("");
+        let mut first_row = 0;
         for team in &term.teams {
-            if let Some((_, version)) = team.repair.filter(|(at, _)| *at == hour) {
-                class(&format!("--repair {}", rows[first].id));
-                write_package(&format!("grades/repairs/{}", rows[first].id), version);
+            if let Some((_, version)) = team.repair.filter(|(repair_hour, _)| *repair_hour == hour)
+            {
+                run_class(&format!("--repair {}", rows[first_row].id));
+                write_package(&format!("grades/repairs/{}", rows[first_row].id), version);
             }
-            first += team.extensions.len();
+            first_row += team.extensions.len();
         }
     }
     env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
@@ -73,7 +77,7 @@ fn write(file: &str, text: &str) {
 
 fn write_package(folder: &str, version: Version) {
     write(&format!("{folder}/Cargo.toml"), MANIFEST);
-    write(&format!("{folder}/src/lib.rs"), &library(version.passes, version.number));
+    write(&format!("{folder}/src/lib.rs"), &library_source(version.passes, version.number));
 }
 
 fn write_settings(settings: Settings, platform: Platform) {
@@ -93,7 +97,8 @@ fn write_settings(settings: Settings, platform: Platform) {
     write("./grader.toml", &text);
 }
 
-/// Writes the download, the list and the exceptions as they are at `hour`.
+/// Writes the download, the student list and the exceptions table as they are `hour` hours after
+/// the deadline.
 fn write_download(term: &Term, hour: i64) {
     let _ = fs::remove_dir_all("class");
     let platform = term.platform;
@@ -106,14 +111,14 @@ fn write_download(term: &Term, hour: i64) {
             let id = 500 + 10 * number + member;
             let login = format!("u{id}");
             let name = ["Ann", "Bob", "Cyd"][number].to_owned() + ["lee", "ohm"][member];
-            let mut listed = String::new();
-            let mut stated = String::new();
+            let mut listed_time = String::new();
+            let mut stated_time = String::new();
             for upload in team.uploads_at(member, hour, platform) {
-                let at = time(upload.hour).to_string();
+                let upload_time = time(upload.hour).to_string();
                 let folder = match platform {
                     Platform::Canvas => {
-                        stated = if team.has_stated_times && upload.hour > 0 {
-                            at
+                        stated_time = if team.has_stated_times && upload.hour > 0 {
+                            upload_time
                         } else {
                             String::new()
                         };
@@ -125,7 +130,7 @@ fn write_download(term: &Term, hour: i64) {
                         )
                     }
                     Platform::Moodle => {
-                        listed = at;
+                        listed_time = upload_time;
                         format!("{name}_{id}_assignsubmission_file")
                     }
                     _ => format!("{login}+{}+raft", time(upload.hour).as_second()),
@@ -137,16 +142,17 @@ fn write_download(term: &Term, hour: i64) {
             } else {
                 id.to_string()
             };
-            let _ = writeln!(list, "{id},{login},{name},team{number},{listed}");
+            let _ = writeln!(list, "{id},{login},{name},team{number},{listed_time}");
             let due = if *days > 0 { format!("+{days} days") } else { String::new() };
-            let _ = writeln!(exceptions, "{login},{stated},{due}");
+            let _ = writeln!(exceptions, "{login},{stated_time},{due}");
         }
     }
     write("./list.csv", &list);
     write("./ex.csv", &exceptions);
 }
 
-/// Writes a fresh clone of the repository of `team` at `hour` to `folder`, if it has one.
+/// Creates a git repository in `folder` with the commits and branches that `team` has at `hour`.
+/// Does nothing if the team has no branches at that time.
 fn write_clone(team: &Team, folder: &str, hour: i64) {
     let tips = team.branches_at(hour);
     if tips.is_empty() {
@@ -154,7 +160,7 @@ fn write_clone(team: &Team, folder: &str, hour: i64) {
     }
     let data = |text: &str| format!("data {}\n{text}\n", text.len());
     let mut stream = String::new();
-    for (at, commit) in team.commits.iter().enumerate() {
+    for (index, commit) in team.commits.iter().enumerate() {
         let email = if commit.is_by_staff { STAFF } else { folder };
         let committer = if commit.is_squash { "noreply@github.com" } else { email };
         let [authored, date] = [commit.authored, commit.date].map(|hour| time(hour).as_second());
@@ -162,13 +168,13 @@ fn write_clone(team: &Team, folder: &str, hour: i64) {
             stream,
             "reset refs/heads/draft\ncommit refs/heads/draft\nmark :{}\n\
              author {email} <{email}> {authored} +0000\ncommitter A <{committer}> {date} +0000\n{}",
-            at + 1,
-            data(&format!("Step {at}{}", if commit.is_squash { " (#2)" } else { "" }))
+            index + 1,
+            data(&format!("Step {index}{}", if commit.is_squash { " (#2)" } else { "" }))
         );
         for (word, parent) in ["from", "merge"].into_iter().zip(&commit.parents) {
             let _ = writeln!(stream, "{word} :{}", parent + 1);
         }
-        let sources = library(commit.version.passes, commit.version.number);
+        let sources = library_source(commit.version.passes, commit.version.number);
         for (file, text) in [
             ("Cargo.toml", MANIFEST),
             ("src/lib.rs", &sources),
@@ -181,17 +187,17 @@ fn write_clone(team: &Team, folder: &str, hour: i64) {
         let _ = writeln!(stream, "reset refs/heads/{branch}\nfrom :{}", tip + 1);
     }
     fs::create_dir_all(folder).expect("a folder");
-    for (words, input) in [
+    for (args, input) in [
         ("init -q -b main", ""),
         ("fast-import --quiet", &stream),
         ("branch -q -D draft", ""),
         ("reset -q --hard", ""),
     ] {
         let mut git = Command::new("git");
-        git.current_dir(folder).args(words.split(' ')).stdin(Stdio::piped());
+        git.current_dir(folder).args(args.split(' ')).stdin(Stdio::piped());
         git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
         let mut child = git.spawn().expect("git");
         child.stdin.take().expect("a pipe").write_all(input.as_bytes()).expect("written");
-        assert!(child.wait().expect("ended").success(), "git {words}");
+        assert!(child.wait().expect("ended").success(), "git {args}");
     }
 }

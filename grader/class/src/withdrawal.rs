@@ -1,61 +1,64 @@
-//! Withdraws results that must not stand. Each withdrawal is written to the journal, so whatever
-//! ends this call, the next one runs the work again.
+//! Withdraws test results that must not be used. Each withdrawal is written to the journal, so the
+//! next invocation tests the submission again even if this invocation is interrupted.
 
 use reports::class::{Status, Topic};
 use reports::units::plural;
 
-use crate::choice::Choice;
 use crate::class::{DecidedClass, record_result};
 use crate::examiner::Examiner;
 use crate::exit::Result;
-use crate::journal::{Done, Journal};
+use crate::journal::{Journal, JournalEntry};
+use crate::selection::RowSelection;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// Withdraws the results that `--again` names, those without a verdict, and the zeros of earlier
-/// versions that the machine has caused.
+/// Withdraws three kinds of results: results selected with `--again`, results in which a test gave
+/// no verdict, and zeros that an earlier version gave because of a machine fault.
 pub(crate) fn withdraw_results(
     class: &mut DecidedClass,
-    choice: &Choice,
+    selection: &RowSelection,
     examiner: &dyn Examiner,
     interrupt: &Interrupt,
     journal: &mut Journal,
 ) -> Result<()> {
-    let is_closed = journal.other_grader().is_some();
-    let length = journal.length();
-    let mut zeros = 0;
-    let DecidedClass { plan, books, recorder, policy, decision, .. } = &mut *class;
-    let ledger = &mut books.ledger;
-    for grade in decision.grades.iter().filter(|grade| choice.has(grade)) {
+    let is_other_version = journal.other_grader().is_some();
+    let initial_length = journal.length();
+    let mut withdrawn_zeros = 0;
+    let DecidedClass { plan, state, recorder, policy, decision, .. } = &mut *class;
+    let ledger = &mut state.ledger;
+    for grade in decision.grades.iter().filter(|grade| selection.includes(grade)) {
         let Some(counted) = grade.package() else { continue };
         let result = |account| {
             Some((account, journal.grades.result(account, &counted.work.digest)?.clone()))
         };
         let mut accounts = policy.students[grade.student].accounts.iter().map(String::as_str);
-        let Some((account, done)) = accounts.find_map(result) else { continue };
+        let Some((account, entry)) = accounts.find_map(result) else { continue };
 
-        let is_undetermined = grade.questions.iter().any(|one| one.topic == Topic::Undetermined);
-        if choice.again.contains(&grade.row) || (is_undetermined && !is_closed) {
+        let is_undetermined =
+            grade.questions.iter().any(|question| question.topic == Topic::Undetermined);
+        if selection.retest_ids.contains(&grade.row) || (is_undetermined && !is_other_version) {
             ledger.account_mut(account).results.clear();
-            let row = journal.grades.get(&grade.row).filter(|row| row.is_same_result(&done));
-            journal.add(Done { digest: String::new(), ..row.unwrap_or(&done).clone() })?;
+            let row = journal.grades.get(&grade.row).filter(|row| row.is_same_result(&entry));
+            journal.add(JournalEntry { digest: String::new(), ..row.unwrap_or(&entry).clone() })?;
             continue;
         }
 
-        // Up to version 1.1, servers could fail by a link or by the name of an interpreter.
-        let may_be_wrong =
-            done.is_doubtful() || (is_closed && done.row.status == Status::DoesNotBuild);
+        // Also recheck build failures from another grader version. Up to version 1.1, a submitted
+        // server could fail because of a symlink or the name of an interpreter.
+        let may_be_wrong = entry.is_unverified_zero()
+            || (is_other_version && entry.row.status == Status::DoesNotBuild);
         let read =
-            || recorder.package(ledger, &counted.hand_in, &counted.assumptions, &done.digest);
+            || recorder.load_package(ledger, &counted.hand_in, &counted.assumptions, &entry.digest);
         let source = may_be_wrong.then(read).and_then(Result::ok);
-        let Some(source) = source.filter(|source| done.is_doubtful() || source.servers().is_some())
+        let Some(source) =
+            source.filter(|source| entry.is_unverified_zero() || source.servers().is_some())
         else {
             continue;
         };
-        let is_verified = match examiner.start(&source, &plan.tests) {
+        let is_verified = match examiner.try_start(&source, &plan.tests) {
             _ if interrupt.signal().is_some() => break,
             Ok(()) => false,
-            Err(stop) if done.is_verified || stop.defect().is_some() => true,
+            Err(stop) if entry.is_verified || stop.defect().is_some() => true,
             Err(stop) => {
                 terminal::warn(&format!(
                     "the zero that an earlier version gave {} does not count: {}",
@@ -64,19 +67,19 @@ pub(crate) fn withdraw_results(
                 continue;
             }
         };
-        zeros += u64::from(!is_verified);
-        if is_verified != done.is_verified {
-            let done = Done { is_verified, ..done };
-            ledger.account_mut(account).results.remove(&done.digest);
-            record_result(ledger, &done);
-            journal.add(done)?;
+        withdrawn_zeros += u64::from(!is_verified);
+        if is_verified != entry.is_verified {
+            let entry = JournalEntry { is_verified, ..entry };
+            ledger.account_mut(account).results.remove(&entry.digest);
+            record_result(ledger, &entry);
+            journal.add(entry)?;
         }
     }
-    if zeros > 0 {
+    if withdrawn_zeros > 0 {
         terminal::warn(&format!(
             "withdrawn: {} that an earlier version gave to work that builds and starts now",
-            plural(zeros, "zero")
+            plural(withdrawn_zeros, "zero")
         ));
     }
-    if journal.length() == length { Ok(()) } else { class.decide_again() }
+    if journal.length() == initial_length { Ok(()) } else { class.decide_again() }
 }

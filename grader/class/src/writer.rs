@@ -1,5 +1,5 @@
-//! From what is known of a submission to its points and its reports: those of the teacher, and
-//! those of the student, in which nothing tells of hidden tests.
+//! Computes the points of a submission and writes its reports. The instructor gets a full report,
+//! and the student gets a report that reveals nothing about hidden tests.
 
 use std::path::Path;
 
@@ -14,97 +14,104 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::Result;
 use crate::folders::ReportFolders;
-use crate::journal::Done;
-use crate::places::Places;
-use crate::results::{self, JSON};
-use crate::{feedback, pages, terminal};
-use grader_core::plan::marking::Marking;
+use crate::journal::JournalEntry;
+use crate::redaction::PathRedactor;
+use crate::results::{self, JSON_REPORT};
+use crate::{feedback, student_view, terminal};
+use grader_core::plan::marking::ScoringRules;
 use grader_intake::export::feedback::{GROUP_PAGE, OWN_PAGE, is_shared};
 use grader_ledger::penalty::Adjustment;
 
-/// How the reports on one row are made.
+/// Computes the points and writes the reports for one summary row.
 pub(crate) struct ReportWriter<'a> {
-    /// How points are given, and what students do not see.
-    pub marking: &'a Marking,
-    /// Whether pages are written, too.
+    /// The scoring rules, and the tests that are hidden from students.
+    pub marking: &'a ScoringRules,
+    /// Whether HTML reports are written in addition to the text reports.
     pub html: bool,
-    /// Where reports go.
+    /// The grades folder, to which the reports are written.
     pub folders: &'a ReportFolders,
-    /// Points that there are for a whole submission.
-    pub of: f64,
-    /// The change that the row's time and its exception make to its points.
+    /// The maximum score of a submission.
+    pub full_score: f64,
+    /// The late penalty and the instructor's exception that apply to the row's points.
     pub adjustment: &'a Adjustment,
-    /// Whether a question holds the row.
+    /// Whether the points are provisional, because the row has an open question for the instructor.
     pub is_provisional: bool,
-    /// Whether the simulated runs count for tests that pass on the real clock.
+    /// Whether the simulated runs determine the result of tests that pass only on the real clock.
     pub overrules_real_clock: bool,
-    /// The name of the class's time zone, where anything is due.
+    /// The name of the time zone of the class. `None` if the class has no due date.
     pub(crate) time_zone: Option<String>,
-    /// The folders of this machine that students are not to see.
-    pub places: &'a Places,
+    /// Removes the paths of the instructor's machine from the students' reports.
+    pub redactor: &'a PathRedactor,
 }
 
-/// Said of a row under review. The questions themselves may name others, or hidden tests.
-const PROVISIONAL: &str = "these points are provisional: the submission is under review";
+/// Notice in the reports of a row that is under review. The open questions are not quoted, because
+/// they may mention other students or hidden tests.
+const PROVISIONAL_NOTICE: &str = "these points are provisional: the submission is under review";
 
-/// Columns of reports in files.
-const WIDTH: usize = 100;
+/// Line width of the text reports, in columns.
+const REPORT_WIDTH: usize = 100;
 
-/// The report as a page.
-const PAGE: &str = "report.html";
+/// File name of the instructor's HTML report.
+const HTML_REPORT: &str = "report.html";
 
-/// The name of the files for the instructor, without an ending.
-const FULL_PAGE: &str = "report";
+/// File name of the instructor's reports, without the extension.
+const FULL_REPORT_STEM: &str = "report";
 
 impl ReportWriter<'_> {
-    /// Gives the points that the runs deserve, and says why they are what they are.
-    fn score(&self, done: &mut Done) {
+    /// Computes the points from the test results in `entry`, and stores them in `entry` with an
+    /// explanation.
+    fn compute_score(&self, entry: &mut JournalEntry) {
         let scheme = &self.marking.scheme;
-        let (row, mut counts) = (done.row.clone(), done.counts.clone());
+        let (row, mut counts) = (entry.row.clone(), entry.counts.clone());
         if self.overrules_real_clock {
             let tests = counts.iter_mut().flat_map(|suite| &mut suite.tests);
             tests.for_each(reports::counts::TestCounts::overrule_real_clock);
         }
-        done.row = if done.counts.is_empty() {
-            Row { score: Score::none_of(self.of).rounded(), ..row }
+        entry.row = if entry.counts.is_empty() {
+            Row { score: Score::none_of(self.full_score).rounded(), ..row }
         } else {
             row.with_points(&counts, scheme)
         };
         let mut reasons: Vec<String> =
-            done.cause.iter().cloned().chain(scheme.unearned(&counts)).collect();
+            entry.cause.iter().cloned().chain(scheme.unearned(&counts)).collect();
         let adjustment = self.adjustment;
-        let earned = done.row.score;
+        let earned = entry.row.score;
         let points = adjustment.apply(earned.points);
-        done.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
-        let exact = if done.counts.is_empty() { earned } else { scheme.score(&counts) };
+        entry.row.score = Score { points: points.unwrap_or(earned.points), ..earned }.rounded();
+        let exact = if entry.counts.is_empty() { earned } else { scheme.score(&counts) };
         let exact =
             Score { points: adjustment.apply(exact.points).unwrap_or(exact.points), ..exact };
         let is_same = |a: f64, b: f64| (a - b).abs() < 1e-9;
-        let is_round = is_same(exact.points, done.row.score.points) && is_same(exact.of, earned.of);
-        done.row.unrounded = (!is_round).then_some(exact);
-        done.row.earned = points.map(|_| earned.points);
-        done.row.days_late = adjustment.days_late;
+        let is_round =
+            is_same(exact.points, entry.row.score.points) && is_same(exact.of, earned.of);
+        entry.row.unrounded = (!is_round).then_some(exact);
+        entry.row.earned = points.map(|_| earned.points);
+        entry.row.days_late = adjustment.days_late;
 
-        done.time_zone.clone_from(&self.time_zone);
+        entry.time_zone.clone_from(&self.time_zone);
         reasons.extend(adjustment.why.clone());
-        reasons.extend(done.row.handed_in.notes.iter().cloned());
-        done.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
-        done.marked = self.marks(done);
+        reasons.extend(entry.row.handed_in.notes.iter().cloned());
+        entry.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
+        entry.marked = self.inputs_hash(entry);
     }
 
-    /// A hash of the settings by which points are given and tests are hidden.
-    pub(crate) fn settings(&self) -> String {
-        hash(&json!([self.marking.points_key(), self.marking.hidden.texts(), self.of]))
+    /// Returns a hash of the settings that determine the points and the hidden tests.
+    pub(crate) fn settings_hash(&self) -> String {
+        hash_json(&json!([
+            self.marking.points_key(),
+            self.marking.hidden.as_strings(),
+            self.full_score
+        ]))
     }
 
-    /// The [`settings`](Self::settings), and a hash of all else that the submission's points and
-    /// reports are made by, besides its runs.
-    fn marks(&self, done: &Done) -> String {
-        let Row { name, columns, path, handed_in, grace, .. } = &done.row;
-        let flags = [self.is_provisional, self.overrules_real_clock, done.is_exception];
+    /// Returns the [`settings_hash`](Self::settings_hash), followed by a hash of the other inputs
+    /// to the submission's points and reports. The test results are not included.
+    fn inputs_hash(&self, entry: &JournalEntry) -> String {
+        let Row { name, columns, path, handed_in, grace, .. } = &entry.row;
+        let flags = [self.is_provisional, self.overrules_real_clock, entry.is_exception];
         let adjustment = format!("{:?}", self.adjustment);
-        self.settings()
-            + &hash(&json!([
+        self.settings_hash()
+            + &hash_json(&json!([
                 name,
                 columns,
                 path,
@@ -116,68 +123,85 @@ impl ReportWriter<'_> {
             ]))
     }
 
-    /// Whether the submission has the points and the reports that it would get now, if it was
-    /// last `marked` so.
-    pub(crate) fn is_current(&self, done: &Done, marked: &str) -> bool {
-        let has = |file| self.folders.file(&done.row.id, file).is_file();
-        let lacks_page = self.html && has("report.txt") && !has(PAGE);
-        let was_withdrawn = || !has("student.txt") && has(JSON);
-        marked == self.marks(done) && !lacks_page && !was_withdrawn()
+    /// Returns whether the points and the report files for `entry` are up to date. `stored_hash` is
+    /// the `inputs_hash` from when they were last written.
+    pub(crate) fn is_current(&self, entry: &JournalEntry, stored_hash: &str) -> bool {
+        let has_file = |file| self.folders.file(&entry.row.id, file).is_file();
+        let lacks_page = self.html && has_file("report.txt") && !has_file(HTML_REPORT);
+        let was_withdrawn = || !has_file("student.txt") && has_file(JSON_REPORT);
+        stored_hash == self.inputs_hash(entry) && !lacks_page && !was_withdrawn()
     }
 
-    /// Gives the submission the points that it gets now, and writes its reports anew from those
-    /// that are there. They name the folder `former_path`, where its work lay when they were made.
-    pub(crate) fn print(&self, done: &mut Done, former_path: &str) -> Result<()> {
-        self.score(done);
-        let id = &done.row.id;
-        if !done.row.status.has_report() {
-            return self.write_failure(done, &results::details(&self.folders.of(id)));
+    /// Recomputes the points of `entry` and regenerates its reports from the existing report files.
+    /// `former_path` is the submission's folder when those files were written, and is replaced with
+    /// the current folder.
+    pub(crate) fn rescore_and_write(
+        &self,
+        entry: &mut JournalEntry,
+        former_path: &str,
+    ) -> Result<()> {
+        self.compute_score(entry);
+        let id = &entry.row.id;
+        if !entry.row.status.has_report() {
+            return self.write_failure(
+                entry,
+                &results::read_failure_details(&self.folders.submission_folder(id)),
+            );
         }
-        match Report::read(&self.folders.file(id, JSON)) {
-            Ok(report) => self.write_reports(done, &moved(report, former_path, &done.row.path)),
+        match Report::read(&self.folders.file(id, JSON_REPORT)) {
+            Ok(report) => {
+                self.write_reports(entry, &replace_path(report, former_path, &entry.row.path))
+            }
             Err(error) => {
-                let what = format!("{id} has new points, but its reports still show the old ones");
-                terminal::warn(&format!("{what}: {error}"));
-                // They may also show a test that is hidden now.
-                for (page, ending) in
+                let message =
+                    format!("{id} has new points, but its reports still show the old ones");
+                terminal::warn(&format!("{message}: {error}"));
+                // Rename the old reports for the student and the group, because they may show a
+                // test that has been hidden since they were written.
+                for (page, extension) in
                     [OWN_PAGE, GROUP_PAGE].iter().flat_map(|page| [(page, "txt"), (page, "html")])
                 {
-                    feedback::withdraw(&self.folders.file(id, &format!("{page}.{ending}")))?;
+                    feedback::rename_outdated(
+                        &self.folders.file(id, &format!("{page}.{extension}")),
+                    )?;
                 }
                 Ok(())
             }
         }
     }
 
-    /// Writes what was found by running the submission.
-    fn write_reports(&self, done: &Done, report: &Report) -> Result<()> {
-        let id = &done.row.id;
+    /// Writes the test `report` in its versions for the instructor, the student and, if needed, the
+    /// student's group.
+    fn write_reports(&self, entry: &JournalEntry, report: &Report) -> Result<()> {
+        let id = &entry.row.id;
         let write = |file: &str, text: &str| self.folders.write(id, file, text);
-        let options = Options { width: WIDTH, color: false };
-        let mut full = report.clone();
-        full.overrule_real_clock(self.overrules_real_clock);
-        self.marking.scheme.mark(&mut full);
-        if let Some(marks) = &mut full.score {
-            let points = done.row.earned.map(|_| done.row.score.points);
+        let options = Options { width: REPORT_WIDTH, color: false };
+        let mut full_report = report.clone();
+        full_report.overrule_real_clock(self.overrules_real_clock);
+        self.marking.scheme.mark(&mut full_report);
+        if let Some(marks) = &mut full_report.score {
+            let points = entry.row.earned.map(|_| entry.row.score.points);
             marks.adjusted = self.adjustment.why.clone().map(|why| Adjusted { points, why });
         }
-        let seen = pages::for_student(&full, |test| self.marking.hidden.is_match(test));
-        let seen = self.places.hide_in_report(seen, &done.row);
-        let shared = is_shared(&done.row).then(|| pages::for_group(&seen));
-        let marks = seen.score.as_ref();
-        let readers = [
-            (FULL_PAGE, &full, self.heading(done)),
-            (OWN_PAGE, &seen, self.heading_for_student(done, marks)),
+        let student_report =
+            student_view::for_student(&full_report, |test| self.marking.hidden.is_match(test));
+        let student_report = self.redactor.redact_report(student_report, &entry.row);
+        let group_report = is_shared(&entry.row).then(|| student_view::for_group(&student_report));
+        let marks = student_report.score.as_ref();
+        let versions = [
+            (FULL_REPORT_STEM, &full_report, self.heading(entry)),
+            (OWN_PAGE, &student_report, self.heading_for_student(entry, marks)),
         ];
-        let group =
-            shared.iter().map(|seen| (GROUP_PAGE, seen, self.heading_for_group(done, marks)));
-        write(JSON, &reports::json::render(&full))?;
-        for (name, report, heading) in readers.into_iter().chain(group) {
+        let group = group_report
+            .iter()
+            .map(|report| (GROUP_PAGE, report, self.heading_for_group(entry, marks)));
+        write(JSON_REPORT, &reports::json::render(&full_report))?;
+        for (name, report, heading) in versions.into_iter().chain(group) {
             write(
                 &format!("{name}.txt"),
-                &(text(&heading) + &reports::terminal::render(report, options)),
+                &(heading_to_text(&heading) + &reports::terminal::render(report, options)),
             )?;
-            if self.has_pages(id) {
+            if self.writes_html(id) {
                 write(
                     &format!("{name}.html"),
                     &student::graded(&heading, report, &Timelines::read(report)),
@@ -187,18 +211,24 @@ impl ReportWriter<'_> {
         Ok(())
     }
 
-    /// Writes what is told of a submission without a report: `details` is what a compiler said.
-    fn write_failure(&self, done: &Done, details: &str) -> Result<()> {
-        let row = &done.row;
-        let seen = &*self.places.hide(details, row);
-        let readers = [
-            (FULL_PAGE, details, self.heading(done)),
-            (OWN_PAGE, seen, self.heading_for_student(done, None)),
+    /// Writes the reports for a submission whose tests were not run. `details` contains the
+    /// compiler output.
+    fn write_failure(&self, entry: &JournalEntry, details: &str) -> Result<()> {
+        let row = &entry.row;
+        let redacted = &*self.redactor.redact(details, row);
+        let versions = [
+            (FULL_REPORT_STEM, details, self.heading(entry)),
+            (OWN_PAGE, redacted, self.heading_for_student(entry, None)),
         ];
-        let group = is_shared(row).then(|| (GROUP_PAGE, seen, self.heading_for_group(done, None)));
-        for (name, details, heading) in readers.into_iter().chain(group) {
-            self.folders.write(&row.id, &format!("{name}.txt"), &(text(&heading) + details))?;
-            if self.has_pages(&row.id) {
+        let group =
+            is_shared(row).then(|| (GROUP_PAGE, redacted, self.heading_for_group(entry, None)));
+        for (name, details, heading) in versions.into_iter().chain(group) {
+            self.folders.write(
+                &row.id,
+                &format!("{name}.txt"),
+                &(heading_to_text(&heading) + details),
+            )?;
+            if self.writes_html(&row.id) {
                 self.folders.write(
                     &row.id,
                     &format!("{name}.html"),
@@ -209,19 +239,20 @@ impl ReportWriter<'_> {
         Ok(())
     }
 
-    /// The file, among the reports on the row `id`, for the report `name` on work that does not
-    /// count.
-    pub(crate) fn other_file(&self, id: &str, name: &str) -> String {
-        format!("{name}.{}", if self.has_pages(id) { "html" } else { "txt" })
+    /// Returns the file name for the report `name` in the folder of the row `id`. Such a report
+    /// describes a submitted version that is not used for the grade.
+    pub(crate) fn other_version_file(&self, id: &str, name: &str) -> String {
+        format!("{name}.{}", if self.writes_html(id) { "html" } else { "txt" })
     }
 
-    /// Writes that `file` for `row` from the reports in the folder `from`, which are on `other`. It
-    /// has no points, since those may change.
-    pub(crate) fn write_other(
+    /// Writes the report for `other`, a submitted version that is not used for the grade, to `file`
+    /// in the folder of `row`. The test results are read from the folder `from`. The report omits
+    /// the points, because they may change.
+    pub(crate) fn write_other_version(
         &self,
         row: &Row,
         file: &str,
-        other: &Done,
+        other: &JournalEntry,
         from: &Path,
     ) -> Result<()> {
         let heading = Heading {
@@ -231,80 +262,91 @@ impl ReportWriter<'_> {
             status: other.row.status,
             reasons: [other.row.path.clone()].into_iter().chain(other.cause.clone()).collect(),
         };
-        let options = Options { width: WIDTH, color: false };
-        let content = match (Report::read(&from.join(JSON)), self.has_pages(&row.id)) {
+        let options = Options { width: REPORT_WIDTH, color: false };
+        let content = match (Report::read(&from.join(JSON_REPORT)), self.writes_html(&row.id)) {
             (Ok(report), true) => student::graded(&heading, &report, &Timelines::read(&report)),
-            (Ok(report), false) => text(&heading) + &reports::terminal::render(&report, options),
-            (Err(_), true) => student::ungraded(&heading, &results::details(from)),
-            (Err(_), false) => text(&heading) + &results::details(from),
+            (Ok(report), false) => {
+                heading_to_text(&heading) + &reports::terminal::render(&report, options)
+            }
+            (Err(_), true) => student::ungraded(&heading, &results::read_failure_details(from)),
+            (Err(_), false) => heading_to_text(&heading) + &results::read_failure_details(from),
         };
         self.folders.write(&row.id, file, &content)
     }
 
-    /// Pages that are there stay true, whoever calls.
-    fn has_pages(&self, id: &str) -> bool {
-        self.html || self.folders.file(id, PAGE).is_file()
+    /// Returns whether HTML reports are written for the row `id`. Existing HTML reports are updated
+    /// even without `--html`, so that they do not become outdated.
+    fn writes_html(&self, id: &str) -> bool {
+        self.html || self.folders.file(id, HTML_REPORT).is_file()
     }
 
-    /// The heading for the student, without what tells of hidden tests: the sum, and the reasons
-    /// for it.
-    fn heading_for_student(&self, done: &Done, seen: Option<&Marks>) -> Heading {
-        let row = &done.row;
-        let hides = !self.marking.hidden.is_empty();
-        let points = match seen {
-            Some(Marks { score: Score { points, of }, partial: true, .. }) => {
-                Some(format!("{points} of {of} points for the tests shown"))
+    /// Returns the heading of the student's report. If tests are hidden, the heading omits the
+    /// total score and its explanation, because they would reveal information about those tests.
+    fn heading_for_student(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
+        let row = &entry.row;
+        let has_hidden_tests = !self.marking.hidden.is_empty();
+        let points = match visible_marks {
+            Some(Marks { score: Score { points, of: full_score }, partial: true, .. }) => {
+                Some(format!("{points} of {full_score} points for the tests shown"))
             }
-            None if hides && row.score.points > 0.0 => Some(format!("{} points", row.score.points)),
-            None if hides => Some("no points".to_owned()),
+            None if has_hidden_tests && row.score.points > 0.0 => {
+                Some(format!("{} points", row.score.points))
+            }
+            None if has_hidden_tests => Some("no points".to_owned()),
             _ => None,
         };
-        let mut heading = self.heading(done);
+        let mut heading = self.heading(entry);
         if let Some(points) = points {
-            // Why tests were given up names them; the report does it without those that are hidden.
-            let cause = done.cause.clone().filter(|_| row.status != Status::Graded);
-            let why = self.adjustment.why.clone();
-            let reasons = cause.into_iter().chain(why).chain(row.handed_in.notes.iter().cloned());
+            // Omit the remark for a graded row, because a remark about given-up tests may name
+            // hidden tests. The report body lists those tests without the hidden ones.
+            let cause = entry.cause.clone().filter(|_| row.status != Status::Graded);
+            let adjustment_reason = self.adjustment.why.clone();
+            let reasons = cause
+                .into_iter()
+                .chain(adjustment_reason)
+                .chain(row.handed_in.notes.iter().cloned());
             let reasons = reasons.chain(row.grace.map(|days| days.to_string()));
-            let provisional = self.is_provisional.then(|| PROVISIONAL.to_owned());
+            let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
             heading = Heading {
                 points,
                 reasons: provisional.into_iter().chain(reasons).collect(),
                 ..heading
             };
         }
-        heading.reasons.iter_mut().for_each(|reason| *reason = self.places.hide(reason, row));
+        heading.reasons.iter_mut().for_each(|reason| *reason = self.redactor.redact(reason, row));
         heading
     }
 
-    /// The heading for all members of a group: the points of the tests, and nothing that is true of
-    /// only one of them.
-    fn heading_for_group(&self, done: &Done, seen: Option<&Marks>) -> Heading {
-        let row = &done.row;
-        let points = seen.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
-            let tests = if *partial { "the tests shown" } else { "the tests" };
-            format!("{} of {} points for {tests}", score.points, score.of)
-        });
-        let cause = done.cause.iter().filter(|_| row.status != Status::Graded);
-        let reasons = cause.chain(&row.handed_in.notes).map(|reason| self.places.hide(reason, row));
+    /// Returns the heading of the report for a whole group. It contains the points from the tests,
+    /// and nothing that applies to only one member.
+    fn heading_for_group(&self, entry: &JournalEntry, visible_marks: Option<&Marks>) -> Heading {
+        let row = &entry.row;
+        let points =
+            visible_marks.map_or("no points".to_owned(), |Marks { score, partial, .. }| {
+                let tests = if *partial { "the tests shown" } else { "the tests" };
+                format!("{} of {} points for {tests}", score.points, score.of)
+            });
+        let cause = entry.cause.iter().filter(|_| row.status != Status::Graded);
+        let reasons =
+            cause.chain(&row.handed_in.notes).map(|reason| self.redactor.redact(reason, row));
         Heading {
             id: "your upload".to_owned(),
             name: None,
             points,
             status: row.status,
-            reasons: reasons.chain([pages::NOT_PERSONAL.to_owned()]).collect(),
+            reasons: reasons.chain([student_view::GROUP_REPORT_NOTICE.to_owned()]).collect(),
         }
     }
 
-    /// The heading of the instructor's report.
-    fn heading(&self, done: &Done) -> Heading {
-        let row = &done.row;
-        let Score { points, of } = row.score;
-        let provisional = self.is_provisional.then(|| PROVISIONAL.to_owned());
+    /// Returns the heading of the instructor's report.
+    fn heading(&self, entry: &JournalEntry) -> Heading {
+        let row = &entry.row;
+        let Score { points, of: full_score } = row.score;
+        let provisional = self.is_provisional.then(|| PROVISIONAL_NOTICE.to_owned());
         Heading {
             id: row.id.clone(),
             name: row.name.clone(),
-            points: format!("{points} of {of} points"),
+            points: format!("{points} of {full_score} points"),
             status: if provisional.is_some() { Status::Review } else { row.status },
             reasons: provisional
                 .into_iter()
@@ -315,8 +357,9 @@ impl ReportWriter<'_> {
     }
 }
 
-/// `report` with the folder `to` wherever it names the folder `from`, as in its replay lines.
-fn moved(report: Report, from: &str, to: &str) -> Report {
+/// Returns `report` with every occurrence of the path `from` replaced by `to`, for example in the
+/// replay commands.
+fn replace_path(report: Report, from: &str, to: &str) -> Report {
     let [from, to] = [from, to].map(|path| json!(path).to_string().trim_matches('"').to_owned());
     if from == to || from.is_empty() {
         return report;
@@ -324,14 +367,14 @@ fn moved(report: Report, from: &str, to: &str) -> Report {
     serde_json::from_str(&reports::json::render(&report).replace(&from, &to)).unwrap_or(report)
 }
 
-fn hash(terms: &Value) -> String {
-    format!("{:016x}", xxh3_64(terms.to_string().as_bytes()))
+fn hash_json(value: &Value) -> String {
+    format!("{:016x}", xxh3_64(value.to_string().as_bytes()))
 }
 
-/// A heading as one paragraph.
-fn text(Heading { id, name, points, status, reasons }: &Heading) -> String {
+/// Formats a report heading as one paragraph of plain text.
+fn heading_to_text(Heading { id, name, points, status, reasons }: &Heading) -> String {
     let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-    let under = if *status == Status::Review { "under " } else { "" };
-    let first = format!("{id}{name}: {points}, {under}{status}");
-    [first].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
+    let status_prefix = if *status == Status::Review { "under " } else { "" };
+    let first_line = format!("{id}{name}: {points}, {status_prefix}{status}");
+    [first_line].iter().chain(reasons).map(|line| line.clone() + "\n").collect::<String>() + "\n"
 }

@@ -1,33 +1,40 @@
-//! Finds the commit that the command is built from.
+//! Finds the Git commit that the `grader` command is built from.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The length of a short commit.
-const DIGITS: usize = 12;
+/// Number of hexadecimal digits in an abbreviated commit hash.
+const SHORT_HASH_LEN: usize = 12;
 
-/// Returns the short commit of the workspace in `root`, with `-dirty` after uncommitted changes.
-/// Adds the files that change with it to `sources`.
-pub(crate) fn of(root: &Path, sources: &mut Vec<PathBuf>) -> Option<String> {
+/// Returns the abbreviated commit hash of the workspace in `root`, or `None` if the commit is
+/// unknown. The suffix `-dirty` marks uncommitted changes.
+///
+/// Appends to `sources` the files that change when the commit changes.
+pub(crate) fn short_hash(root: &Path, sources: &mut Vec<PathBuf>) -> Option<String> {
     let read = |file: &str| Some(fs::read_to_string(root.join(file)).ok()?.trim().to_owned());
-    let git = |words: &str| {
-        // With `--git-dir`, a repository around unpacked sources is not taken for ours.
+    let git = |arguments: &str| {
+        // Pass `--git-dir`, so that Git does not use an unrelated repository in a parent folder of
+        // the unpacked sources.
         let mut git = Command::new("git");
-        git.args(["--git-dir=.git", "--no-optional-locks"]).args(words.split(' '));
-        let said = git.current_dir(root).output().ok().filter(|it| it.status.success())?;
-        Some(String::from_utf8_lossy(&said.stdout).trim().to_owned())
+        git.args(["--git-dir=.git", "--no-optional-locks"]).args(arguments.split(' '));
+        let output =
+            git.current_dir(root).output().ok().filter(|output| output.status.success())?;
+        Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
     };
-    let of_git = git("rev-parse --git-path HEAD --git-path logs/HEAD").unwrap_or_default();
-    let files = of_git.lines().chain(["grader/COMMIT"]).map(|file| root.join(file));
+    let git_files = git("rev-parse --git-path HEAD --git-path logs/HEAD").unwrap_or_default();
+    let files = git_files.lines().chain(["grader/COMMIT"]).map(|file| root.join(file));
     sources.extend(files.filter(|file| file.exists()));
-    let found = read("grader/COMMIT")
+    let revision = read("grader/COMMIT")
         .filter(|text| !text.starts_with('$'))
         .or_else(|| git("describe --always --dirty --abbrev=40 --exclude=*"))
-        // `cargo install --git` needs no git command.
+        // Fall back to reading `.git/HEAD`, because `cargo install --git` also works on a machine
+        // without the `git` command.
         .or_else(|| read(&read(".git/HEAD")?.replace("ref: ", ".git/")))?;
-    let digits = found.get(..DIGITS).filter(|it| it.bytes().all(|it| it.is_ascii_hexdigit()))?;
-    Some(format!("{digits}{}", if found.ends_with("-dirty") { "-dirty" } else { "" }))
+    let digits = revision
+        .get(..SHORT_HASH_LEN)
+        .filter(|prefix| prefix.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+    Some(format!("{digits}{}", if revision.ends_with("-dirty") { "-dirty" } else { "" }))
 }
 
 #[cfg(test)]
@@ -45,13 +52,13 @@ mod tests {
         let mut shell = Command::new("sh");
         shell.args(["-c", script, env!("CARGO_MANIFEST_DIR")]).current_dir(&folder);
         let head = String::from_utf8(shell.output().expect("a shell").stdout).expect("text");
-        let of = |path| of(&folder.path().join(path), &mut Vec::new());
-        let head = &head[..DIGITS];
+        let hash_in = |path| short_hash(&folder.path().join(path), &mut Vec::new());
+        let head = &head[..SHORT_HASH_LEN];
         assert_eq!(
-            [of(""), of("archive"), of("copy")],
+            [hash_in(""), hash_in("archive"), hash_in("copy")],
             [Some(head.into()), Some(head.into()), None]
         );
         fs::remove_dir_all(folder.path().join("copy")).expect("removed");
-        assert_eq!(of(""), Some(format!("{head}-dirty")));
+        assert_eq!(hash_in(""), Some(format!("{head}-dirty")));
     }
 }

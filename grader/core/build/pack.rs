@@ -1,8 +1,8 @@
-//! The crates that are embedded in the command: those of this workspace that a submission, its
-//! harness and the command itself are built from, as a workspace of their own.
+//! Collects the crates that are embedded in the `grader` command into a standalone workspace. These
+//! are the crates needed to build a submission, its harness and the command itself.
 //!
-//! Neither the reference solutions nor any tests are among them. Packing the unpacked files again
-//! gives the same, because the command is also built from them.
+//! Reference solutions and tests are excluded. Packing the unpacked files again gives the same
+//! result, because the command is also built from the unpacked files.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,14 +10,15 @@ use std::path::{Path, PathBuf};
 
 use toml::{Table, Value};
 
-/// The crates that are wanted; those that they depend on come along. A missing one is left out.
-const WANTED: [&str; 4] = ["harness", "labtest", "grader", "submission-deps"];
+/// The crates to embed, together with their dependencies in the workspace. A crate that does not
+/// exist is skipped.
+const ROOT_CRATES: [&str; 4] = ["harness", "labtest", "grader", "submission-deps"];
 
-/// Parts of a crate's folder that are packed besides its manifest, where it has them.
-const PARTS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];
+/// Files and folders of each crate that are packed in addition to its manifest, if they exist.
+const CRATE_PATHS: [&str; 6] = ["assets", "build.rs", "build", "src", "schema", "templates"];
 
-/// Parts of the workspace's folder that are packed besides its manifest, where it has them.
-const COMMON: [&str; 13] = [
+/// Files and folders of the workspace that are packed in addition to its manifest, if they exist.
+const WORKSPACE_PATHS: [&str; 13] = [
     "Cargo.lock",
     "LICENSE-APACHE",
     "LICENSE-MIT",
@@ -27,16 +28,17 @@ const COMMON: [&str; 13] = [
     "backends/go/runtime",
     "backends/go/shell",
     "docs",
-    // The Rafts beside them are solutions.
+    // Pack only the libraries from `sdk/`, because the Raft implementations next to them are
+    // solutions.
     "sdk/go/go.mod",
     "sdk/go/lab",
     "sdk/java/lab",
     "sdk/python/lab_server.py",
 ];
 
-/// Files of these folders that stay here: a page that tells how a reference solution goes about it,
-/// the frame of the book, and pages for those who have a clone.
-const KEPT_BACK: [&str; 6] = [
+/// Files that are not packed although their folder is. They are a page that explains a reference
+/// solution, the layout files of the manual, and pages for people who have cloned the repository.
+const EXCLUDED_FILES: [&str; 6] = [
     "docs/mapreduce.md",
     "docs/SUMMARY.md",
     "docs/book.css",
@@ -45,17 +47,19 @@ const KEPT_BACK: [&str; 6] = [
     "docs/CONTRIBUTING.md",
 ];
 
-/// Sections of a crate's manifest that lead to what is not packed.
-const TESTING: [&str; 4] = ["dev-dependencies", "test", "bench", "example"];
+/// Sections that are removed from each crate's manifest, because they refer to files or crates that
+/// are not packed.
+const TEST_ONLY_SECTIONS: [&str; 4] = ["dev-dependencies", "test", "bench", "example"];
 
-/// Files by their path within the workspace.
+/// The toolkit files that are embedded in the `grader` command.
 #[derive(Debug, Default)]
 pub(crate) struct Pack {
-    /// The files, in the order of their paths.
+    /// The content of each packed file, keyed by its path in the workspace.
     pub(crate) files: BTreeMap<String, Vec<u8>>,
-    /// The folders of the labs, in the order of the workspace.
+    /// The folder of each lab, in the order of the workspace's members.
     pub(crate) labs: Vec<String>,
-    /// Where they come from: files, and folders as a whole.
+    /// The files and folders that were read to create the pack. A folder stands for all files in
+    /// it.
     pub(crate) sources: Vec<PathBuf>,
 }
 
@@ -63,115 +67,125 @@ impl Pack {
     /// Packs the workspace in `root`.
     ///
     /// # Errors
-    /// When a file cannot be read or a manifest is none; the error names it.
-    pub(crate) fn of(root: &Path) -> io::Result<Self> {
+    /// Fails if a file cannot be read or a manifest is invalid. The error message includes the
+    /// path.
+    pub(crate) fn from_workspace(root: &Path) -> io::Result<Self> {
         let mut pack = Self::default();
-        let mut workspace = pack.manifest(root, "")?;
-        let crates = closure(root, &workspace)?;
+        let mut workspace = pack.read_manifest(root, "")?;
+        let crates = dependency_closure(root, &workspace)?;
         for folder in &crates {
-            let mut manifest = pack.manifest(root, folder)?;
-            for section in TESTING {
+            let mut manifest = pack.read_manifest(root, folder)?;
+            for section in TEST_ONLY_SECTIONS {
                 manifest.remove(section);
             }
-            of_platforms(&mut manifest, |table| drop(table.remove("dev-dependencies")));
-            pack.put(format!("{folder}/Cargo.toml"), manifest.to_string().into_bytes());
-            for part in PARTS {
-                pack.add(root, &format!("{folder}/{part}"))?;
+            for_each_target_table(&mut manifest, |table| drop(table.remove("dev-dependencies")));
+            pack.insert_file(format!("{folder}/Cargo.toml"), manifest.to_string().into_bytes());
+            for part in CRATE_PATHS {
+                pack.add_if_exists(root, &format!("{folder}/{part}"))?;
             }
         }
-        narrow(&mut workspace, &crates)?;
+        retain_crates(&mut workspace, &crates)?;
         use_dev_settings_for_release(&mut workspace);
         let members = workspace["workspace"]["members"].as_array().into_iter().flatten();
         for lab in members.filter_map(|member| member.as_str()?.strip_suffix("/api")) {
-            pack.add(root, &format!("{lab}/lab.toml"))?;
-            pack.add(root, &format!("{lab}/starter"))?;
+            pack.add_if_exists(root, &format!("{lab}/lab.toml"))?;
+            pack.add_if_exists(root, &format!("{lab}/starter"))?;
             pack.labs.push(lab.to_owned());
         }
-        pack.put("Cargo.toml".to_owned(), workspace.to_string().into_bytes());
-        for part in COMMON {
-            pack.add(root, part)?;
+        pack.insert_file("Cargo.toml".to_owned(), workspace.to_string().into_bytes());
+        for part in WORKSPACE_PATHS {
+            pack.add_if_exists(root, part)?;
         }
         Ok(pack)
     }
 
-    fn put(&mut self, path: String, contents: Vec<u8>) {
+    fn insert_file(&mut self, path: String, contents: Vec<u8>) {
         self.files.insert(path, contents);
     }
 
-    /// Reads the manifest of the crate in `folder`, of the workspace if that is empty.
-    fn manifest(&mut self, root: &Path, folder: &str) -> io::Result<Table> {
+    /// Reads the manifest of the crate in `folder`, or the workspace manifest if `folder` is empty.
+    fn read_manifest(&mut self, root: &Path, folder: &str) -> io::Result<Table> {
         let path = root.join(folder).join("Cargo.toml");
         self.sources.push(path.clone());
-        parse(&path)
+        parse_toml_file(&path)
     }
 
-    /// Adds the file or folder at `path`, if it is there.
-    fn add(&mut self, root: &Path, path: &str) -> io::Result<()> {
-        let place = root.join(path);
-        if place.exists() {
-            self.add_all(root, path)?;
-            self.sources.push(place);
+    /// Adds the file or folder at `path` to the pack, if it exists.
+    fn add_if_exists(&mut self, root: &Path, path: &str) -> io::Result<()> {
+        let full_path = root.join(path);
+        if full_path.exists() {
+            self.add_recursively(root, path)?;
+            self.sources.push(full_path);
         }
         Ok(())
     }
 
-    fn add_all(&mut self, root: &Path, path: &str) -> io::Result<()> {
-        let place = root.join(path);
-        if place.is_dir() {
-            for entry in place.read_dir().map_err(|error| naming(&place, error))? {
-                self.add_all(root, &format!("{path}/{}", entry?.file_name().to_string_lossy()))?;
+    fn add_recursively(&mut self, root: &Path, path: &str) -> io::Result<()> {
+        let full_path = root.join(path);
+        if full_path.is_dir() {
+            for entry in full_path.read_dir().map_err(|error| error_with_path(&full_path, error))? {
+                self.add_recursively(
+                    root,
+                    &format!("{path}/{}", entry?.file_name().to_string_lossy()),
+                )?;
             }
-        } else if !KEPT_BACK.contains(&path) {
-            self.put(
+        } else if !EXCLUDED_FILES.contains(&path) {
+            self.insert_file(
                 path.to_owned(),
-                std::fs::read(&place).map_err(|error| naming(&place, error))?,
+                std::fs::read(&full_path).map_err(|error| error_with_path(&full_path, error))?,
             );
         }
         Ok(())
     }
 }
 
-/// The folders of the wanted crates, and of all those of the workspace that they depend on.
-fn closure(root: &Path, workspace: &Table) -> io::Result<Vec<String>> {
+/// Returns the sorted folders of `ROOT_CRATES` and of all workspace crates that they depend on,
+/// directly or indirectly.
+fn dependency_closure(root: &Path, workspace: &Table) -> io::Result<Vec<String>> {
     let shared = shared_dependencies(workspace);
-    let mut found: Vec<String> = Vec::new();
-    let mut open: Vec<String> = WANTED.map(str::to_owned).into();
-    while let Some(name) = open.pop() {
-        let folder = folder_of(shared, &name).unwrap_or(&name).to_owned();
+    let mut folders: Vec<String> = Vec::new();
+    let mut pending_crates: Vec<String> = ROOT_CRATES.map(str::to_owned).into();
+    while let Some(name) = pending_crates.pop() {
+        let folder = crate_folder(shared, &name).unwrap_or(&name).to_owned();
         let file = root.join(&folder).join("Cargo.toml");
-        if found.contains(&folder) || !file.is_file() {
+        if folders.contains(&folder) || !file.is_file() {
             continue;
         }
-        let mut manifest = parse(&file)?;
-        let mut note = |table: &Table| {
+        let mut manifest = parse_toml_file(&file)?;
+        let mut enqueue_dependencies = |table: &Table| {
             for section in ["dependencies", "build-dependencies"] {
                 let dependencies = table.get(section).and_then(Value::as_table);
                 let keys = dependencies.into_iter().flat_map(Table::keys);
-                open.extend(keys.filter(|key| folder_of(shared, key).is_some()).cloned());
+                pending_crates
+                    .extend(keys.filter(|key| crate_folder(shared, key).is_some()).cloned());
             }
         };
-        note(&manifest);
-        of_platforms(&mut manifest, |table| note(table));
-        found.push(folder);
+        enqueue_dependencies(&manifest);
+        for_each_target_table(&mut manifest, |table| enqueue_dependencies(table));
+        folders.push(folder);
     }
-    found.sort();
-    Ok(found)
+    folders.sort();
+    Ok(folders)
 }
 
-/// Does something with each table of what is needed on some platforms only.
-fn of_platforms(manifest: &mut Table, to_do: impl FnMut(&mut Table)) {
+/// Calls `callback` on each platform-specific `[target.*]` table of `manifest`.
+fn for_each_target_table(manifest: &mut Table, callback: impl FnMut(&mut Table)) {
     let platforms = manifest.get_mut("target").and_then(Value::as_table_mut);
     let tables = platforms.into_iter().flatten().filter_map(|(_, table)| table.as_table_mut());
-    tables.for_each(to_do);
+    tables.for_each(callback);
 }
 
-/// Leaves only `crates` in the workspace.
-fn narrow(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
-    let broken = || io::Error::other("the workspace's Cargo.toml has no members");
-    let table = workspace.get_mut("workspace").and_then(Value::as_table_mut).ok_or_else(broken)?;
+/// Removes from the workspace manifest all members and path dependencies that are not in `crates`.
+fn retain_crates(workspace: &mut Table, crates: &[String]) -> io::Result<()> {
+    let no_members_error = || io::Error::other("the workspace's Cargo.toml has no members");
+    let table = workspace
+        .get_mut("workspace")
+        .and_then(Value::as_table_mut)
+        .ok_or_else(no_members_error)?;
     table.remove("default-members");
-    let members = table.get_mut("members").and_then(Value::as_array_mut).ok_or_else(broken)?;
-    let is_packed = |folder: &str| crates.iter().any(|known| known == folder);
+    let members =
+        table.get_mut("members").and_then(Value::as_array_mut).ok_or_else(no_members_error)?;
+    let is_packed = |folder: &str| crates.iter().any(|packed_folder| packed_folder == folder);
     members.retain(|member| member.as_str().is_some_and(is_packed));
     if let Some(shared) = table.get_mut("dependencies").and_then(Value::as_table_mut) {
         shared.retain(|_, dependency| {
@@ -197,16 +211,17 @@ fn shared_dependencies(workspace: &Table) -> Option<&Table> {
     workspace.get("workspace")?.get("dependencies")?.as_table()
 }
 
-/// Where the crate of this name lies, if it is one of the workspace.
-fn folder_of<'a>(shared: Option<&'a Table>, name: &str) -> Option<&'a str> {
+/// Returns the folder of the crate `name`, or `None` if the crate is not a path dependency of the
+/// workspace.
+fn crate_folder<'a>(shared: Option<&'a Table>, name: &str) -> Option<&'a str> {
     shared?.get(name)?.get("path")?.as_str()
 }
 
-fn parse(path: &Path) -> io::Result<Table> {
-    let text = std::fs::read_to_string(path).map_err(|error| naming(path, error))?;
-    text.parse().map_err(|error| naming(path, io::Error::other(error)))
+fn parse_toml_file(path: &Path) -> io::Result<Table> {
+    let text = std::fs::read_to_string(path).map_err(|error| error_with_path(path, error))?;
+    text.parse().map_err(|error| error_with_path(path, io::Error::other(error)))
 }
 
-fn naming(path: &Path, error: io::Error) -> io::Error {
+fn error_with_path(path: &Path, error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{}: {error}", path.display()))
 }

@@ -10,44 +10,47 @@ use std::str::FromStr;
 use anyhow::Context;
 
 use crate::lab::{Lab, RAFT};
-use crate::package::SERVERS;
+use crate::package::NODE_MANIFEST;
 
-/// Files of a package: the name and the text.
+/// A list of package files, each given as its name and its content.
 type Files = &'static [(&'static str, &'static str)];
 
-/// A language in which servers can be written.
+/// A programming language other than Rust in which students can write servers.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Language {
     /// Name of the language.
     pub name: &'static str,
-    /// The file in which a Raft is to be written.
-    pub source: &'static str,
-    /// What the README says of the language and of the files.
-    pub about: &'static str,
-    /// The library, which every package has.
+    /// Name of the source file in which the student implements Raft.
+    pub raft_file: &'static str,
+    /// The section of the README that describes the language and the package's files.
+    pub readme_section: &'static str,
+    /// The files of the support library, which is copied into every package.
     pub library: Files,
-    /// The starter of Raft.
-    pub raft: Files,
-    /// What the starter of `kv` adds to Raft's, or replaces in it.
-    kv: Files,
-    /// The starter of a course's lab.
-    any: Files,
-    /// How a machine gets the language; `None` for Go, which `grader go install` brings.
-    pub debian: Option<Debian>,
+    /// The starter files for the Raft lab.
+    pub raft_starter: Files,
+    /// The starter files for the `kv` lab. They add to or replace the starter files of the Raft
+    /// lab.
+    kv_starter: Files,
+    /// The starter files for any other lab, such as a lab that a course defines.
+    generic_starter: Files,
+    /// How to install the language on Debian or Ubuntu. This is `None` for Go, which is installed
+    /// with `grader go install`.
+    pub debian: Option<DebianInstall>,
 }
 
-/// A language as Debian and Ubuntu have it.
+/// The information needed to install a language on Debian or Ubuntu.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Debian {
-    /// The program whose version shows that the language is there.
+pub struct DebianInstall {
+    /// The program whose version is checked to see whether the language is installed.
     pub program: &'static str,
-    /// The oldest version that will do.
-    pub oldest: &'static str,
-    /// The packages, as arguments of `apt-get install`.
+    /// The minimum supported version of the language.
+    pub min_version: &'static str,
+    /// The packages to install, as arguments for `apt-get install`.
     pub packages: &'static str,
 }
 
-/// The file of this name in the template, or in the library of this language.
+/// Expands to the name and the content of a file from a language's template or from its support
+/// library.
 macro_rules! file {
     (template $language:literal, $name:literal) => {
         ($name, include_str!(concat!("../../templates/", $language, "/", $name)))
@@ -60,32 +63,35 @@ macro_rules! file {
 static LANGUAGES: [Language; 3] = [
     Language {
         name: "python",
-        source: "raft.py",
-        about: include_str!("../../templates/python/about.md"),
-        raft: &[file!(template "python", "raft.py"), file!(template "python", "node.toml")],
-        kv: &[file!(template "python/kv", "kv.py"), file!(template "python/kv", "node.toml")],
-        any: &[
+        raft_file: "raft.py",
+        readme_section: include_str!("../../templates/python/about.md"),
+        raft_starter: &[file!(template "python", "raft.py"), file!(template "python", "node.toml")],
+        kv_starter: &[
+            file!(template "python/kv", "kv.py"),
+            file!(template "python/kv", "node.toml"),
+        ],
+        generic_starter: &[
             file!(template "python/any", "server.py"),
             file!(template "python/any", "node.toml"),
         ],
         library: &[file!(library "python", "lab_server.py")],
-        debian: Some(Debian { program: "python3", oldest: "3.8", packages: "python3" }),
+        debian: Some(DebianInstall { program: "python3", min_version: "3.8", packages: "python3" }),
     },
     Language {
         name: "go",
-        source: "raft.go",
-        about: include_str!("../../templates/go/about.md"),
-        raft: &[
+        raft_file: "raft.go",
+        readme_section: include_str!("../../templates/go/about.md"),
+        raft_starter: &[
             file!(template "go", "raft.go"),
             file!(template "go", "node.toml"),
             file!(library "go", "go.mod"),
         ],
-        kv: &[
+        kv_starter: &[
             file!(template "go/kv", "kv.go"),
             file!(template "go/kv", "snapshots.go"),
             file!(template "go/kv", "node.toml"),
         ],
-        any: &[
+        generic_starter: &[
             file!(template "go/any", "server.go"),
             file!(template "go/any", "go.mod"),
             file!(template "go", "node.toml"),
@@ -104,16 +110,19 @@ static LANGUAGES: [Language; 3] = [
     },
     Language {
         name: "java",
-        source: "Raft.java",
-        about: include_str!("../../templates/java/about.md"),
-        raft: &[file!(template "java", "Raft.java"), file!(template "java", "node.toml")],
-        kv: &[
+        raft_file: "Raft.java",
+        readme_section: include_str!("../../templates/java/about.md"),
+        raft_starter: &[file!(template "java", "Raft.java"), file!(template "java", "node.toml")],
+        kv_starter: &[
             file!(template "java/kv", "KvClient.java"),
             file!(template "java/kv", "KvServer.java"),
             file!(template "java/kv", "Snapshots.java"),
             file!(template "java/kv", "node.toml"),
         ],
-        any: &[file!(template "java/any", "Main.java"), file!(template "java/any", "node.toml")],
+        generic_starter: &[
+            file!(template "java/any", "Main.java"),
+            file!(template "java/any", "node.toml"),
+        ],
         library: &[
             file!(library "java", "lab/Json.java"),
             file!(library "java", "lab/Kv.java"),
@@ -123,39 +132,41 @@ static LANGUAGES: [Language; 3] = [
             file!(library "java", "lab/Shape.java"),
             file!(library "java", "lab/Variant.java"),
         ],
-        debian: Some(Debian {
+        debian: Some(DebianInstall {
             program: "javac",
-            oldest: "17",
-            // The default of Ubuntu 22.04 is older, and not every release has the same ones.
+            min_version: "17",
+            // Use a pattern, because the default JDK of Ubuntu 22.04 is too old and the available
+            // JDK versions differ between releases.
             packages: "'^openjdk-(17|21)-jdk-headless$'",
         }),
     },
 ];
 
 impl Language {
-    /// The files of the starter of `lab`, without the library, by their names.
+    /// Returns the starter files of `lab` in this language, keyed by file name. The support library
+    /// is not included.
     pub fn starter(&self, lab: &Lab) -> BTreeMap<&'static str, String> {
         let parts: &[Files] = match lab.name {
-            RAFT => &[self.raft],
-            "kv" => &[self.raft, self.kv],
-            _ => &[self.any],
+            RAFT => &[self.raft_starter],
+            "kv" => &[self.raft_starter, self.kv_starter],
+            _ => &[self.generic_starter],
         };
         let mut files = BTreeMap::new();
         files.extend(parts.concat().into_iter().map(|(name, text)| (name, text.to_owned())));
-        if let Some(manifest) = files.get_mut(SERVERS).filter(|_| lab.folder.is_some()) {
+        if let Some(manifest) = files.get_mut(NODE_MANIFEST).filter(|_| lab.folder.is_some()) {
             let kinds = toml::Value::from(lab.contracts.clone()).to_string();
             manifest.extend(["# The contracts that it fulfils.\nimplements = ", &kinds, "\n"]);
         }
         files
     }
 
-    /// Whether `file` is a source file in this language.
+    /// Returns whether `file` has the extension of a source file in this language.
     pub fn is_source(&self, file: impl AsRef<Path>) -> bool {
-        file.as_ref().extension() == Path::new(self.source).extension()
+        file.as_ref().extension() == Path::new(self.raft_file).extension()
     }
 }
 
-/// All languages.
+/// Returns all supported languages other than Rust.
 pub fn all() -> &'static [Language] {
     &LANGUAGES
 }

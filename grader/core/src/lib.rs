@@ -1,5 +1,7 @@
-//! From flags to a report on one submission. This crate is a part of the command `grader`, and no
-//! public interface. It depends on nothing that is there for classes.
+//! Grades one submission, from parsing the command-line flags to writing the report.
+//!
+//! This crate is an internal part of the `grader` command and has no stable API. It does not depend
+//! on the crates that grade whole classes.
 //!
 //! ```text
 //! flags ─► plan      which submission, suites, tests, seeds, clock, limits
@@ -8,23 +10,23 @@
 //!       ─► report    what was found, for people and as JSON
 //! ```
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`cli`] | raw flags and how their values are written |
-//! | [`settings`] | `grader.toml` |
-//! | [`plan`] | both, resolved |
-//! | [`build`] | from a submission to a harness |
-//! | [`grading`] | one submission, from its harness to its report |
-//! | [`session`] | its runs: queue, workers, events, progress, logs |
-//! | [`explore`] | drawn scenarios, what they find, and how that is made smaller |
-//! | [`lab`] | the labs, and the files, crates and suites of each |
-//! | [`language`] | the languages of packages that are not in Rust |
-//! | [`history`] | past sessions, kept on this machine |
-//! | [`outputs`] | where reports go, format by format |
-//! | [`package`] | a submission's package |
-//! | [`trace`] | the trace of a run, and what happened in it |
+//! | [`cli`] | defines the command-line flags and parses their values |
+//! | [`settings`] | reads `grader.toml` |
+//! | [`plan`] | combines the flags and the settings into a plan |
+//! | [`build`] | builds the harness for a submission |
+//! | [`grading`] | runs the tests of one submission and creates its report |
+//! | [`session`] | executes the runs: queue, workers, events, progress and logs |
+//! | [`explore`] | runs random scenarios and shrinks the failing scenarios |
+//! | [`lab`] | describes each lab with its files, crates and suites |
+//! | [`language`] | describes the supported languages other than Rust |
+//! | [`history`] | stores past sessions on this machine |
+//! | [`outputs`] | writes the report in each requested format |
+//! | [`package`] | identifies the Rust package of a submission |
+//! | [`trace`] | reads the trace of a run |
 //!
-//! Errors, the terminal and the checks of the machine are in the crate [`backend`].
+//! Error types, terminal output and machine checks are in the crate [`backend`].
 
 #![allow(
     clippy::disallowed_methods,

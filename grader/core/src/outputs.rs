@@ -1,5 +1,5 @@
-//! Where reports go, format by format. All places are looked at before the first run, so that
-//! nothing is graded in vain.
+//! Writes the report in each requested format. All destinations are checked before the first run,
+//! so that the results of a session are not lost because of a bad path.
 
 mod assignment;
 mod go_places;
@@ -22,54 +22,56 @@ use reports::{Report, Writer, github_classroom, gradescope, junit, visible};
 
 use crate::cli::OutputArgs;
 use crate::exit::{self, Defect, Result, Stop};
-use crate::plan::marking::Marking;
+use crate::plan::marking::ScoringRules;
 use crate::settings::Settings;
 use crate::terminal::{self, Screen};
-use lateness::Lateness;
+use lateness::LatePenalty;
 
-/// All places that reports go to.
+/// All destinations that the report is written to.
 #[derive(Debug)]
 pub struct Outputs {
     files: Vec<(&'static Format, Writer)>,
     flaky: junit::Flaky,
-    /// The assignment, where a result for Classroom 50 is wanted.
+    /// Information about the assignment, if a result file for Classroom 50 was requested.
     assignment: Option<About>,
-    /// The cost of being late, where Gradescope says that the submission is.
-    lateness: Option<Lateness>,
-    /// The clock that counts where a pass has replaced a simulated failure.
+    /// The late penalty, if Gradescope reports that the submission is late.
+    lateness: Option<LatePenalty>,
+    /// Which result is used if a test fails in simulation but passes on the real clock.
     disputes: Disputes,
     github: bool,
-    /// Whether the report of all runs was written, wherever it could be.
+    /// Whether the final report has been written to every destination that accepted it.
     is_final: Cell<bool>,
 }
 
 impl Outputs {
-    /// Looks at all places: those that were typed, and else those in the settings file.
+    /// Opens and checks all report destinations. For each format, a command-line flag overrides the
+    /// settings file.
     ///
     /// # Errors
-    /// When one cannot be written, two are standard output, or it is not known whose result it
-    /// would be.
+    /// Fails if a destination is not writable, if two reports would go to standard output, or if
+    /// the owner of the result is unknown.
     pub fn open(mut args: OutputArgs, settings: &Settings) -> Result<Self> {
         for (format, file) in settings.reports.iter() {
             args.files.0.entry(format.name).or_insert_with(|| file.clone());
         }
         args.github = args.github.or(settings.github);
-        Self::typed(args, settings)
+        Self::open_from_args(args, settings)
     }
 
-    /// Looks at the places that were typed, and at no others: those in the settings file are for
-    /// new reports.
+    /// Opens and checks only the report destinations given on the command line. The destinations in
+    /// the settings file are ignored, because they are meant for new reports.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
-    pub fn typed(args: OutputArgs, settings: &Settings) -> Result<Self> {
+    /// Fails in the same cases as [`open`](Self::open).
+    pub fn open_from_args(args: OutputArgs, settings: &Settings) -> Result<Self> {
         let disputes = settings.go.disputes;
         let has_assignment = args.files.0.contains_key(classroom50::FORMAT.name);
-        let assignment =
-            has_assignment.then(|| assignment::about(&settings.assignment)).transpose()?;
+        let assignment = has_assignment
+            .then(|| assignment::resolve_details(&settings.assignment))
+            .transpose()?;
         let lateness = if args.files.iter().any(|(format, _)| format.gives_points()) {
             let results = args.files.0.get(gradescope::FORMAT.name);
-            Lateness::find(results.map(PathBuf::as_path), &settings.late)?
+            LatePenalty::compute(results.map(PathBuf::as_path), &settings.late)?
         } else {
             None
         };
@@ -78,22 +80,24 @@ impl Outputs {
         for (format, path) in args.files.iter() {
             files.push((format, Writer::open(path).map_err(exit::write_failed)?));
         }
-        // Points are written first: a platform may end the grader at any moment.
+        // Write the formats that give points first, because the grading platform may kill the
+        // grader at any moment.
         files.sort_by_key(|(format, _)| !format.gives_points());
         if files.iter().filter(|(_, writer)| writer.is_stdout()).count() > 1 {
             return Err(Stop::usage("only one report can go to standard output"));
         }
-        let settings = settings.file.as_ref().and_then(|file| file.path.canonicalize().ok());
-        for (number, (_, writer)) in files.iter().enumerate() {
-            if settings.is_some() && writer.path().canonicalize().ok() == settings {
+        let settings_path = settings.file.as_ref().and_then(|file| file.path.canonicalize().ok());
+        for (index, (_, writer)) in files.iter().enumerate() {
+            if settings_path.is_some() && writer.path().canonicalize().ok() == settings_path {
                 let file = writer.path().display();
-                let why = format!("a report would replace {file}, which has the settings");
-                return Err(Stop::usage(why));
+                let message = format!("a report would replace {file}, which has the settings");
+                return Err(Stop::usage(message));
             }
-            if files[..number].iter().any(|(_, other)| writer.replaces_that_of(other)) {
+            if files[..index].iter().any(|(_, other)| writer.replaces_that_of(other)) {
                 let file = writer.path().display();
-                let why = format!("two reports would go to {file}; each needs a file of its own");
-                return Err(Stop::usage(why));
+                let message =
+                    format!("two reports would go to {file}; each needs a file of its own");
+                return Err(Stop::usage(message));
             }
         }
         let github = args.github.unwrap_or(false);
@@ -108,9 +112,10 @@ impl Outputs {
         })
     }
 
-    /// Writes points into `report`, less the cost of being late.
-    pub fn mark(&self, report: &mut Report, marking: &Marking) {
-        // Merged shards and stored reports have had no second opinion.
+    /// Computes the points, subtracts the late penalty and stores the score in `report`.
+    pub fn apply_score(&self, report: &mut Report, marking: &ScoringRules) {
+        // Resolve disputed runs here, because merged shards and stored reports have not been
+        // through the second-opinion step on the real clock.
         match self.disputes {
             Disputes::Simulated => report.fail_replaced_runs(|test| !test.is_disputed()),
             Disputes::Real if self.gives_points() => report.dispute_replaced_runs(),
@@ -122,62 +127,67 @@ impl Outputs {
         }
     }
 
-    /// The screen for people: beside a report on standard output.
+    /// Returns the stream for human-readable output. The stream is chosen so that it does not mix
+    /// with a report on standard output.
     pub fn screen(&self) -> Screen {
         let on_stdout = self.files.iter().find(|(_, writer)| writer.is_stdout());
         Screen::beside(on_stdout.map(|(_, writer)| writer))
     }
 
-    /// Whether the screen is the log of a job on GitHub, which students can read.
+    /// Returns whether the terminal output goes to the log of a GitHub job, which students can
+    /// read.
     pub fn has_public_log(&self) -> bool {
-        let on_github = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
-        self.github || self.files.iter().any(|(format, _)| on_github.contains(&format.name))
+        let github_formats = [classroom50::FORMAT.name, github_classroom::FORMAT.name];
+        self.github || self.files.iter().any(|(format, _)| github_formats.contains(&format.name))
     }
 
-    /// `report` as the screen may show it: without hidden tests, if students can read that.
-    pub fn for_screen<'a>(&self, report: &'a Report, marking: &Marking) -> Cow<'a, Report> {
+    /// Returns the version of `report` to print on the terminal. Hidden tests are removed if
+    /// students can read the terminal output.
+    pub fn for_screen<'a>(&self, report: &'a Report, marking: &ScoringRules) -> Cow<'a, Report> {
         let is_hidden = |id: &str| marking.visibility(id) != gradescope::Visibility::Visible;
         if !self.has_public_log() || !report.tests().any(|test| is_hidden(&test.id)) {
             return Cow::Borrowed(report);
         }
-        let mut shown = visible::without(report, is_hidden);
-        shown.add_note("hidden tests count, but are not shown here", Subject::Session);
-        Cow::Owned(shown)
+        let mut visible_report = visible::without(report, is_hidden);
+        visible_report.add_note("hidden tests count, but are not shown here", Subject::Session);
+        Cow::Owned(visible_report)
     }
 
-    /// Whether nothing is written.
+    /// Returns whether no report output was requested.
     pub fn is_empty(&self) -> bool {
         self.files.is_empty() && !self.github
     }
 
-    /// Whether points count.
+    /// Returns whether any requested format reports points to a grading platform.
     pub fn gives_points(&self) -> bool {
         self.files.iter().any(|(format, _)| format.gives_points())
     }
 
-    /// Writes the report to all places.
+    /// Writes the final report to all destinations.
     ///
     /// # Errors
-    /// When one does not take it; the others have theirs then. A result that cannot be written is
-    /// taken away: an earlier one would be taken for it.
-    pub fn write(&self, report: &Report, marking: &Marking) -> Result<()> {
-        let unknown = report.not_judged().count() as u64;
-        let mut written = Ok(());
+    /// Fails if a destination cannot be written. The other destinations are still written. If a
+    /// file with points cannot be written, it is removed, so that an earlier result is not mistaken
+    /// for the new result.
+    pub fn write(&self, report: &Report, marking: &ScoringRules) -> Result<()> {
+        let unjudged_tests = report.not_judged().count() as u64;
+        let mut overall_result = Ok(());
         for (format, writer) in &self.files {
-            let one = if unknown > 0 && format.gives_points() {
+            let result = if unjudged_tests > 0 && format.gives_points() {
                 writer.withdraw().map_err(exit::write_failed)
             } else {
                 exit::unless_closed(writer.write(self.render(format, report, marking).as_bytes()))
             };
-            if one.is_err() && format.gives_points() {
-                // It may be in the way of the new one and of its end.
+            if result.is_err() && format.gives_points() {
+                // Ignore a failure to remove the old file, because the cause of the write error may
+                // also prevent the removal.
                 let _ = writer.withdraw();
             }
-            written = written.and(one);
+            overall_result = overall_result.and(result);
         }
         self.is_final.set(true);
-        if unknown > 0 && self.gives_points() {
-            let tests = plural(unknown, "test");
+        if unjudged_tests > 0 && self.gives_points() {
+            let tests = plural(unjudged_tests, "test");
             terminal::warn(&format!(
                 "not graded: the grader itself failed in {tests}; no result is written, so that \
                  nobody loses points because of it"
@@ -185,23 +195,26 @@ impl Outputs {
         }
         if self.github {
             let report = &*self.for_screen(report, marking);
-            let root = in_repository(report.submission.path.as_deref());
-            let lines = annotations(&go_places::from_submission(report), &root);
-            written = written.and(self.screen().command(&lines));
-            summarize(&reports::github::summary(report));
+            let root = path_in_repository(report.submission.path.as_deref());
+            let lines = annotations(&go_places::resolve_locations(report), &root);
+            overall_result = overall_result.and(self.screen().command(&lines));
+            append_step_summary(&reports::github::summary(report));
         }
-        written
+        overall_result
     }
 
-    /// Whether the places have the report of all runs, so that nothing that goes wrong afterwards
-    /// may replace it.
-    pub fn are_final(&self) -> bool {
+    /// Returns whether the final report has been written. After that, a later error must not
+    /// overwrite the report.
+    pub fn has_final_report(&self) -> bool {
         self.is_final.get()
     }
 
-    /// Writes what is known before the submission is built to each place where somebody waits for a
-    /// result and a later one replaces it: should the grader be ended from outside, it stays.
-    pub fn write_begin(&self) {
+    /// Writes a placeholder result before the submission is built. The placeholder remains if the
+    /// grader is killed from outside.
+    ///
+    /// It is only written for formats that a grading platform waits for, and only to destinations
+    /// that a later report overwrites.
+    pub fn write_placeholder(&self) {
         let reason = "No test was run: the grader was stopped from outside, by a limit on time or \
                       memory, before the submission was built";
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
@@ -211,9 +224,9 @@ impl Outputs {
         }
     }
 
-    /// Writes what is known so far to each place where a later report replaces it. What stands in
-    /// the way is told with the last one.
-    pub fn write_interim(&self, report: &Report, marking: &Marking) {
+    /// Writes an interim report to each destination that a later report overwrites. Write errors
+    /// are ignored here and reported with the final report.
+    pub fn write_interim(&self, report: &Report, marking: &ScoringRules) {
         let is_judged = report.not_judged().next().is_none();
         for (format, writer) in self.files.iter().filter(|(_, writer)| writer.replaces()) {
             let _ = if format.gives_points() && !is_judged {
@@ -224,11 +237,12 @@ impl Outputs {
         }
     }
 
-    /// Tells who waits for a result that there is none, and why. Unless the submission is at
-    /// fault, a platform finds no result at all, and gives no points.
+    /// Writes a result that explains why no test was run, for each format that a grading platform
+    /// waits for. If the submission is not at fault, the file with points is removed instead, so
+    /// that the platform assigns no grade.
     ///
     /// # Errors
-    /// When a place does not take it.
+    /// Fails if a destination cannot be written.
     pub fn write_failure(&self, stop: &Stop) -> Result<()> {
         let reason = format!("No test was run: {}", stop.message);
         let output = anstream::adapter::strip_str(&stop.details).to_string();
@@ -239,7 +253,8 @@ impl Outputs {
             }
             match self.render_ungraded(format, &reason, &output) {
                 Some(text) => exit::unless_closed(writer.write(text.as_bytes()))?,
-                // A report of an earlier submission would be taken for one of this.
+                // Remove the old report, because it could be mistaken for the report of this
+                // submission.
                 None if stop.defect().is_some_and(Defect::is_of_build) => {
                     writer.withdraw().map_err(exit::write_failed)?;
                 }
@@ -247,50 +262,54 @@ impl Outputs {
             }
         }
         if self.github {
-            let inside = |mistake: &Mistake| match in_repository(mistake.file.to_str()) {
-                outside if outside.as_os_str().is_empty() => mistake.clone(),
-                file => Mistake { file, ..mistake.clone() },
-            };
-            let mistakes: Vec<Mistake> = stop.mistakes.iter().map(inside).collect();
+            let with_relative_path =
+                |mistake: &Mistake| match path_in_repository(mistake.file.to_str()) {
+                    outside if outside.as_os_str().is_empty() => mistake.clone(),
+                    file => Mistake { file, ..mistake.clone() },
+                };
+            let mistakes: Vec<Mistake> = stop.mistakes.iter().map(with_relative_path).collect();
             self.screen().command(&reports::github::failure(&reason, &mistakes))?;
         }
         Ok(())
     }
 
-    fn render(&self, format: &Format, report: &Report, marking: &Marking) -> String {
+    fn render(&self, format: &Format, report: &Report, marking: &ScoringRules) -> String {
         let points = gradescope::Options {
             scheme: &marking.scheme,
             visibility: &|id| marking.visibility(id),
             output: marking.output,
-            leaderboard: marking.leaderboard,
+            leaderboard: marking.has_leaderboard,
         };
         let assignment = self.assignment.as_ref();
         (format.render)(report, &Options { points, flaky: self.flaky, assignment })
     }
 
-    /// The result of a submission of which no test was run, where a platform waits for one.
+    /// Renders the result for a submission whose tests were not run. Returns `None` if no grading
+    /// platform waits for a result in `format`.
     fn render_ungraded(&self, format: &Format, reason: &str, details: &str) -> Option<String> {
         let ungraded = Ungraded { reason, details, assignment: self.assignment.as_ref() };
         format.render_ungraded.map(|render| render(&ungraded))
     }
 }
 
-/// The path of a submission, or of a file of it, inside the repository that GitHub has checked out;
-/// empty where it is not inside one.
-fn in_repository(submission: Option<&str>) -> PathBuf {
+/// Returns the path of a submission or one of its files, relative to the repository that GitHub has
+/// checked out. Returns an empty path if it is not inside that repository.
+fn path_in_repository(submission: Option<&str>) -> PathBuf {
     let workspace = env::var_os("GITHUB_WORKSPACE").map(PathBuf::from);
-    let inside = submission.map(Path::new).zip(workspace.as_deref());
-    let inside = inside.and_then(|(submission, workspace)| submission.strip_prefix(workspace).ok());
-    inside.map(Path::to_owned).unwrap_or_default()
+    let paths = submission.map(Path::new).zip(workspace.as_deref());
+    let relative_path =
+        paths.and_then(|(submission, workspace)| submission.strip_prefix(workspace).ok());
+    relative_path.map(Path::to_owned).unwrap_or_default()
 }
 
-/// Adds to the summary of the step. Other commands of the step may have written to it.
-fn summarize(text: &str) {
+/// Appends `text` to the summary of the GitHub Actions step. The file is not truncated, because
+/// other commands of the step may have written to it.
+fn append_step_summary(text: &str) {
     let Some(file) = env::var_os("GITHUB_STEP_SUMMARY") else {
         return terminal::warn("GITHUB_STEP_SUMMARY is not set, so there is no summary");
     };
-    let opened = File::options().append(true).create(true).open(&file);
-    if let Err(error) = opened.and_then(|mut file| file.write_all(text.as_bytes())) {
+    let open_result = File::options().append(true).create(true).open(&file);
+    if let Err(error) = open_result.and_then(|mut file| file.write_all(text.as_bytes())) {
         let file = file.display();
         terminal::warn(&format!("cannot write the step's summary {file}: {error}"));
     }

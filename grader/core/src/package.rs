@@ -1,4 +1,4 @@
-//! A submission's package, as far as its `Cargo.toml` says what it is.
+//! Identifies the Rust package of a submission from its `Cargo.toml`.
 
 use std::path::{Path, PathBuf};
 
@@ -8,31 +8,31 @@ use protocol::{cut, harmless};
 
 use crate::files::{self, Links, SETTINGS_CAP};
 
-/// The file in which a submission in any language says how its servers are started.
-pub const SERVERS: &str = "node.toml";
+/// Name of the file that specifies how to start the servers of a submission in any language.
+pub const NODE_MANIFEST: &str = "node.toml";
 
-/// A submission's package.
+/// The Rust package of a submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Package {
     /// Name of the package in its `Cargo.toml`.
     pub name: String,
-    /// Folder of the package, absolute.
+    /// Absolute path of the package's folder.
     pub path: PathBuf,
 }
 
 impl Package {
-    /// The package in the folder `path`, or whose `Cargo.toml` is `path`.
+    /// Reads the package at `path`, which is either the package's folder or its `Cargo.toml`.
     pub fn read(path: &Path) -> Result<Self> {
         let folder = match path.file_name() {
             Some(file) if file == "Cargo.toml" => path.parent().unwrap_or(path),
             _ => path,
         };
-        let none_in = |folder: &Path| format!("no submission in {}", folder.display());
-        let path = folder.canonicalize().with_context(|| none_in(folder))?;
-        let manifest = Manifest::read(&path).with_context(|| none_in(&path))?;
+        let not_found_message = |folder: &Path| format!("no submission in {}", folder.display());
+        let path = folder.canonicalize().with_context(|| not_found_message(folder))?;
+        let manifest = Manifest::read(&path).with_context(|| not_found_message(&path))?;
         let Some(name) = manifest.name().map(|name| cut(&harmless::line(&cut(name)))) else {
-            let none = none_in(&path);
-            bail!("{none}: its Cargo.toml has no [package]; name the package's own folder");
+            let message = not_found_message(&path);
+            bail!("{message}: its Cargo.toml has no [package]; name the package's own folder");
         };
         ensure!(
             manifest.is_submission(),
@@ -44,50 +44,55 @@ impl Package {
     }
 }
 
-/// The submission's package that `folder` lies in: the nearest one upwards, itself included. Each
-/// Go module may be a submission, and so is what says how its servers are started.
-pub fn around(folder: &Path) -> Option<&Path> {
-    let has = |up: &Path, file: &str| up.join(file).symlink_metadata().is_ok();
-    let mut all = folder.ancestors();
-    all.find(|up| may_be_submission(up) || has(up, "go.mod") || has(up, SERVERS))
+/// Returns the nearest submission folder that contains `folder`, which may be `folder` itself. Any
+/// Go module and any folder with a `node.toml` is also treated as a submission.
+pub fn enclosing_submission(folder: &Path) -> Option<&Path> {
+    let has_file = |ancestor: &Path, file: &str| ancestor.join(file).symlink_metadata().is_ok();
+    let mut ancestors = folder.ancestors();
+    ancestors.find(|ancestor| {
+        may_be_submission(ancestor)
+            || has_file(ancestor, "go.mod")
+            || has_file(ancestor, NODE_MANIFEST)
+    })
 }
 
-/// Whether the package in `folder` is a submission, or may be one: its `Cargo.toml` cannot be read.
+/// Returns whether the package in `folder` is a submission. Also returns `true` if its `Cargo.toml`
+/// exists but cannot be read.
 pub fn may_be_submission(folder: &Path) -> bool {
     match Manifest::read(folder) {
-        Ok(found) => found.is_submission(),
+        Ok(manifest) => manifest.is_submission(),
         Err(_) => folder.join("Cargo.toml").symlink_metadata().is_ok(),
     }
 }
 
-/// A `Cargo.toml`, as far as it matters here.
+/// A parsed `Cargo.toml`.
 struct Manifest(toml::Table);
 
 impl Manifest {
-    /// The one in `folder`.
+    /// Reads and parses the `Cargo.toml` in `folder`.
     fn read(folder: &Path) -> Result<Self> {
         let text = files::text(&folder.join("Cargo.toml"), SETTINGS_CAP, Links::Refused)
-            .map_err(|why| anyhow!("its Cargo.toml {why}"))?;
+            .map_err(|reason| anyhow!("its Cargo.toml {reason}"))?;
         text.parse().map(Self).map_err(|error: toml::de::Error| {
             let line = files::line_at(&text, error.span().map_or(0, |span| span.start));
-            let why = cut(&harmless::line(&cut(error.message())));
-            anyhow!("its Cargo.toml is not valid: line {line}: {why}")
+            let reason = cut(&harmless::line(&cut(error.message())));
+            anyhow!("its Cargo.toml is not valid: line {line}: {reason}")
         })
     }
 
-    /// The package's name.
+    /// Returns the package name, or `None` if the manifest has no `package.name`.
     fn name(&self) -> Option<&str> {
         self.0.get("package")?.get("name")?.as_str()
     }
 
-    /// Whether it depends on the contracts.
+    /// Returns whether the package depends on the `contracts` crate, which makes it a submission.
     fn is_submission(&self) -> bool {
         let Some(dependencies) = self.0.get("dependencies").and_then(toml::Value::as_table) else {
             return false;
         };
         dependencies.iter().any(|(key, dependency)| {
-            let renamed = dependency.get("package").and_then(toml::Value::as_str);
-            renamed.unwrap_or(key) == "contracts"
+            let package_name = dependency.get("package").and_then(toml::Value::as_str);
+            package_name.unwrap_or(key) == "contracts"
         })
     }
 }
@@ -105,9 +110,9 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let package = folder.path().join("raft");
         std::fs::create_dir(&package).expect("made");
-        assert_eq!(around(&package), None);
+        assert_eq!(enclosing_submission(&package), None);
         std::fs::write(folder.path().join("go.mod"), "module lab\n").expect("written");
-        assert_eq!(around(&package), Some(folder.path()));
+        assert_eq!(enclosing_submission(&package), Some(folder.path()));
     }
 
     #[test]

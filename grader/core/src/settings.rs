@@ -1,10 +1,11 @@
-//! `grader.toml`: the settings that a course or a student always wants.
+//! Reads `grader.toml`, the file with the permanent settings of a course or a student.
 //!
-//! Its keys are named after the flags. A flag and an environment variable win over the file, the
-//! file over the defaults. [`own`] says what a submission's own file may set.
+//! The keys are named after the command-line flags. Flags and environment variables override the
+//! file, and the file overrides the defaults. The module [`in_submission`] defines which keys are
+//! allowed in a file inside a submission.
 
 mod download;
-mod own;
+mod in_submission;
 mod profile;
 mod reading;
 mod report_keys;
@@ -19,7 +20,7 @@ use protocol::{Clock, Policy};
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
-use crate::cli::values::{Count, Extent, Seconds, Seed, Span};
+use crate::cli::values::{Count, ExploreLimit, Seconds, Seed, TimeSpan};
 use crate::cli::{JunitFlaky, NoTests, ReportFiles, SandboxMode};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP, absolute};
@@ -28,21 +29,22 @@ use crate::terminal::{self, Color, ProgressMode};
 pub use download::DownloadSettings;
 pub use reading::{excerpt, parse};
 use reading::{text, word};
-pub(crate) use tables::Change;
+pub(crate) use tables::TestChange;
 pub use tables::{
     AssignmentSettings, BuildSettings, ClassSettings, HistorySettings, LateSettings, LimitSettings,
     PointSettings, ProofSettings, ResultSettings, SuiteSettings, TestOutput, TestSettings,
 };
 
-/// Name of the file.
-pub const FILE: &str = "grader.toml";
+/// Name of the settings file.
+pub const FILE_NAME: &str = "grader.toml";
 
-/// The file's content. Paths in it are relative to its folder.
+/// The content of `grader.toml`. Paths in the file are relative to the file's folder.
 ///
-/// `docs/settings.md` repeats what is said of each field here.
+/// The tables in `docs/settings.md` are generated from the doc comments of these fields.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
-// `report_keys` implements the trait, with the function that is derived here.
+// With `remote = "Self"`, serde derives only an inherent function. The module `report_keys`
+// implements `Deserialize` by calling that function.
 #[serde(remote = "Self")]
 pub struct Settings {
     /// See `--submission`.
@@ -63,7 +65,7 @@ pub struct Settings {
     pub count: Option<Count>,
     /// See `--explore`.
     #[serde(deserialize_with = "text")]
-    pub explore: Option<Extent>,
+    pub explore: Option<ExploreLimit>,
     /// See `--fail-fast`.
     pub fail_fast: Option<bool>,
     /// See `--jobs`.
@@ -81,7 +83,8 @@ pub struct Settings {
     pub isolation: Option<protocol::Isolation>,
     /// See `--vlevel`.
     pub vlevel: Option<u8>,
-    /// The files for reports. Each format has a key of its own, as it has a flag.
+    /// The output files for reports. Each report format has a separate key, which is named like its
+    /// flag.
     #[serde(skip)]
     pub reports: ReportFiles,
     /// See `--junit-flaky`.
@@ -107,94 +110,106 @@ pub struct Settings {
     pub suite_time_limit: Option<Seconds>,
     /// See `--session-time`.
     #[serde(deserialize_with = "text")]
-    pub session_time: Option<Span>,
+    pub session_time: Option<TimeSpan>,
     /// Languages, crates and `unsafe` code that a submission may use.
     pub build: BuildSettings,
-    /// Labs in Go.
+    /// Settings for labs in Go.
     pub go: GoSettings,
-    /// Regular expressions for the full ids of tests whose results students do not see.
+    /// Regular expressions that match the full IDs of hidden tests. Students do not see the results
+    /// of these tests.
     pub hidden: Vec<String>,
-    /// How points are given.
+    /// Settings for how points are awarded.
     pub points: PointSettings,
-    /// Your own solutions, which `grader` tries before it grades students.
+    /// The course's reference solution and starter, which `grader` checks before it grades
+    /// students.
     pub proof: ProofSettings,
     /// The deadline, and the penalty for late work.
     pub late: LateSettings,
-    /// How Gradescope shows results.
+    /// Settings for how Gradescope displays results.
     pub results: ResultSettings,
-    /// How long past sessions are kept.
+    /// Settings for how long past sessions are stored.
     pub history: HistorySettings,
-    /// Values for Classroom 50's result file. Its runner's variables win over them.
+    /// Values for the result file of Classroom 50. The environment variables of the Classroom 50
+    /// runner override these values.
     pub assignment: AssignmentSettings,
     /// Settings for `grader class`.
     pub class: ClassSettings,
     /// Where other machines download the prebuilt `grader`.
     pub download: DownloadSettings,
-    /// Limits of every test.
+    /// Limits that apply to every test.
     pub limits: LimitSettings,
-    /// Settings for one suite.
+    /// Settings for individual suites, by suite ID.
     pub suites: BTreeMap<String, SuiteSettings>,
-    /// Settings for one test. Put its full id in quotation marks.
+    /// Settings for individual tests, by full test ID. Put the ID in quotation marks.
     pub tests: BTreeMap<String, TestSettings>,
     /// Settings that `--profile NAME` selects.
     pub profile: BTreeMap<String, Settings>,
-    /// The file that all of this stands in, if there is one.
+    /// The file that these settings were read from, if any.
     #[serde(skip)]
     pub file: Option<File>,
 }
 
-/// The settings files that count although nobody named them: they were found.
+/// Specifies which settings files may be used if they were found by searching the parent folders,
+/// and not given on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unnamed {
-    /// All; a submission's own has little to say.
+pub enum DiscoveredFiles {
+    /// Any discovered file is used. A file inside a submission may only set a few keys.
     All,
-    /// Those outside of submissions: the result is not for the author of the submission.
-    OfJudges,
-    /// None: the author of the submission may have written all of them.
+    /// Only files outside of submissions are used, because the result is meant for the course staff
+    /// and not for the submission's author.
+    OutsideSubmissions,
+    /// No discovered file is used, because the submission's author may have written any of them.
     None,
 }
 
-/// The file that settings stand in.
+/// The file that the settings were read from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
-    /// Path of the file.
+    /// Path of the settings file.
     pub path: PathBuf,
-    /// Whether somebody named it; else it was found from the current folder upwards.
-    pub is_named: bool,
-    /// The profile that was chosen.
+    /// Whether the user specified the file. Otherwise, it was found in the current folder or a
+    /// parent folder.
+    pub is_explicit: bool,
+    /// Name of the selected profile, if any.
     pub profile: Option<String>,
-    /// Its text, with that profile applied.
+    /// The content of the settings file, with the selected profile applied.
     pub text: String,
 }
 
 impl Settings {
-    /// Reads `named`, or else the nearest `grader.toml` from `folder` upwards; without one,
-    /// everything is left open. `unnamed` says which of those count, `profile` which of its
-    /// profiles.
+    /// Reads the settings from `explicit_file`, or else from the nearest `grader.toml` in `folder`
+    /// or its parents. Returns the default settings if there is no such file.
+    ///
+    /// `discovered` specifies which files from the search may be used. `profile` selects a profile
+    /// in the file.
     ///
     /// # Errors
-    /// When the file cannot be read, sets what it may not, or does not have the profile.
+    /// Fails if the file cannot be read, sets a key that it may not set, or does not contain the
+    /// profile.
     pub fn find(
-        named: Option<&Path>,
+        explicit_file: Option<&Path>,
         profile: Option<&str>,
         folder: &Path,
-        unnamed: Unnamed,
+        discovered: DiscoveredFiles,
     ) -> Result<Self> {
-        if let Some(file) = named {
+        if let Some(file) = explicit_file {
             return Self::read(file, true, None, profile);
         }
-        // A command that gives points warns of each file that it ignores.
-        let matters =
-            |file: &PathBuf| matches!(unnamed, Unnamed::OfJudges) || !own::sets_nothing(file);
-        for file in files_above(folder).filter(matters) {
-            let package = file.parent().and_then(package::around);
-            let counts = match unnamed {
-                Unnamed::All => true,
-                Unnamed::OfJudges => package.is_none(),
-                Unnamed::None => false,
+        // A command that gives points warns about every file that it ignores, so it must also see
+        // files that contain no settings.
+        let is_relevant = |file: &PathBuf| {
+            matches!(discovered, DiscoveredFiles::OutsideSubmissions)
+                || !in_submission::has_only_author_tests(file)
+        };
+        for file in files_above(folder).filter(is_relevant) {
+            let package = file.parent().and_then(package::enclosing_submission);
+            let is_allowed = match discovered {
+                DiscoveredFiles::All => true,
+                DiscoveredFiles::OutsideSubmissions => package.is_none(),
+                DiscoveredFiles::None => false,
             };
-            if !counts {
-                terminal::warn(&own::ignored(&file));
+            if !is_allowed {
+                terminal::warn(&in_submission::ignored_file_warning(&file));
                 continue;
             }
             return Self::read(&file, false, package, profile);
@@ -202,78 +217,87 @@ impl Settings {
         match profile {
             None => Ok(Self::default()),
             Some(name) => Err(Stop::usage(format!(
-                "there is no profile `{name}`: no {FILE} was found, from {} upwards",
+                "there is no profile `{name}`: no {FILE_NAME} was found, from {} upwards",
                 folder.display()
             ))),
         }
     }
 
-    /// The nearest file from `folder` upwards.
-    pub(crate) fn nearest(folder: &Path) -> Option<PathBuf> {
-        files_above(folder).find(|file| !own::sets_nothing(file))
+    /// Returns the nearest settings file in `folder` or its parents. Skips a submission's file that
+    /// contains no settings.
+    pub(crate) fn nearest_file(folder: &Path) -> Option<PathBuf> {
+        files_above(folder).find(|file| !in_submission::has_only_author_tests(file))
     }
 
-    /// Reads the file at `path`, which lies in the submission `package` or in none.
+    /// Reads the settings file at `path`. `package` is the folder of the submission that contains
+    /// the file, if any.
     fn read(
         path: &Path,
-        is_named: bool,
+        is_explicit: bool,
         package: Option<&Path>,
         profile: Option<&str>,
     ) -> Result<Self> {
-        let shown = path.display();
+        let display_path = path.display();
         let links = if package.is_some() { Links::Refused } else { Links::Followed };
         let mut text = read_text(path, links)?;
         let mut settings: Self =
-            parse(&text).map_err(|wrong| Stop::usage(format!("{shown}{wrong:#}")))?;
+            parse(&text).map_err(|error| Stop::usage(format!("{display_path}{error:#}")))?;
         if let Some(package) = package {
-            own::check(&text, path, package)?;
+            in_submission::check_allowed_keys(&text, path, package)?;
         }
         if let Some(name) = profile {
-            (settings, text) = profile::with(name, &text, path)?;
+            (settings, text) = profile::apply_profile(name, &text, path)?;
         }
         if package.is_some() {
-            // They are the author's own, which only some commands add.
+            // Remove the tests that the submission's author defined, because only some commands add
+            // them.
             settings.tests.clear();
         }
-        // With the dot, the file `-` is none of those that stand for standard output.
+        // Use `.` for an empty folder, so that the file name `-` becomes `./-` and does not mean
+        // standard output.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        settings.anchor(folder.unwrap_or(Path::new(".")));
-        settings.gather().map_err(|why| Stop::usage(format!("{shown}: {why}")))?;
+        settings.resolve_paths(folder.unwrap_or(Path::new(".")));
+        settings
+            .propagate_tables()
+            .map_err(|reason| Stop::usage(format!("{display_path}: {reason}")))?;
         let profile = profile.map(str::to_owned);
-        settings.file = Some(File { path: absolute(path), is_named, profile, text });
+        settings.file = Some(File { path: absolute(path), is_explicit, profile, text });
         Ok(settings)
     }
 
-    /// The settings of an autograder, whose file has the `text` that was made from these. Its labs
-    /// are left out, since they lie elsewhere on this machine.
-    pub fn of_autograder(&self, text: &str) -> Result<Self> {
+    /// Parses `text`, the settings file that was generated from `self` for an autograder. The key
+    /// `labs` is ignored, because the labs have different paths on this machine.
+    pub fn for_autograder(&self, text: &str) -> Result<Self> {
         let mut settings = Self { labs: Vec::new(), ..parse(text).map_err(Stop::usage)? };
-        settings.gather().map_err(Stop::usage)?;
+        settings.propagate_tables().map_err(Stop::usage)?;
         Ok(Self { file: self.file.clone(), ..settings })
     }
 
-    /// The file, where it says what a submission is built from or judged by.
-    pub fn of_build(&self) -> Option<&Path> {
+    /// Returns the path of the settings file if the file affects how a submission is built or
+    /// judged.
+    pub fn file_affecting_build(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());
         let mut build = self.build.clone();
-        build.changes.retain(|_, change| !change.is_own);
+        build.changes.retain(|_, change| !change.is_from_submission);
         file.filter(|_| build != BuildSettings::default())
     }
 
-    /// The file, where it gives a course labs, scenarios or limits of its own.
-    pub fn of_course(&self) -> Option<&Path> {
-        self.of_build().filter(|_| self.build.has_course())
+    /// Returns the path of the settings file if the file defines custom labs, scenarios or limits
+    /// for a course.
+    pub fn file_defining_course(&self) -> Option<&Path> {
+        self.file_affecting_build().filter(|_| self.build.has_course_definitions())
     }
 
-    /// The file, where it says how labs in Go are built and which suites they have.
-    pub(crate) fn of_go(&self) -> Option<&Path> {
+    /// Returns the path of the settings file if the file configures the build or the suites of labs
+    /// in Go.
+    pub(crate) fn file_affecting_go(&self) -> Option<&Path> {
         let file = self.file.as_ref().map(|file| file.path.as_path());
         file.filter(|_| self.go != GoSettings::default())
     }
 
-    /// Makes paths relative to `folder` instead of to the current one.
-    fn anchor(&mut self, folder: &Path) {
-        let anchor = |path: &mut PathBuf| *path = folder.join(&path);
+    /// Resolves all relative paths in the settings against `folder`.
+    fn resolve_paths(&mut self, folder: &Path) {
+        let resolve = |path: &mut PathBuf| *path = folder.join(&path);
         let class = &mut self.class;
         let paths = [
             &mut self.submission,
@@ -290,26 +314,26 @@ impl Settings {
             &mut class.exceptions,
         ];
         let lists = self.reports.0.values_mut().chain(&mut self.labs).chain(&mut class.earlier);
-        paths.into_iter().flatten().chain(lists).for_each(anchor);
+        paths.into_iter().flatten().chain(lists).for_each(resolve);
     }
 
-    /// Puts what `labs`, `[suites]` and `[tests]` say to where it takes effect.
-    fn gather(&mut self) -> Result<(), String> {
+    /// Copies the values of `labs`, `[suites]` and `[tests]` into the fields where they take effect
+    /// (`build`, `points` and `hidden`).
+    fn propagate_tables(&mut self) -> Result<(), String> {
         for folder in &self.labs {
-            let found = folder
-                .canonicalize()
-                .ok()
-                .filter(|it| ["lab.toml", "Cargo.toml"].iter().any(|file| it.join(file).is_file()));
-            let none = || {
+            let lab_folder = folder.canonicalize().ok().filter(|path| {
+                ["lab.toml", "Cargo.toml"].iter().any(|file| path.join(file).is_file())
+            });
+            let error_message = || {
                 format!(
                     "`labs` names {}, which has no lab.toml and no Cargo.toml",
                     folder.display()
                 )
             };
-            self.build.labs.push(found.ok_or_else(none)?);
+            self.build.labs.push(lab_folder.ok_or_else(error_message)?);
         }
         for (id, SuiteSettings { limits, .. }) in &self.suites {
-            let change = Change { limits: limits.clone(), ..Change::default() };
+            let change = TestChange { limits: limits.clone(), ..TestChange::default() };
             self.build.changes.insert(id.clone(), change);
         }
         for (id, test) in &self.tests {
@@ -317,36 +341,39 @@ impl Settings {
             if description.is_some() && scenario.is_none() {
                 return Err(format!("[tests.{id:?}] has a `description`, but no `scenario`"));
             }
-            self.build
-                .changes
-                .insert(id.clone(), Change { scenario, description, limits, is_own: false });
+            self.build.changes.insert(
+                id.clone(),
+                TestChange { scenario, description, limits, is_from_submission: false },
+            );
             self.points.tests.extend(test.points.map(|points| (id.clone(), points)));
             self.hidden.extend(test.hidden.then(|| format!("^{}$", regex_lite::escape(id))));
         }
-        let named = self.suite.iter().chain(self.suites.keys()).chain(self.points.suites.keys());
-        self.build.named = named.cloned().collect();
-        self.build.changes.retain(|_, change| *change != Change::default());
+        let suite_names =
+            self.suite.iter().chain(self.suites.keys()).chain(self.points.suites.keys());
+        self.build.named = suite_names.cloned().collect();
+        self.build.changes.retain(|_, change| *change != TestChange::default());
         Ok(())
     }
 }
 
-/// The text of the settings file at `path`, however an editor has saved it.
+/// Reads the settings file at `path`. Normalizes the encoding, line endings and spaces, which
+/// differ between editors.
 fn read_text(path: &Path, links: Links) -> Result<String> {
     let bytes = files::bytes(path, SETTINGS_CAP, links)
-        .map_err(|why| Stop::usage(format!("the settings file {} {why}", path.display())))?;
+        .map_err(|reason| Stop::usage(format!("the settings file {} {reason}", path.display())))?;
     let text = files::decoded(&bytes).0.replace("\r\n", "\n").replace('\r', "\n");
     Ok(reading::with_plain_spaces(&text))
 }
 
-/// The files of this name in `folder` and above it, the nearest first.
+/// Returns the settings files in `folder` and its parent folders, nearest first.
 fn files_above(folder: &Path) -> impl Iterator<Item = PathBuf> {
-    folder.ancestors().map(|up| up.join(FILE)).filter(|file| file.is_file())
+    folder.ancestors().map(|ancestor| ancestor.join(FILE_NAME)).filter(|file| file.is_file())
 }
 
-/// Reads how far to confine. A submission may bring a settings file along, which must not set it
-/// free.
-fn sandbox<'de, D: Deserializer<'de>>(from: D) -> Result<Option<SandboxMode>, D::Error> {
-    match word(from)? {
+/// Deserializes the sandbox mode and rejects `off`. A submission may contain a settings file, and
+/// that file must not be able to disable the sandbox.
+fn sandbox<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SandboxMode>, D::Error> {
+    match word(deserializer)? {
         Some(SandboxMode::Off) => Err(de::Error::custom(
             "expected one of require, auto; to go without a sandbox, type --sandbox off",
         )),
@@ -452,18 +479,18 @@ mod tests {
         assert_eq!(settings.seed, Some(Seed(u64::MAX)));
         assert_eq!(settings.policy, Some(Policy::Random { delay_one_in: 50 }));
         assert_eq!(settings.suite_time_limit, Some(Seconds(600.0)));
-        assert_eq!(settings.session_time, Some(Span(std::time::Duration::from_mins(9))));
+        assert_eq!(settings.session_time, Some(TimeSpan(std::time::Duration::from_mins(9))));
         assert_eq!(settings.sandbox, Some(SandboxMode::Require));
         assert_eq!(Limits::from(settings.limits).time_s, Some(120.0));
         assert_eq!(settings.points.flaky, Some(Flaky::AtLeast(18)));
         assert_eq!(settings.late.due, Some("2026-03-01 23:59 -0500".parse().expect("a time")));
         assert_eq!((settings.late.days, settings.late.penalty), (Some(3), Some(Percent(10.0))));
         assert_eq!(settings.reports.0["tap"], Path::new("report.tap"));
-        assert_eq!(settings.history.keep(), Retention { days: 30, sessions: 50 });
+        assert_eq!(settings.history.retention(), Retention { max_days: 30, max_sessions: 50 });
         assert_eq!(settings.results.output, Some(TestOutput::Md));
         assert_eq!(settings.points.tests["part2/re-election"], Points(2.5));
-        assert_eq!(settings.class.explore, Some(Extent::Runs(500)));
-        assert_eq!(settings.class.deadline, Some(Span(std::time::Duration::from_hours(2))));
+        assert_eq!(settings.class.explore, Some(ExploreLimit::Runs(500)));
+        assert_eq!(settings.class.deadline, Some(TimeSpan(std::time::Duration::from_hours(2))));
         assert_eq!(settings.suites["part2"].limits().rpcs, Some(1000));
         assert_eq!(settings.suites["part2"].limits().busy, Some(0));
         assert_eq!(settings.tests["part2/re-election"].byte_limit, Some(5));
@@ -473,8 +500,8 @@ mod tests {
     fn points_may_have_a_decimal_comma() {
         assert_eq!("7,5".parse(), Ok(Points(7.5)));
         assert_eq!("7.25".parse(), Ok(Points(7.25)));
-        for wrong in ["", "1,000", "1.000,5", "-1", "nan", "inf"] {
-            assert!(wrong.parse::<Points>().is_err(), "{wrong}");
+        for invalid_text in ["", "1,000", "1.000,5", "-1", "nan", "inf"] {
+            assert!(invalid_text.parse::<Points>().is_err(), "{invalid_text}");
         }
     }
 
@@ -487,32 +514,32 @@ mod tests {
 
     #[test]
     fn an_error_names_the_line_and_the_key() {
-        let wrong = |text| parse::<Settings>(text).expect_err("invalid").to_string();
+        let error_for = |text| parse::<Settings>(text).expect_err("invalid").to_string();
         assert!(
-            wrong("jobs = 2\ncuont = 5\n")
+            error_for("jobs = 2\ncuont = 5\n")
                 .starts_with(":2: there is no key `cuont` here (did you mean `count`?), in ")
         );
         assert_eq!(
-            wrong("\n\ncount = 0"),
+            error_for("\n\ncount = 0"),
             ":3: expected a whole number, 1 or more, in `count = 0`"
         );
         assert_eq!(
-            wrong("clock = 'fake'"),
+            error_for("clock = 'fake'"),
             ":1: unknown clock `fake`: expected `sim` or `real`, in `clock = 'fake'`"
         );
         assert_eq!(
-            wrong("color = 'red'"),
+            error_for("color = 'red'"),
             ":1: expected one of auto, always, never, not \"red\", in `color = 'red'`"
         );
         assert_eq!(
-            wrong("sandbox = 'off'"),
+            error_for("sandbox = 'off'"),
             ":1: expected one of require, auto; to go without a sandbox, type --sandbox off, in \
              `sandbox = 'off'`"
         );
         assert_eq!(
-            wrong("[limits]\ntime-limit = -1"),
+            error_for("[limits]\ntime-limit = -1"),
             ":2: expected seconds without a unit, above 0, such as 10, in `time-limit = -1`"
         );
-        assert!(wrong("count = ").ends_with(", in `count =`"));
+        assert!(error_for("count = ").ends_with(", in `count =`"));
     }
 }

@@ -1,12 +1,12 @@
-//! What a course hands out, and what it gets back. This crate is a part of the command `grader`,
-//! and no public interface.
+//! Generates the files that a course gives to students, and processes the work that students
+//! submit. This crate is part of the `grader` command and is not a public interface.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`scaffold`] | starters, and the files for other machines |
-//! | [`intake`] | the submissions in what a student handed in; `grader-intake` reads the rest |
-//! | [`workers`] | many submissions at a time on one machine |
-//! | [`proof`] | a course's reference and starter, graded before any student is |
+//! | [`scaffold`] | generates starters, and the files that set up the toolkit on other machines |
+//! | [`intake`] | finds the submissions in an upload that `grader-intake` has unpacked |
+//! | [`workers`] | grades many submissions concurrently on one machine |
+//! | [`proof`] | checks a course's tests by grading its reference solution and its starter |
 
 #![allow(
     clippy::disallowed_methods,

@@ -1,4 +1,5 @@
-//! The instructor's answers: those that are stored, and those on the command line.
+//! Manages the instructor's answers to the questions about a class. An answer is either stored from
+//! an earlier invocation or passed on the command line.
 
 mod rulings;
 mod shared;
@@ -14,235 +15,270 @@ use serde::{Deserialize, Serialize};
 use crate::{Error, Result, names, stored};
 pub use grader_ledger::doubt::{ACCEPT, id_of};
 
-/// Stands for the id of each open question, before `=accept`.
+/// The question ID in `--answer all=accept`, which applies to every open question.
 const ALL: &str = "all";
 
-/// The file with the answers, in the folder of the class's reports.
+/// Name of the file that stores the answers. The file is in the output folder of the class.
 pub const FILE: &str = "answers.json";
-/// The schema of that file.
+/// Schema identifier of the file that stores the answers.
 pub const SCHEMA: &str = "lab-class-answers/1";
 
-/// A question whose id follows from `facts`. They must not depend on the machine or the folder.
+/// Creates a question whose ID is a hash of `facts`. The facts must not depend on the machine or on
+/// the location of the class folder.
 pub fn question(topic: Topic, facts: &[&str], text: &str) -> Question {
     let (id, text) = (id_of(facts), harmless::line(&cut(text)));
     Question { id, topic, text, answers: Vec::new(), files: Vec::new(), is_tentative: false }
 }
 
-/// The answer `choice`, which has the effect `meaning`.
+/// Creates a possible answer to a question. The instructor types `choice` to select the answer, and
+/// `meaning` describes its effect.
 pub fn answer(choice: &str, meaning: &str) -> Answer {
     Answer { choice: names::plain(choice), meaning: harmless::line(meaning), ..Answer::default() }
 }
 
-/// A question that can only be accepted, or else be removed by mending its cause.
+/// Creates a question whose only answer is `accept`. An instructor who does not accept must fix the
+/// cause of the question.
 pub fn doubt(topic: Topic, facts: &[&str], text: &str, if_accepted: &str) -> Question {
     Question { answers: vec![answer(ACCEPT, if_accepted)], ..question(topic, facts, text) }
 }
 
-/// The ids of the parts of questions, by the ids of the questions.
-type Parts = BTreeMap<String, BTreeSet<String>>;
+/// Maps the ID of a combined question to the IDs of the per-student questions that it covers.
+type PartIdsByQuestion = BTreeMap<String, BTreeSet<String>>;
 
-/// The state of a question about many rows.
+/// The state of a combined question, which covers a separate question for each of many students.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Shared {
-    /// The answer to each part, if it has one.
+    /// The chosen answer to each per-student question, or `None` if that question is still open.
     pub choices: Vec<Option<String>>,
-    /// The id of the one question that stands for all open parts.
+    /// The ID of the combined question that covers all open per-student questions.
     pub id: String,
 }
 
 impl Shared {
-    /// The `rows`, one for each part, whose parts are open.
+    /// Returns the items of `rows` whose question is still open. `rows` must have one item for each
+    /// entry of `choices`, in the same order.
     pub fn open<T>(&self, rows: impl IntoIterator<Item = T>) -> Vec<T> {
         let parts = rows.into_iter().zip(&self.choices);
         parts.filter(|(_, choice)| choice.is_none()).map(|(row, _)| row).collect()
     }
 }
 
+/// The content of the file `answers.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Stored {
-    /// By the id of the question.
-    answers: BTreeMap<String, Record>,
+struct AnswersFile {
+    /// The stored answers, keyed by question ID.
+    answers: BTreeMap<String, AnswerRecord>,
+    /// The combined questions that are still open, each with the IDs of the questions it covers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    open: Parts,
+    open: PartIdsByQuestion,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-struct Record {
-    /// The question's text, for a person who reads the file.
+struct AnswerRecord {
+    /// The text of the question, stored for people who read the file.
     question: String,
-    /// The id under which it was shown, together with the questions of other rows.
+    /// The ID of the combined question under which this question was shown to the instructor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     asked_as: Option<String>,
     choice: String,
-    /// A hash of each student who was on the list when this choice ruled them all out.
+    /// If the answer is that an upload belongs to no listed student, this field contains a hash of
+    /// each student who was on the class list at that time. Spaces separate the hashes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     rests_on: Option<String>,
+    /// The chosen branch, if the question is about the branches of a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     decision: Option<grader_ledger::doubt::BranchRuling>,
 }
 
-/// The answers that were given in this call and in earlier ones.
+/// The instructor's answers from this invocation of the command and from earlier invocations.
 #[derive(Debug, Default)]
 pub struct Answers {
-    stored: BTreeMap<String, Record>,
-    /// The questions about many rows that the last call left open.
-    open: Parts,
-    /// Whether `stored` has answers from other folders, which the class's own file lacks.
+    stored_records: BTreeMap<String, AnswerRecord>,
+    /// The combined questions that the previous invocation left open.
+    open_parts: PartIdsByQuestion,
+    /// Whether `stored_records` includes answers from the folders of merged shards. If so, the
+    /// answers file of the class must be rewritten.
     is_merged: bool,
-    /// The choices of this call, by the id of their question.
-    typed: BTreeMap<String, String>,
-    asked: Mutex<Asked>,
+    /// The choices passed with `--answer` in this invocation, keyed by question ID.
+    typed_choices: BTreeMap<String, String>,
+    question_log: Mutex<QuestionLog>,
 }
 
-/// What the questions of one call have made of the answers.
+/// Records which questions one invocation has asked, and which answers those questions used.
 #[derive(Debug, Default)]
-struct Asked {
-    /// The ids that earlier versions gave a question, by today's id.
-    former: BTreeMap<String, BTreeSet<String>>,
-    /// Each typed id whose question was asked, with that question if the choice does not fit it.
-    typed: BTreeMap<String, Option<Question>>,
-    /// The records to be stored, by today's id.
-    records: BTreeMap<String, Record>,
-    open: Parts,
-    /// The only ids that `all` stands for at present, if it does not stand for any.
-    shown: Option<BTreeSet<String>>,
+struct QuestionLog {
+    /// Maps the current ID of a question to its other IDs, such as the IDs from earlier versions.
+    former_ids: BTreeMap<String, BTreeSet<String>>,
+    /// The IDs from `--answer` that belong to a question that was asked. The value is the question
+    /// if the given choice is invalid, and `None` otherwise.
+    used_ids: BTreeMap<String, Option<Question>>,
+    /// The answers that will be stored, keyed by the current question ID.
+    records: BTreeMap<String, AnswerRecord>,
+    open_parts: PartIdsByQuestion,
+    /// The IDs of the only questions that `all=accept` currently answers. `None` means that
+    /// `all=accept` is not restricted.
+    shown_ids: Option<BTreeSet<String>>,
 }
 
 impl Answers {
-    /// Reads the answers in the folder `out` and in those of `merged` shards. Each of `typed` is
-    /// `QUESTION=CHOICE`, and overrules them.
+    /// Reads the stored answers from the output folder `out` and from the folders of the `merged`
+    /// shards. Each string in `typed` has the form `QUESTION=CHOICE` and overrides a stored answer.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>], typed: &[String]) -> Result<Self> {
-        let mut this = Self::default();
+        let mut answers = Self::default();
         for folder in merged {
-            this.stored.extend(read(folder.as_ref())?.answers);
+            answers.stored_records.extend(read_answers_file(folder.as_ref())?.answers);
         }
-        this.is_merged = !this.stored.is_empty();
-        let own = read(out)?;
-        this.stored.extend(own.answers);
-        this.open = own.open;
-        for word in typed {
-            let pair = word.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
+        answers.is_merged = !answers.stored_records.is_empty();
+        let class_file = read_answers_file(out)?;
+        answers.stored_records.extend(class_file.answers);
+        answers.open_parts = class_file.open;
+        for arg in typed {
+            let pair = arg.split_once('=').filter(|(id, choice)| *id != ALL || *choice == ACCEPT);
             let (id, choice) = pair.ok_or_else(|| {
                 Error::input(format!(
-                    "--answer: expected QUESTION=CHOICE or {ALL}={ACCEPT}, not {word:?}; paste a \
+                    "--answer: expected QUESTION=CHOICE or {ALL}={ACCEPT}, not {arg:?}; paste a \
                      line from the list of questions"
                 ))
             })?;
-            this.typed.insert(id.to_lowercase(), names::plain(choice));
+            answers.typed_choices.insert(id.to_lowercase(), names::plain(choice));
         }
-        Ok(this)
+        Ok(answers)
     }
 
-    /// Adds `facts` to those on which `question` rests. An answer that version 1.0 stored without
-    /// them rests on them from now on.
+    /// Returns `question` with a new ID that also depends on `facts`. An answer that version 1.0
+    /// stored under the original ID still applies, and is stored again under the new ID.
     #[doc(hidden)]
     pub fn resting_on(&self, question: Question, facts: &[&str]) -> Question {
-        let former = question.id.clone();
-        let question = Question { id: id_of(&[&[&*former], facts].concat()), ..question };
-        self.add_former_id(&question, &former);
+        let former_id = question.id.clone();
+        let question = Question { id: id_of(&[&[&*former_id], facts].concat()), ..question };
+        self.add_former_id(&question, &former_id);
         question
     }
 
-    /// Lets an answer to the `former` id of `question`, which an earlier version gave it, count.
+    /// Registers `former` as another ID of `question`, so that an answer to that ID also applies.
+    /// For example, an earlier version may have given the question that ID.
     pub fn add_former_id(&self, question: &Question, former: &str) {
         if former != question.id {
-            self.asked().former.entry(question.id.clone()).or_default().insert(former.to_owned());
+            self.lock_log()
+                .former_ids
+                .entry(question.id.clone())
+                .or_default()
+                .insert(former.to_owned());
         }
     }
 
-    /// The answer to `question`, which is one of its own choices.
+    /// Returns the instructor's answer to `question`, or `None` if no answer matches a choice that
+    /// the question offers.
     pub fn choice(&self, question: &Question) -> Option<String> {
-        let fits = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
-        self.choice_if(question, fits, &[])
+        let is_valid = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
+        self.choice_if(question, is_valid, &[])
     }
 
-    /// The answer to `question`, if there is one that `fits`. The choice [`ACCEPT`] rules out the
-    /// students `ruled_out`, who are sorted, and holds until there is a new one among them.
+    /// Returns the instructor's answer to `question`, if there is an answer and `is_valid` accepts
+    /// it.
+    ///
+    /// The choice [`ACCEPT`] excludes the students in `ruled_out`, which must be sorted. A stored
+    /// `accept` expires when `ruled_out` contains a new student.
     pub(crate) fn choice_if(
         &self,
         question: &Question,
-        fits: impl Fn(&str) -> bool,
+        is_valid: impl Fn(&str) -> bool,
         ruled_out: &[&str],
     ) -> Option<String> {
-        let mut asked = self.asked();
-        let former = asked.former.get(&question.id).cloned().unwrap_or_default();
-        let ids = || [&question.id].into_iter().chain(&former);
+        let mut log = self.lock_log();
+        let former_ids = log.former_ids.get(&question.id).cloned().unwrap_or_default();
+        let ids = || [&question.id].into_iter().chain(&former_ids);
         let rests_on = |choice: &str| {
             let hashes = || ruled_out.iter().map(|student| id_of(&[student])).collect::<Vec<_>>();
             (choice == ACCEPT && !ruled_out.is_empty()).then(|| hashes().join(" "))
         };
-        let holds = |record: &&Record| {
+        let still_applies = |record: &&AnswerRecord| {
             let is_current = |hashes: &String| {
-                let known: BTreeSet<&str> = hashes.split(' ').collect();
-                let is_known = |student: &&str| known.contains(&*id_of(&[student]));
-                // Earlier versions kept one hash of them all.
+                let stored_hashes: BTreeSet<&str> = hashes.split(' ').collect();
+                let is_known = |student: &&str| stored_hashes.contains(&*id_of(&[student]));
+                // Earlier versions stored a single hash of all students, so accept that format too.
                 let has_all = ruled_out.iter().all(is_known) || *hashes == id_of(ruled_out);
                 has_all && !ruled_out.is_empty()
             };
-            record.rests_on.as_ref().is_none_or(is_current) && fits(&record.choice)
+            record.rests_on.as_ref().is_none_or(is_current) && is_valid(&record.choice)
         };
-        let stored = ids().find_map(|id| self.stored.get(id)).filter(holds);
-        let own = ids().find_map(|id| self.typed.get_key_value(id));
-        let is_shown = asked.shown.as_ref().is_none_or(|all| ids().any(|id| all.contains(id)));
-        let all = self.typed.get_key_value(ALL).filter(|_| stored.is_none() && is_shown);
-        let choice = match own.or(all) {
-            Some((id, typed)) => {
-                asked.typed.insert(id.clone(), (!fits(typed)).then(|| question.clone()));
-                fits(typed).then(|| typed.clone())?
+        let stored_record = ids().find_map(|id| self.stored_records.get(id)).filter(still_applies);
+        let typed_by_id = ids().find_map(|id| self.typed_choices.get_key_value(id));
+        let is_shown =
+            log.shown_ids.as_ref().is_none_or(|shown_ids| ids().any(|id| shown_ids.contains(id)));
+        let typed_for_all =
+            self.typed_choices.get_key_value(ALL).filter(|_| stored_record.is_none() && is_shown);
+        let choice = match typed_by_id.or(typed_for_all) {
+            Some((id, typed_choice)) => {
+                log.used_ids
+                    .insert(id.clone(), (!is_valid(typed_choice)).then(|| question.clone()));
+                is_valid(typed_choice).then(|| typed_choice.clone())?
             }
-            None => stored?.choice.clone(),
+            None => stored_record?.choice.clone(),
         };
         let (rests_on, text) = (rests_on(&choice), question.text.clone());
-        let asked_as = stored.and_then(|record| record.asked_as.clone());
-        let record =
-            Record { question: text, asked_as, choice: choice.clone(), rests_on, decision: None };
-        asked.records.insert(question.id.clone(), record);
+        let asked_as = stored_record.and_then(|record| record.asked_as.clone());
+        let record = AnswerRecord {
+            question: text,
+            asked_as,
+            choice: choice.clone(),
+            rests_on,
+            decision: None,
+        };
+        log.records.insert(question.id.clone(), record);
         Some(choice)
     }
 
-    /// The choice that an earlier call stored for `question`, whether it still fits or not.
-    pub(crate) fn given(&self, question: &Question) -> Option<&str> {
-        self.stored.get(&question.id).map(|record| record.choice.as_str())
+    /// Returns the choice that an earlier invocation stored for `question`, even if that choice has
+    /// become invalid.
+    pub(crate) fn stored_choice(&self, question: &Question) -> Option<&str> {
+        self.stored_records.get(&question.id).map(|record| record.choice.as_str())
     }
 
-    /// Lets a line that answers `question` pass without effect, since no answer matters now.
+    /// Marks `question` as irrelevant. An `--answer` argument for the question is then ignored
+    /// instead of being reported as an error.
     #[doc(hidden)]
     pub fn waive(&self, question: &Question) {
-        let mut asked = self.asked();
-        let former = asked.former.remove(&question.id).unwrap_or_default();
-        for id in former.iter().chain([&question.id]).filter(|id| self.typed.contains_key(*id)) {
-            asked.typed.insert(id.clone(), None);
+        let mut log = self.lock_log();
+        let former_ids = log.former_ids.remove(&question.id).unwrap_or_default();
+        for id in former_ids
+            .iter()
+            .chain([&question.id])
+            .filter(|id| self.typed_choices.contains_key(*id))
+        {
+            log.used_ids.insert(id.clone(), None);
         }
     }
 
-    /// Calls `ask` if this call gives any answer. Of the questions that it raises, `all=accept`
-    /// answers only those that the instructor was `shown`.
+    /// Calls `ask` if this invocation has at least one `--answer` argument. While `ask` runs,
+    /// `all=accept` answers only the questions in `shown`, which the instructor has already seen.
     pub fn ask_again<'a>(&self, shown: impl Iterator<Item = &'a Question>, ask: impl FnOnce()) {
-        if !self.typed.is_empty() {
-            self.asked().shown = Some(shown.map(|question| question.id.clone()).collect());
+        if !self.typed_choices.is_empty() {
+            self.lock_log().shown_ids = Some(shown.map(|question| question.id.clone()).collect());
             ask();
-            self.asked().shown = None;
+            self.lock_log().shown_ids = None;
         }
     }
 
-    /// Whether no answer is stored.
+    /// Returns `true` if no answer is stored.
     pub fn is_empty(&self) -> bool {
-        self.stored.is_empty()
+        self.stored_records.is_empty()
     }
 
     /// Answers `question` with [`ACCEPT`] on the instructor's behalf.
     pub fn accept(&self, question: &Question) {
         let (text, choice) = (question.text.clone(), ACCEPT.to_owned());
-        let record = Record { question: text, choice, ..Record::default() };
-        self.asked().records.insert(question.id.clone(), record);
+        let record = AnswerRecord { question: text, choice, ..AnswerRecord::default() };
+        self.lock_log().records.insert(question.id.clone(), record);
     }
 
-    fn asked(&self) -> MutexGuard<'_, Asked> {
-        self.asked.lock().expect("nothing panics under the lock")
+    fn lock_log(&self) -> MutexGuard<'_, QuestionLog> {
+        self.question_log.lock().expect("nothing panics under the lock")
     }
 
-    /// The answer to `question`. Without one, the question is added to those that are `open`.
+    /// Returns the answer to `question`. If there is no answer, adds the question to the `open`
+    /// questions and returns `None`.
     #[doc(hidden)]
     pub fn settle(&self, question: Question, open: &mut Vec<Question>) -> Option<String> {
         let choice = self.choice(&question);
@@ -252,29 +288,40 @@ impl Answers {
         choice
     }
 
-    /// Drops this call's answers to those of the `shown` questions that are no longer asked, and
-    /// returns them. One answer can remove the question of another, so a lone answer stays.
+    /// Removes and returns the `--answer` arguments for questions that were `shown` earlier but
+    /// were not asked in this invocation.
+    ///
+    /// One answer can make another question unnecessary. Therefore nothing is removed unless at
+    /// least one other `--answer` argument was used.
     pub fn drop_lapsed<'a>(&mut self, shown: impl Iterator<Item = &'a Question>) -> Vec<String> {
-        let used: BTreeSet<String> = self.asked().typed.keys().cloned().collect();
-        let lapsed = shown.filter(|question| !used.is_empty() && !used.contains(&question.id));
-        let dropped = lapsed.filter_map(|question| self.typed.remove_entry(&question.id));
+        let used_ids: BTreeSet<String> = self.lock_log().used_ids.keys().cloned().collect();
+        let lapsed =
+            shown.filter(|question| !used_ids.is_empty() && !used_ids.contains(&question.id));
+        let dropped = lapsed.filter_map(|question| self.typed_choices.remove_entry(&question.id));
         dropped.map(|(id, choice)| format!("{id}={choice}")).collect()
     }
 
-    /// Stores the answers of this call in the folder `out`. Call it when every question that the
-    /// instructor may have seen was asked: `all=accept` does not answer later ones.
+    /// Stores the answers of this invocation in the output folder `out`.
+    ///
+    /// Call this method after asking every question that the instructor may have seen. `all=accept`
+    /// does not answer questions that are asked afterwards.
     pub fn keep(&mut self, out: &Path) -> Result<()> {
-        let asked = std::mem::take(&mut *self.asked());
-        for (id, choice) in std::mem::take(&mut self.typed).iter().filter(|(id, _)| *id != ALL) {
-            let is_repeated = |(own, record): (&String, &Record)| {
-                (own == id || record.asked_as.as_ref() == Some(id)) && record.choice == *choice
+        let log = std::mem::take(&mut *self.lock_log());
+        for (id, choice) in
+            std::mem::take(&mut self.typed_choices).iter().filter(|(id, _)| *id != ALL)
+        {
+            let is_repeated = |(stored_id, record): (&String, &AnswerRecord)| {
+                (stored_id == id || record.asked_as.as_ref() == Some(id))
+                    && record.choice == *choice
             };
-            let why = match asked.typed.get(id) {
+            let reason = match log.used_ids.get(id) {
                 Some(None) => continue,
-                // A script may keep a line whose question has gone.
-                None if self.stored.iter().any(is_repeated) => continue,
+                // Allow an argument that repeats a stored answer, because a script may still pass
+                // the argument after its question has disappeared.
+                None if self.stored_records.iter().any(is_repeated) => continue,
                 Some(Some(question)) => {
-                    let choices = question.answers.iter().map(|it| format!("`{}`", it.choice));
+                    let choices =
+                        question.answers.iter().map(|answer| format!("`{}`", answer.choice));
                     let choices = choices.collect::<Vec<_>>().join(" or ");
                     format!("`{choice}` is no answer to the question {id}; choose {choices}")
                 }
@@ -283,27 +330,30 @@ impl Answers {
                     harmless::line(id)
                 ),
             };
-            return Err(Error::input(format!("--answer: {why}")));
+            return Err(Error::input(format!("--answer: {reason}")));
         }
-        let before = self.stored.clone();
-        for former in asked.former.values().flatten() {
-            self.stored.remove(former);
+        let old_records = self.stored_records.clone();
+        for former_id in log.former_ids.values().flatten() {
+            self.stored_records.remove(former_id);
         }
-        self.stored.extend(asked.records);
-        if self.stored == before && self.open == asked.open && !self.is_merged {
+        self.stored_records.extend(log.records);
+        if self.stored_records == old_records
+            && self.open_parts == log.open_parts
+            && !self.is_merged
+        {
             return Ok(());
         }
-        self.open = asked.open;
+        self.open_parts = log.open_parts;
         stored::write(
             &out.join(FILE),
             SCHEMA,
-            &Stored { answers: self.stored.clone(), open: self.open.clone() },
+            &AnswersFile { answers: self.stored_records.clone(), open: self.open_parts.clone() },
         )
     }
 }
 
-fn read(folder: &Path) -> Result<Stored> {
-    let read = stored::read::<Stored>(&folder.join(FILE), SCHEMA);
+fn read_answers_file(folder: &Path) -> Result<AnswersFile> {
+    let result = stored::read::<AnswersFile>(&folder.join(FILE), SCHEMA);
     let remedy = "repair it, or remove it to be asked again";
-    read.map_err(|why| Error::input(format!("cannot read the answers in {why}; {remedy}")))
+    result.map_err(|reason| Error::input(format!("cannot read the answers in {reason}; {remedy}")))
 }

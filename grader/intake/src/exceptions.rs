@@ -1,8 +1,9 @@
-//! Exceptions that a course grants or decides for single students: a table with a line for each.
+//! Reads the table of exceptions, in which a course gives individual students a different deadline,
+//! submission time or score. The table has one line per student.
 //!
-//! A line applies to all submissions of its student, but not to a partner. A line that matches no
-//! student, or two, is refused. So is an unknown column that seems meant to change a grade, such as
-//! `Extra days`. Other unknown columns only cause a warning.
+//! A line applies to all submissions of its student, but not to the student's partners. A line is
+//! rejected if it matches no student or more than one. An unknown column is rejected if it looks as
+//! if it should change a grade, such as `Extra days`. Other unknown columns only cause a warning.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +13,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use jiff::Zoned;
 use protocol::{cut, harmless};
 
-use crate::lookup::{Index, Name, key, participant};
+use crate::lookup::{Name, NameIndex, key, participant_number};
 use crate::member::{AsMember, Member};
 use crate::table::column::{self, Column};
 use crate::table::{Points, Row, Table};
@@ -21,75 +22,92 @@ pub use grader_ledger::policy::Exception;
 use handin::time::{Calendar, Meaning};
 use reports::suggest::hint;
 
-/// The table of exceptions, read.
+/// The parsed table of exceptions for individual students.
 #[derive(Debug, Default)]
 pub struct Exceptions {
     file: PathBuf,
-    lines: Vec<Line>,
-    /// Sentences on what was not used.
+    lines: Vec<ExceptionLine>,
+    /// Warnings about the table, for example about lines and columns that were ignored.
     pub remarks: Vec<String>,
 }
 
 #[derive(Debug)]
-struct Line {
+struct ExceptionLine {
     number: u64,
-    /// The cells with ids, logins and addresses, the column `id` first.
+    /// The cells of the line that contain an ID, a login or an email address. The cell in the
+    /// column `id` comes first.
     ids: Vec<String>,
-    /// Whether the first of them is in the column `id`.
-    has_id: bool,
-    /// The person's name. Beside an id, it only must not be somebody else's.
-    person: Option<String>,
+    /// Whether the first entry of `ids` comes from the column `id`.
+    has_id_cell: bool,
+    /// The student's name. If the line also has an ID, the name is only checked for conflicts, so
+    /// it must not be the name of a different student.
+    person_name: Option<String>,
     exception: Exception,
 }
 
-/// The columns of which one at least must be there.
-const COLUMNS: [Column; 4] = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
+/// The columns that can change a grade. A table of exceptions must have at least one such column.
+const EXCEPTION_COLUMNS: [Column; 4] =
+    [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
 
-/// Parts of a heading whose author expects the column to change a grade.
-const WEIGHTY: [&str; 9] =
+/// If a column heading contains one of these substrings, the author of the table probably expects
+/// the column to change a grade.
+const GRADE_KEYWORDS: [&str; 9] =
     ["due", "deadline", "exten", "days", "point", "score", "bonus", "penalt", "submit"];
 
 impl Exceptions {
-    /// Reads the exceptions in `file`.
+    /// Reads the table of exceptions in `file`.
     ///
     /// # Errors
-    /// One line that names the file, the line and what is wrong.
+    /// Returns a one-line message with the file, the line number and the problem.
     pub fn read(file: &Path, calendar: &Calendar) -> Result<Self> {
         Self::read_for(file, calendar, None)
     }
 
-    /// Like [`read`](Self::read), for a class that is `due` then, so that `+2 days` has a meaning.
+    /// Reads the exceptions like [`read`](Self::read). `due` is the deadline of the class, which is
+    /// needed to resolve relative extensions such as `+2 days`.
     #[doc(hidden)]
     pub fn read_for(file: &Path, calendar: &Calendar, due: Option<&Zoned>) -> Result<Self> {
-        let read = Table::read(file).and_then(|table| Self::of(&table, calendar, due));
-        let shown = file.display();
-        let read = read.with_context(|| format!("cannot read the exceptions in {shown}"));
-        let mut this = read.map_err(Error::input)?;
-        this.remarks.iter_mut().for_each(|remark| *remark = format!("{shown}: {remark}"));
-        Ok(Self { file: file.to_owned(), ..this })
+        let result = Table::read(file).and_then(|table| Self::from_table(&table, calendar, due));
+        let file_name = file.display();
+        let result = result.with_context(|| format!("cannot read the exceptions in {file_name}"));
+        let mut exceptions = result.map_err(Error::input)?;
+        exceptions.remarks.iter_mut().for_each(|remark| *remark = format!("{file_name}: {remark}"));
+        Ok(Self { file: file.to_owned(), ..exceptions })
     }
 
-    fn of(table: &Table, calendar: &Calendar, class_due: Option<&Zoned>) -> anyhow::Result<Self> {
-        // In a copy of the summary, `score` is ours, and only the standard headings count.
-        let is_summary =
-            ["status", "score", "of"].iter().all(|it| table.headings.iter().any(|own| own == it));
-        let place = |column| if is_summary { table.exactly(column) } else { table.first(column) };
-        let [submitted, due, points, bonus] = COLUMNS.map(place);
-        let reason = place(Column::Reason);
-        let used = [submitted, due, points, bonus, reason];
+    fn from_table(
+        table: &Table,
+        calendar: &Calendar,
+        class_due: Option<&Zoned>,
+    ) -> anyhow::Result<Self> {
+        // If the table is a copy of the grader's summary, `score` holds the computed score and is
+        // not an override. In that case, use only the columns with standard headings.
+        let is_summary = ["status", "score", "of"]
+            .iter()
+            .all(|name| table.headings.iter().any(|heading| heading == name));
+        let find_column =
+            |column| if is_summary { table.exactly(column) } else { table.first(column) };
+        let [submitted, due, points, bonus] = EXCEPTION_COLUMNS.map(find_column);
+        let reason = find_column(Column::Reason);
+        let used_columns = [submitted, due, points, bonus, reason];
         let mut remarks = table.remarks.clone();
-        remarks.extend(unused(table, &used, is_summary)?);
-        let standard = COLUMNS.map(Column::heading).join("`, `");
-        ensure!(used[..4].iter().any(Option::is_some), "it has none of the columns `{standard}`");
-        let cells = |at| table.rows.iter().map(|row| cell(table, row, at)).collect::<Vec<_>>();
+        remarks.extend(check_unused_columns(table, &used_columns, is_summary)?);
+        let standard = EXCEPTION_COLUMNS.map(Column::heading).join("`, `");
+        ensure!(
+            used_columns[..4].iter().any(Option::is_some),
+            "it has none of the columns `{standard}`"
+        );
+        let cells = |index| {
+            table.rows.iter().map(|row| located_cell(table, row, index)).collect::<Vec<_>>()
+        };
         let times = column::times(&cells(submitted), calendar, Meaning::Submitted)?.into_iter();
         let times = times.zip(column::deadlines(&cells(due), calendar, class_due)?);
-        let line = |(row, (submitted, due)): (&Row, _)| {
-            let (set, added) = (
-                number(cell(table, row, points), ", 0 or more")?,
-                number(cell(table, row, bonus), "")?,
+        let parse_line = |(row, (submitted, due)): (&Row, _)| {
+            let (points_cell, bonus_cell) = (
+                parse_points(located_cell(table, row, points), ", 0 or more")?,
+                parse_points(located_cell(table, row, bonus), "")?,
             );
-            let (points, bonus) = match (set, added) {
+            let (points, bonus) = match (points_cell, bonus_cell) {
                 (Some((_, true)), Some(_)) => {
                     bail!("line {} has a bonus twice; keep one", row.line)
                 }
@@ -99,186 +117,208 @@ impl Exceptions {
                     row.line
                 ),
                 (Some((bonus, true)), None) => (None, Some(bonus)),
-                _ => (set.map(|it| it.0), added.map(|it| it.0)),
+                _ => (points_cell.map(|parsed| parsed.0), bonus_cell.map(|parsed| parsed.0)),
             };
-            let reason =
-                Some(harmless::line(cell(table, row, reason).1)).filter(|it| !it.is_empty());
-            let (ids, has_id) = (ids(table, row), table.cell(row, Column::Id).is_some());
+            let reason = Some(harmless::line(located_cell(table, row, reason).1))
+                .filter(|text| !text.is_empty());
+            let (ids, has_id) = (id_cells(table, row), table.cell(row, Column::Id).is_some());
             let exception = Exception { submitted, due, points, bonus, reason };
-            Ok(Line { number: row.line, ids, has_id, person: table.name(row), exception })
+            Ok(ExceptionLine {
+                number: row.line,
+                ids,
+                has_id_cell: has_id,
+                person_name: table.name(row),
+                exception,
+            })
         };
-        let lines = table.rows.iter().zip(times).map(line).collect::<anyhow::Result<_>>()?;
+        let lines = table.rows.iter().zip(times).map(parse_line).collect::<anyhow::Result<_>>()?;
         Ok(Self { file: PathBuf::new(), lines, remarks })
     }
 
-    /// The exceptions by the ids of the submissions or the students that they are for. `ids` are
-    /// those of all rows, `entries` or not.
+    /// Returns the exceptions, keyed by the ID of the submission or student that each applies to.
+    /// `ids` lists all rows of the grade summary, including rows that are not in `entries`.
     ///
     /// # Errors
-    /// When one is for nobody, for several, or for somebody who has one already, or when its
-    /// columns name two students.
+    /// Fails if a line matches no student, several students, or a student who already has an
+    /// exception. Also fails if two cells of a line refer to different students.
     pub fn by_id<S>(
         &self,
         entries: &[impl AsMember<S>],
         ids: &[String],
     ) -> Result<BTreeMap<String, Exception>> {
-        let mut all = BTreeMap::new();
+        let mut exceptions = BTreeMap::new();
         if self.lines.is_empty() {
-            return Ok(all);
+            return Ok(exceptions);
         }
         let members: Vec<Cow<'_, Member>> = entries.iter().map(AsMember::as_member).collect();
-        let students = Students::of(&members, ids);
+        let students = StudentIndex::new(&members, ids);
         for line in &self.lines {
-            for student in students.meant_by(line)? {
-                if all.insert(student.to_owned(), line.exception.clone()).is_some() {
-                    let (file, number, name) = (self.file.display(), line.number, line.name());
+            for student in students.resolve_line(line)? {
+                if exceptions.insert(student.to_owned(), line.exception.clone()).is_some() {
+                    let (file, number, name) =
+                        (self.file.display(), line.number, line.identifier());
                     return Err(Error::input(format!(
                         "cannot read the exceptions in {file}: line {number} names `{name}` again"
                     )));
                 }
             }
         }
-        Ok(all)
+        Ok(exceptions)
     }
 }
 
-impl Line {
-    /// The first cell that says whose it is.
-    fn name(&self) -> &str {
-        self.ids.first().or(self.person.as_ref()).map_or("", String::as_str)
+impl ExceptionLine {
+    /// Returns the first cell that identifies the student of this line.
+    fn identifier(&self) -> &str {
+        self.ids.first().or(self.person_name.as_ref()).map_or("", String::as_str)
     }
 }
 
-/// The students of a class, by all that a line may call them.
-struct Students<'a> {
+/// An index that finds the students of a class by ID, login, email address or name.
+struct StudentIndex<'a> {
     entries: &'a [Cow<'a, Member>],
-    /// The ids of all rows, also of those that are no longer among the entries.
-    rows: &'a [String],
-    /// The places of the entries, by everything that they are known by.
-    by_any: Index,
-    /// The places of the entries, by their persons' names alone.
-    by_name: Index,
-    has_addresses: bool,
+    /// The IDs of all rows of the grade summary, including rows that are missing from `entries`.
+    row_ids: &'a [String],
+    /// Maps every ID, alias and name of a student to the student's position in `entries`.
+    by_any_identifier: NameIndex,
+    /// Maps the personal name of a student to the student's position in `entries`.
+    by_name: NameIndex,
+    has_emails: bool,
 }
 
-impl<'a> Students<'a> {
-    fn of(entries: &'a [Cow<'a, Member>], rows: &'a [String]) -> Self {
-        let mut by_any = Index::default();
-        for (at, entry) in entries.iter().enumerate() {
+impl<'a> StudentIndex<'a> {
+    fn new(entries: &'a [Cow<'a, Member>], row_ids: &'a [String]) -> Self {
+        let mut by_any_identifier = NameIndex::default();
+        for (index, entry) in entries.iter().enumerate() {
             let aliases = entry.aliases.iter().cloned().chain([key(&entry.id)]);
-            by_any.add(at, Name::new(&entry.id, aliases.collect()));
+            by_any_identifier.add(index, Name::new(&entry.id, aliases.collect()));
             let columns = entry.columns.iter();
-            let ids = columns.filter(|(name, _)| Column::of(name).is_some_and(is_id));
-            let own = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
-            for text in ids.map(|(_, cell)| cell).chain(own.into_iter().flatten()) {
-                by_any.add(at, Name::new(text, Vec::new()));
+            let ids = columns.filter(|(name, _)| Column::of(name).is_some_and(is_id_column));
+            let identifiers = [&entry.name, &entry.handed_in.email, &entry.handed_in.user];
+            for text in ids.map(|(_, cell)| cell).chain(identifiers.into_iter().flatten()) {
+                by_any_identifier.add(index, Name::new(text, Vec::new()));
             }
         }
-        let name = |entry: &Cow<'_, Member>| Name::person(entry.name.as_ref().unwrap_or(&entry.id));
-        let by_name = Index::of(entries.iter().map(name));
+        let name =
+            |entry: &Cow<'_, Member>| Name::from_person(entry.name.as_ref().unwrap_or(&entry.id));
+        let by_name = NameIndex::from_names(entries.iter().map(name));
         let mut aliases = entries.iter().flat_map(|entry| entry.aliases.iter().chain([&entry.id]));
-        let has_addresses = aliases.any(|alias| alias.contains('@'));
-        Self { entries, rows, by_any, by_name, has_addresses }
+        let has_emails = aliases.any(|alias| alias.contains('@'));
+        Self { entries, row_ids, by_any_identifier, by_name, has_emails }
     }
 
-    /// The students whom `names` fit in `index`; none if they fit nobody.
-    fn find(&self, index: &Index, names: &[Name]) -> BTreeSet<&'a str> {
-        let places = index.find(names).into_iter().flat_map(|fit| fit.places);
-        places.map(|at| self.entries[at].id.as_str()).collect()
+    /// Returns the IDs of the students that match `names` in `index`. The set is empty if no
+    /// student matches.
+    fn find(&self, index: &NameIndex, names: &[Name]) -> BTreeSet<&'a str> {
+        let positions = index.find(names).into_iter().flat_map(|matches| matches.positions);
+        positions.map(|position| self.entries[position].id.as_str()).collect()
     }
 
-    /// The students whom `cell` fits.
-    fn called(&self, cell: &str) -> BTreeSet<&'a str> {
-        let mut names = vec![Name::id(cell)];
-        // An address means its mailbox only where the class has no addresses.
-        if !(self.has_addresses && cell.contains('@')) {
-            let number = cell.starts_with("Participant ").then(|| participant(cell));
+    /// Returns the IDs of the students that match the text in `cell`.
+    fn find_by_cell(&self, cell: &str) -> BTreeSet<&'a str> {
+        let mut names = vec![Name::from_id(cell)];
+        // If the students have email addresses, an address must match in full. Otherwise, also try
+        // the part before the `@`.
+        if !(self.has_emails && cell.contains('@')) {
+            let number = cell.starts_with("Participant ").then(|| participant_number(cell));
             let number = Name::new("", number.into_iter().collect());
-            names.extend([Name::mailbox(cell), number, Name::person(cell)]);
+            names.extend([Name::from_mailbox(cell), number, Name::from_person(cell)]);
         }
-        self.find(&self.by_any, &names)
+        self.find(&self.by_any_identifier, &names)
     }
 
-    /// The id of the row, or those of the students, that `line` is for.
-    fn meant_by(&self, line: &'a Line) -> Result<BTreeSet<&'a str>> {
-        let name = line.name();
-        let wrong = |why: &str| Error::input(format!("an exception is for `{name}`: {why}"));
-        let is_row = self.rows.iter().any(|id| names::means(name, id));
-        let of_row = self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
-        let mut of_row: BTreeSet<&str> = of_row.map(|entry| entry.id.as_str()).collect();
-        if is_row && of_row.is_empty() {
-            of_row.insert(name);
+    /// Returns the IDs that `line` applies to. The result is either the ID of one row of the grade
+    /// summary, or the IDs of the matching students.
+    fn resolve_line(&self, line: &'a ExceptionLine) -> Result<BTreeSet<&'a str>> {
+        let name = line.identifier();
+        let input_error =
+            |reason: &str| Error::input(format!("an exception is for `{name}`: {reason}"));
+        let is_row = self.row_ids.iter().any(|id| names::means(name, id));
+        let row_students =
+            self.entries.iter().filter(|entry| is_row && names::means(name, &entry.id));
+        let mut row_students: BTreeSet<&str> =
+            row_students.map(|entry| entry.id.as_str()).collect();
+        if is_row && row_students.is_empty() {
+            row_students.insert(name);
         }
-        let mut meant = self.called(name);
-        // In another column than `id`, a row's id may be another student's number.
-        if is_row && (line.has_id || meant.is_disjoint(&of_row)) {
-            meant.clone_from(&of_row);
+        let mut matched = self.find_by_cell(name);
+        // Prefer the summary row only if the ID is in the column `id` or does not conflict. In
+        // another column, the same text may be the number of a different student.
+        if is_row && (line.has_id_cell || matched.is_disjoint(&row_students)) {
+            matched.clone_from(&row_students);
         }
         let mut first = name;
-        let ids = line.ids.iter().skip(1).map(|cell| (cell, self.called(cell)));
-        let mut others: Vec<_> = ids.collect();
-        let has_fit = !meant.is_empty() || others.iter().any(|(_, fit)| !fit.is_empty());
-        if let Some(person) = line.person.as_ref().filter(|_| has_fit && !line.ids.is_empty()) {
-            others.push((person, self.find(&self.by_name, &[Name::person(person)])));
+        let ids = line.ids.iter().skip(1).map(|cell| (cell, self.find_by_cell(cell)));
+        let mut other_cells: Vec<_> = ids.collect();
+        let has_match =
+            !matched.is_empty() || other_cells.iter().any(|(_, found)| !found.is_empty());
+        if let Some(person) =
+            line.person_name.as_ref().filter(|_| has_match && !line.ids.is_empty())
+        {
+            other_cells.push((person, self.find(&self.by_name, &[Name::from_person(person)])));
         }
-        for (cell, fit) in others.into_iter().filter(|(_, fit)| !fit.is_empty()) {
-            if meant.is_empty() {
-                (first, meant) = (cell, fit);
-            } else if meant.is_disjoint(&fit) {
-                return Err(wrong(&format!(
+        for (cell, found) in other_cells.into_iter().filter(|(_, found)| !found.is_empty()) {
+            if matched.is_empty() {
+                (first, matched) = (cell, found);
+            } else if matched.is_disjoint(&found) {
+                return Err(input_error(&format!(
                     "line {} names two students, `{first}` and `{cell}`; correct or empty one cell",
                     line.number
                 )));
             } else {
-                meant.retain(|student| fit.contains(student));
+                matched.retain(|student| found.contains(student));
             }
         }
-        if meant.is_empty() {
-            let hint = hint(name, self.rows.iter().map(String::as_str));
-            let why = "the class has no such submission";
-            return Err(wrong(&format!("{why}{hint}; use an id from the summary")));
+        if matched.is_empty() {
+            let hint = hint(name, self.row_ids.iter().map(String::as_str));
+            let reason = "the class has no such submission";
+            return Err(input_error(&format!("{reason}{hint}; use an id from the summary")));
         }
-        if meant.is_subset(&of_row) {
+        if matched.is_subset(&row_students) {
             return Ok([name].into());
         }
-        // The name of a group's upload stands for all members, but a member's own name does not.
+        // The name of a group's upload selects all members of the group. The personal name or ID of
+        // one member does not select the group.
         let is_group = || {
-            let members = self.entries.iter().filter(|entry| meant.contains(&*entry.id));
-            members.map(|entry| entry.places.first()).collect::<BTreeSet<_>>().len() == 1
-                && self.find(&self.by_name, &[Name::person(name)]).is_empty()
-                && meant.iter().all(|student| key(student) != key(name))
+            let members = self.entries.iter().filter(|entry| matched.contains(&*entry.id));
+            members.map(|entry| entry.upload_paths.first()).collect::<BTreeSet<_>>().len() == 1
+                && self.find(&self.by_name, &[Name::from_person(name)]).is_empty()
+                && matched.iter().all(|student| key(student) != key(name))
         };
-        if meant.len() > 1 && !is_group() {
-            return Err(wrong("that fits several; use an id from the summary"));
+        if matched.len() > 1 && !is_group() {
+            return Err(input_error("that fits several; use an id from the summary"));
         }
-        Ok(meant)
+        Ok(matched)
     }
 }
 
-/// A remark on the columns that are not `used`.
+/// Returns a warning that lists the columns that are ignored, or `None` if there are none.
 ///
 /// # Errors
-/// When one of them looks as if it should change a grade.
-fn unused(
+/// Fails if an ignored column looks as if it should change a grade.
+fn check_unused_columns(
     table: &Table,
-    used: &[Option<usize>],
+    used_columns: &[Option<usize>],
     is_summary: bool,
 ) -> anyhow::Result<Option<String>> {
     let identifying: Vec<usize> = table.identifying().collect();
-    let is_unused = |at: &usize| !used.contains(&Some(*at)) && !identifying.contains(at);
-    let is_filled = |at: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*at]));
-    let standard = COLUMNS.map(Column::heading);
+    let is_unused =
+        |index: &usize| !used_columns.contains(&Some(*index)) && !identifying.contains(index);
+    let is_filled =
+        |index: &usize| table.rows.iter().any(|row| !column::is_blank(&row.cells[*index]));
+    let standard = EXCEPTION_COLUMNS.map(Column::heading);
     let mut names = Vec::new();
-    for at in (0..table.headings.len()).filter(is_unused) {
-        let (heading, lower) = (&table.headings[at], table.headings[at].to_lowercase());
-        let is_weighty = WEIGHTY.iter().any(|part| lower.contains(part))
+    for index in (0..table.headings.len()).filter(is_unused) {
+        let (heading, lower) = (&table.headings[index], table.headings[index].to_lowercase());
+        let may_affect_grade = GRADE_KEYWORDS.iter().any(|part| lower.contains(part))
             || standard
                 .iter()
-                .any(|it| it.len() > 3 && strsim::damerau_levenshtein(it, &lower) < 2);
-        // Beside a column with the standard heading, one that means as much is a note.
-        let is_spare = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
+                .any(|name| name.len() > 3 && strsim::damerau_levenshtein(name, &lower) < 2);
+        // If the table also has a column with the standard heading, treat a column with a
+        // synonymous heading as a harmless note.
+        let is_synonym = Column::of(heading).is_some_and(|column| table.exactly(column).is_some());
         ensure!(
-            !is_weighty || is_summary || is_spare || !is_filled(&at),
+            !may_affect_grade || is_summary || is_synonym || !is_filled(&index),
             "the column `{heading}` would not be used; call it one of `{}`, or remove it",
             standard.join("`, `")
         );
@@ -287,14 +327,19 @@ fn unused(
     Ok((!names.is_empty()).then(|| format!("columns that are not used: {}", names.join(", "))))
 }
 
-/// The cell of `row` in the column `at`, with the words that say where it stands.
-fn cell<'a>(table: &Table, row: &'a Row, at: Option<usize>) -> (String, &'a str) {
-    let place = |at: usize| format!("line {}, `{}`", row.line, table.headings[at]);
-    at.map_or((String::new(), ""), |at| (place(at), &row.cells[at]))
+/// Returns the location of a cell, for error messages, and the text of the cell. The cell is in
+/// `row` and in the column at `index`. Both strings are empty if `index` is `None`.
+fn located_cell<'a>(table: &Table, row: &'a Row, index: Option<usize>) -> (String, &'a str) {
+    let location = |index: usize| format!("line {}, `{}`", row.line, table.headings[index]);
+    index.map_or((String::new(), ""), |index| (location(index), &row.cells[index]))
 }
 
-/// The points in a cell, and whether they have a plus sign. `range` is said of a bad cell.
-fn number((place, text): (String, &str), range: &str) -> anyhow::Result<Option<(f64, bool)>> {
+/// Parses the points in a cell, and also returns whether the number has a plus sign. Returns `None`
+/// for a blank cell. `range` describes the allowed values in the error message.
+fn parse_points(
+    (location, text): (String, &str),
+    range: &str,
+) -> anyhow::Result<Option<(f64, bool)>> {
     if column::is_blank(text) {
         return Ok(None);
     }
@@ -302,41 +347,45 @@ fn number((place, text): (String, &str), range: &str) -> anyhow::Result<Option<(
     let digits = signed.strip_prefix(['+', '-', '\u{2212}']).unwrap_or(signed);
     let points = digits.trim_start().parse();
     let points =
-        points.map_err(|_| anyhow!("{place}: expected a number of points{range}, not {text:?}"));
+        points.map_err(|_| anyhow!("{location}: expected a number of points{range}, not {text:?}"));
     let Points(points) = points?;
     let is_negative = signed.starts_with(['-', '\u{2212}']);
     Ok(Some((if is_negative { -points } else { points }, signed.starts_with('+'))))
 }
 
-/// Whether `column` says whose a line is, by something else than the person's name.
-fn is_id(column: Column) -> bool {
+/// Returns `true` if `column` identifies a student by something other than the personal name.
+fn is_id_column(column: Column) -> bool {
     column.identifies() && !matches!(column, Column::Name | Column::FirstName | Column::LastName)
 }
 
-/// The filled cells of `row` in such columns, the column `id` first.
-fn ids(table: &Table, row: &Row) -> Vec<String> {
-    let first = table.first(Column::Id);
-    let is_other =
-        |at: &usize| Some(*at) != first && Column::of(&table.headings[*at]).is_some_and(is_id);
-    let cells = first.into_iter().chain(table.identifying().filter(is_other));
-    cells.map(|at| names::plain(&row.cells[at])).filter(|cell| !cell.is_empty()).collect()
+/// Returns the non-empty cells of `row` that contain an ID, a login or an email address. The cell
+/// in the column `id` comes first.
+fn id_cells(table: &Table, row: &Row) -> Vec<String> {
+    let id_column = table.first(Column::Id);
+    let is_other = |index: &usize| {
+        Some(*index) != id_column && Column::of(&table.headings[*index]).is_some_and(is_id_column)
+    };
+    let cells = id_column.into_iter().chain(table.identifying().filter(is_other));
+    cells.map(|index| names::plain(&row.cells[index])).filter(|cell| !cell.is_empty()).collect()
 }
 
-/// The exception for the submission `id`: its own, or else that for the nearest folder around it.
+/// Returns the exception for the submission `id`. If the submission has no exception itself,
+/// returns the exception for the nearest folder that contains the submission.
 pub fn of<'a>(exceptions: &'a BTreeMap<String, Exception>, id: &str) -> Option<&'a Exception> {
-    let meant = exceptions.iter().filter(|(name, _)| names::means(name, id));
-    meant.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
+    let matching = exceptions.iter().filter(|(name, _)| names::means(name, id));
+    matching.max_by_key(|(name, _)| name.len()).map(|(_, exception)| exception)
 }
 
-/// Refuses to forget the exceptions for the submissions `before`: their points would change, and
-/// perhaps somebody only forgot to name the file.
+/// Checks that every submission in `before`, which had an exception earlier, still has one. A
+/// missing exception is an error, because the points would change and the instructor may only have
+/// forgotten to pass the file.
 pub fn check_kept(exceptions: &BTreeMap<String, Exception>, before: &[String]) -> Result<()> {
-    let lost = before.iter().filter(|id| of(exceptions, id).is_none());
-    let lost: Vec<&str> = lost.map(String::as_str).collect();
-    if lost.is_empty() {
+    let missing_ids = before.iter().filter(|id| of(exceptions, id).is_none());
+    let missing_ids: Vec<&str> = missing_ids.map(String::as_str).collect();
+    if missing_ids.is_empty() {
         return Ok(());
     }
-    let names = cut(&lost.join(", "));
+    let names = cut(&missing_ids.join(", "));
     Err(Error::input(format!(
         "earlier exceptions are missing, and without them points would change: {names}; name their \
          file with --exceptions; a line with nothing but the id takes an exception back"
@@ -348,11 +397,11 @@ mod tests {
     use super::*;
 
     fn exceptions(names: &[&str]) -> BTreeMap<String, Exception> {
-        let of = |name: &&str| {
+        let to_entry = |name: &&str| {
             let reason = Some((*name).to_owned());
             ((*name).to_owned(), Exception { reason, ..Exception::default() })
         };
-        names.iter().map(of).collect()
+        names.iter().map(to_entry).collect()
     }
 
     #[test]
@@ -367,10 +416,10 @@ mod tests {
 
     #[test]
     fn no_exception_is_forgotten() {
-        let given = exceptions(&["ann"]);
+        let current = exceptions(&["ann"]);
         let before = ["ann", "bob", "cy"].map(str::to_owned);
-        check_kept(&given, &before[..1]).expect("it is there");
-        let refused = check_kept(&given, &before).expect_err("two are missing");
-        assert!(refused.to_string().contains("points would change: bob, cy; "), "{refused}");
+        check_kept(&current, &before[..1]).expect("it is there");
+        let error = check_kept(&current, &before).expect_err("two are missing");
+        assert!(error.to_string().contains("points would change: bob, cy; "), "{error}");
     }
 }

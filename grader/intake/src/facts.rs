@@ -1,4 +1,5 @@
-//! The file with the facts on which a class's stated times, exceptions and exports rest.
+//! Reads and writes `facts.json`. The file records the content of the uploads that each stated
+//! submission time, exception and export of a class was based on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -7,133 +8,144 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Result, stored};
 
-/// The file, in the folder of the class's reports.
+/// Name of the file that stores the recorded facts. The file is in the output folder of the class.
 pub const FILE: &str = "facts.json";
-/// The schema of that file.
+/// Schema identifier of the file `facts.json`.
 pub const SCHEMA: &str = "lab-class-facts/1";
 
-/// What a class has noted in earlier calls.
+/// The data that earlier invocations recorded about a class in `facts.json`.
 #[derive(Debug, Default)]
 pub struct Facts {
-    /// The folder of the class's reports.
-    pub(crate) out: PathBuf,
+    /// The output folder of the class.
+    pub(crate) out_folder: PathBuf,
+    /// The current data, including changes that have not been written to the file yet.
     pub noted: Noted,
-    /// The content of the file.
-    stored: Noted,
-    /// The folders among the class's and its shards' that have no [`FormerDigests`] yet.
-    unmarked: Vec<PathBuf>,
+    /// The data that is in the file on disk, used to detect changes.
+    on_disk: Noted,
+    /// The output folders, of the class or of its shards, that have no [`FormerDigests`] yet.
+    unmigrated_folders: Vec<PathBuf>,
 }
 
-/// The digests that an earlier version gave to work, by today's digest and the work's folder.
+/// The digests that an earlier version computed for submissions. The outer key is the current
+/// digest, and the inner key is the folder of the submission.
 pub type FormerDigests = BTreeMap<String, BTreeMap<String, String>>;
 
+/// The content of the file `facts.json`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Noted {
-    /// The digest of today's work in each row that has any, by its id.
+    /// The digest of the current submission of each row of the grade summary, keyed by row ID. Rows
+    /// without a submission are omitted.
     pub uploads: BTreeMap<String, String>,
-    /// For each row, the content that first came with each time and with each setting of points.
+    /// For each row of the grade summary, maps each stated submission time and each manual score to
+    /// the content that the upload had when that value was first seen.
     pub given: BTreeMap<String, BTreeMap<String, String>>,
-    /// The exports, by file and column.
-    pub exports: BTreeMap<String, BTreeMap<String, Exported>>,
-    /// The students who have left the list, by their ids.
+    /// The past exports, keyed by file name and then by the heading of the grade column.
+    pub exports: BTreeMap<String, BTreeMap<String, ExportHistory>>,
+    /// The students who were removed from the class list, keyed by student ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left: BTreeMap<String, Leaver>,
-    /// None in a class that only version 1.1 or earlier has graded.
+    /// The digests that earlier versions computed. `None` if only version 1.1 or earlier has graded
+    /// the class.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_digests: Option<FormerDigests>,
 }
 
-/// Grades by the platform's ids.
-pub(crate) type Grades = BTreeMap<String, String>;
+/// Maps a student's ID on the platform to a grade.
+pub(crate) type GradesById = BTreeMap<String, String>;
 
-/// What was exported into one column of a gradebook.
+/// The history of the exports to one column of a gradebook.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Exported {
-    /// Each student's grade in the last export that had one.
-    pub(crate) last: Grades,
-    /// Each student's grades in the exports before, oldest first, which the platform may still get
-    /// or have. Once a list shows one of them, those before it are forgotten.
+pub struct ExportHistory {
+    /// The most recently exported grade of each student.
+    pub(crate) last: GradesById,
+    /// The grades that were exported for each student before the latest grade, oldest first. The
+    /// platform may still have or import any of these grades. When a class list shows one of these
+    /// grades, the older grades are dropped.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, Vec<String>>,
-    /// The only earlier grades that version 1.1 kept.
+    /// The single earlier grade of each student that version 1.1 stored. This field is only read.
     #[serde(default, skip_serializing)]
-    pub(crate) before: Grades,
-    /// Each student's cell as the last list had it, and how often it has changed. An answer about
-    /// a grade does not hold when that grade is entered again.
+    pub(crate) before: GradesById,
+    /// Each student's grade cell in the latest class list, and how often that cell has changed. The
+    /// count invalidates an answer about a grade when the same grade is entered again.
     pub(crate) cells: BTreeMap<String, (String, u64)>,
-    /// The content of the rows, by their ids.
+    /// The digest of each row's submission at the time of the export, keyed by row ID.
     pub(crate) uploads: BTreeMap<String, String>,
 }
 
-/// A student who has left.
+/// A student who was removed from the class list.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Leaver {
     pub(crate) name: Option<String>,
-    /// The keys by which the list named the student.
+    /// The normalized IDs and names under which the student appeared on the class list.
     pub(crate) aliases: BTreeSet<String>,
-    /// The ids of the uploads that were the student's, and can be nobody else's.
+    /// The IDs of the uploads that belonged to this student and cannot belong to anyone else.
     pub(crate) uploads: BTreeSet<String>,
 }
 
 impl Facts {
-    /// Reads what the class in the folder `out` and its `merged` shards have noted.
+    /// Reads the facts from the output folder `out`, and adds the facts of the `merged` shards.
     pub fn read(out: &Path, merged: &[impl AsRef<Path>]) -> Result<Self> {
-        let read = |folder: &Path| {
-            stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|why| {
+        let read_file = |folder: &Path| {
+            stored::read::<Noted>(&folder.join(FILE), SCHEMA).map_err(|reason| {
                 let remedy = "restore it, or remove it and check the times and exceptions yourself";
-                Error::input(format!("cannot read {why}; {remedy}"))
+                Error::input(format!("cannot read {reason}; {remedy}"))
             })
         };
-        let stored = read(out)?;
-        let mut noted = stored.clone();
-        let mut unmarked = Vec::from_iter(stored.former_digests.is_none().then(|| out.to_owned()));
+        let on_disk = read_file(out)?;
+        let mut noted = on_disk.clone();
+        let mut unmigrated_folders =
+            Vec::from_iter(on_disk.former_digests.is_none().then(|| out.to_owned()));
         for shard in merged {
-            let Noted { given, former_digests, .. } = read(shard.as_ref())?;
-            unmarked.extend(former_digests.is_none().then(|| shard.as_ref().to_owned()));
-            for (today, former) in former_digests.into_iter().flatten() {
-                let all = noted.former_digests.get_or_insert_default();
-                all.entry(today).or_default().extend(former);
+            let Noted { given, former_digests, .. } = read_file(shard.as_ref())?;
+            unmigrated_folders.extend(former_digests.is_none().then(|| shard.as_ref().to_owned()));
+            for (digest, former) in former_digests.into_iter().flatten() {
+                let digests = noted.former_digests.get_or_insert_default();
+                digests.entry(digest).or_default().extend(former);
             }
             for (id, mut given) in given {
-                let own = noted.given.entry(id).or_default();
-                given.append(own);
-                *own = given;
+                let combined = noted.given.entry(id).or_default();
+                given.append(combined);
+                *combined = given;
             }
         }
-        Ok(Self { out: out.to_owned(), noted, stored, unmarked })
+        Ok(Self { out_folder: out.to_owned(), noted, on_disk, unmigrated_folders })
     }
 
-    /// Replaces the digest `former` by `today` wherever something about the row `id` rests on it.
-    pub fn renew_digest(&mut self, id: &str, former: &str, today: &str) {
-        let given = self.noted.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
+    /// Replaces `old_digest` with `new_digest` in all recorded facts and exports of the row `id`.
+    pub fn renew_digest(&mut self, id: &str, old_digest: &str, new_digest: &str) {
+        let stated_digests =
+            self.noted.given.get_mut(id).into_iter().flat_map(BTreeMap::values_mut);
         let exports = self.noted.exports.values_mut().flat_map(BTreeMap::values_mut);
-        let exported = exports.filter_map(|export| export.uploads.get_mut(id));
-        for digest in given.chain(exported).filter(|digest| *digest == former) {
-            today.clone_into(digest);
+        let exported_digests = exports.filter_map(|export| export.uploads.get_mut(id));
+        for digest in stated_digests.chain(exported_digests).filter(|digest| *digest == old_digest)
+        {
+            new_digest.clone_into(digest);
         }
     }
 
-    /// Whether no upload was ever noted, as in a class of version 1.0.
+    /// Returns `true` if the stored file records no upload, as in a class graded by version 1.0.
     pub fn is_new(&self) -> bool {
-        self.stored.uploads.is_empty()
+        self.on_disk.uploads.is_empty()
     }
 
-    /// The former digests so far, and the folders of reports for which none were ever noted.
+    /// Returns the recorded digests from earlier versions, and the output folders that have no such
+    /// record yet.
     pub fn former_digests(&self) -> (FormerDigests, &[PathBuf]) {
-        (self.noted.former_digests.clone().unwrap_or_default(), &self.unmarked)
+        (self.noted.former_digests.clone().unwrap_or_default(), &self.unmigrated_folders)
     }
 
-    /// Notes all former digests.
-    pub fn note_former_digests(&mut self, all: FormerDigests) {
-        self.noted.former_digests = Some(all);
+    /// Records the complete set of digests that earlier versions computed.
+    pub fn note_former_digests(&mut self, digests: FormerDigests) {
+        self.noted.former_digests = Some(digests);
     }
 
-    /// Stores what was noted.
+    /// Writes the facts to `facts.json` if they have changed.
     pub fn keep(&mut self) -> Result<()> {
-        if self.noted != self.stored {
-            stored::write(&self.out.join(FILE), SCHEMA, &self.noted)?;
-            self.stored.clone_from(&self.noted);
+        if self.noted != self.on_disk {
+            stored::write(&self.out_folder.join(FILE), SCHEMA, &self.noted)?;
+            self.on_disk.clone_from(&self.noted);
         }
         Ok(())
     }

@@ -1,65 +1,87 @@
-//! The names that platforms give to the files of a download.
+//! Represents the file names that course platforms generate in a download.
 
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 use reports::class::Platform;
 
-/// The facts in the name of a file or a folder.
+/// The information parsed from the name of a file or folder in a download.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FileName {
+pub(crate) struct ParsedName {
     pub(crate) platform: Platform,
-    /// The name of the student or the group.
+    /// The name of the student or group that uploaded the file.
     pub(crate) owner: Option<String>,
-    /// The platform's id of the owner.
-    pub(crate) user: String,
+    /// The ID that the platform uses for the student or group.
+    pub(crate) user_id: String,
     pub(crate) email: Option<String>,
-    /// The school's number or login for the owner.
-    pub(crate) number: Option<String>,
-    /// The number of the attempt, and its time as it is written.
+    /// The student number or login that the school assigned to the student.
+    pub(crate) school_id: Option<String>,
+    /// The number of the upload attempt, or 0 if the file name contains no such number.
     pub(crate) attempt: u64,
+    /// The time of the upload attempt, as unparsed text.
     pub(crate) time: Option<String>,
-    /// Whether it is marked as late, on a platform that has such marks.
+    /// Whether the file is marked as late. `None` if the platform has no late marks.
     pub(crate) is_late: Option<bool>,
-    /// The platform's id of the file, which grows with each upload, if it has such ids.
+    /// The platform's ID for the file, if the platform assigns file IDs. Later uploads have higher
+    /// IDs.
     pub(crate) file_id: Option<u64>,
-    /// The name that the student gave it.
+    /// The file name that the student chose.
     pub(crate) original: String,
 }
 
-/// The number that Canvas, a browser or a file manager puts before the ending of a name in use.
-/// After `-7`, Canvas takes a UUID.
-static COPY: LazyLock<Regex> = LazyLock::new(|| {
+/// Matches a file name with a copy number. Canvas, browsers and file managers insert such a number
+/// before the extension if the name is already in use. After `-7`, Canvas inserts a UUID instead.
+static COPY_NUMBER_REGEX: LazyLock<Regex> = LazyLock::new(|| {
     let uuid = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
-    regex(&format!(r"^(.+?)(?: ?\((\d{{1,3}})\)|-(\d{{1,3}}|{uuid}))((?:\.[A-Za-z]\w*)*)$"))
+    compile_regex(&format!(r"^(.+?)(?: ?\((\d{{1,3}})\)|-(\d{{1,3}}|{uuid}))((?:\.[A-Za-z]\w*)*)$"))
 });
-/// The number that a copy with a UUID counts as: it is later than any numbered one.
-const AFTER_ALL: u64 = 1000;
+/// The copy number assigned to a file name with a UUID. The value is higher than any real copy
+/// number, because such a copy is newer than all numbered copies.
+const UUID_COPY_NUMBER: u64 = 1000;
 
-pub(crate) fn regex(pattern: &str) -> Regex {
+pub(crate) fn compile_regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("a valid pattern")
 }
 
-impl FileName {
-    /// A name from `platform` that says nothing yet.
-    pub(crate) fn of(platform: Platform) -> Self {
-        let (owner, user, email, number, time, original) = Default::default();
+impl ParsedName {
+    /// Creates a parsed name for `platform` in which all other fields are empty.
+    pub(crate) fn empty(platform: Platform) -> Self {
+        let (owner, user_id, email, school_id, time, original) = Default::default();
         let (attempt, is_late, file_id) = Default::default();
-        Self { platform, owner, user, email, number, attempt, time, is_late, file_id, original }
+        Self {
+            platform,
+            owner,
+            user_id,
+            email,
+            school_id,
+            attempt,
+            time,
+            is_late,
+            file_id,
+            original,
+        }
     }
 }
 
-/// `name` without the number of a copy, and that number: `raft.go` and 2 for `raft (2).go`. A
-/// number after a dash counts only `with_dash`: `student-2` is no copy of `student`.
+/// Splits `name` into the name without its copy number, and that number. For example, `raft (2).go`
+/// gives `raft.go` and 2. The number is 0 if the name has no copy number.
+///
+/// A number after a dash is a copy number only if `with_dash` is true, because `student-2` is
+/// usually not a copy of `student`.
 pub fn without_copy_number(name: &str, with_dash: bool) -> (String, u64) {
-    let may_be = name.contains('(') || (with_dash && name.contains('-'));
-    let copy = may_be.then(|| COPY.captures(name)).flatten().and_then(|found| {
-        let number = found.get(2).or(found.get(3).filter(|_| with_dash))?;
-        Some((format!("{}{}", &found[1], &found[4]), number.as_str().parse().unwrap_or(AFTER_ALL)))
-    });
-    // A copy may be handed in twice: `raft (1)-1.go`.
-    let again = |(name, number): (String, u64)| (without_copy_number(&name, with_dash).0, number);
-    copy.map_or_else(|| (name.to_owned(), 0), again)
+    let may_be_copy = name.contains('(') || (with_dash && name.contains('-'));
+    let copy =
+        may_be_copy.then(|| COPY_NUMBER_REGEX.captures(name)).flatten().and_then(|captures| {
+            let number = captures.get(2).or(captures.get(3).filter(|_| with_dash))?;
+            Some((
+                format!("{}{}", &captures[1], &captures[4]),
+                number.as_str().parse().unwrap_or(UUID_COPY_NUMBER),
+            ))
+        });
+    // Strip repeatedly, because a student may upload a copy twice, as in `raft (1)-1.go`.
+    let strip_again =
+        |(name, number): (String, u64)| (without_copy_number(&name, with_dash).0, number);
+    copy.map_or_else(|| (name.to_owned(), 0), strip_again)
 }
 
 #[cfg(test)]
@@ -71,7 +93,7 @@ mod tests {
         for (name, with_dash, original, number) in [
             ("lab3a-handin.tar-2.gz", true, "lab3a-handin.tar.gz", 2),
             ("lib-3f1c2a9e-7b4d-4c1a-9e55-000000000123-1.rs", true, "lib.rs", 1),
-            ("lib-3f1c2a9e-7b4d-4c1a-9e55-0a1b2c3d4e5f.rs", true, "lib.rs", AFTER_ALL),
+            ("lib-3f1c2a9e-7b4d-4c1a-9e55-0a1b2c3d4e5f.rs", true, "lib.rs", UUID_COPY_NUMBER),
             ("ann (1).tar.gz", false, "ann.tar.gz", 1),
             ("student-2.zip", false, "student-2.zip", 0),
             ("my-raft.zip", true, "my-raft.zip", 0),

@@ -1,17 +1,20 @@
-//! Names of folders, text as people save it, and limits on the size of files.
+//! Provides helpers for folder names and text decoding, and the size limits for files that are
+//! read.
 
 pub(crate) use confine::files::{Links, bytes, text};
 pub use handin::files::{absolute, decoded, folder_name};
 
-/// Bytes of a small file, such as a repository's settings.
-pub(crate) const SETTINGS_CAP: u64 = 1 << 20;
-/// Bytes of a list of submissions: a hundred thousand students with long names.
-pub(crate) const LIST_CAP: u64 = 32 << 20;
+/// Maximum size in bytes of a small file, such as the config file of a Git repository.
+pub(crate) const MAX_SMALL_FILE_BYTES: u64 = 1 << 20;
+/// Maximum size in bytes of a class list. This is enough for 100,000 students with long names.
+pub(crate) const MAX_LIST_BYTES: u64 = 32 << 20;
 
-/// The folder with the reports on each submission, in that of the class's reports.
+/// Name of the folder that contains the reports on the individual submissions. The folder is in the
+/// output folder of the class.
 pub const REPORTS: &str = "reports";
 
-/// The folder for the reports on the submission `id`, relative to that of the class's.
+/// Returns the folder for the reports on the submission `id`, relative to the output folder of the
+/// class.
 pub fn reports_of(id: &str) -> String {
     format!("{REPORTS}/{}", folder_name(id))
 }

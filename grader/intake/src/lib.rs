@@ -1,28 +1,29 @@
-//! Reads what a class has handed in, and writes its grades for a platform. Readers report what they
-//! find, with their doubts, and never choose what counts: `grader-ledger` does that.
+//! Reads the uploads of a class, and writes the grades in a format that a course platform imports.
+//! The readers report everything that they find, including uncertain facts. The crate
+//! `grader-ledger` then chooses the work that is graded.
 //!
-//! A module uses only those above it in this table.
+//! A module uses only the modules that are listed above it in this table.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`files`], [`stored`] | text as people save it, and the JSON files of a class |
-//! | [`names`], [`lookup`] | ids, and the rule by which two names are the same |
-//! | [`table`] | CSV files and workbooks |
-//! | [`unpack`] | archives, and the folder into which they are unpacked |
-//! | [`git`] | the commits of a repository |
-//! | [`upload`], [`file_name`] | the files of one student or group, and the facts in their names |
-//! | `sheet`, `platform` | what a platform imports, and all else that sets one apart |
-//! | [`platforms`] | a module for each platform, and the table of them |
-//! | [`package`] | the work in an upload, and the doubts about it |
-//! | [`download`] | a class as its platform delivers it, sorted into uploads |
-//! | [`answers`], [`facts`] | the instructor's answers, and the record of statements and exports |
-//! | [`list`], [`member`] | the list of a class, and one student |
-//! | [`exceptions`] | the table of exceptions |
-//! | [`roster`] | the uploads of each student |
-//! | [`export`] | grades and feedback for a platform |
+//! | [`files`], [`stored`] | decodes text files, and reads and writes the JSON files of a class |
+//! | [`names`], [`lookup`] | normalizes IDs, and decides whether two names match |
+//! | [`table`] | parses CSV files and workbooks |
+//! | [`unpack`] | reads archives, and manages the folder into which they are unpacked |
+//! | [`git`] | reads the commits of a repository |
+//! | [`upload`], [`file_name`] | the files of a student or group, and their parsed names |
+//! | `sheet`, `platform` | the table that a platform imports, and the description of a platform |
+//! | [`platforms`] | one module for each platform, and the list of all platforms |
+//! | [`package`] | finds the packages in an upload, and reports uncertain facts |
+//! | [`download`] | splits a platform's download into uploads |
+//! | [`answers`], [`facts`] | stores the instructor's answers, stated times and past exports |
+//! | [`list`], [`member`] | the class list, and the data about one student |
+//! | [`exceptions`] | reads the table of exceptions for individual students |
+//! | [`roster`] | matches uploads with students |
+//! | [`export`] | writes grades and feedback for a platform |
 //!
-//! This crate is a part of the command `grader`, and no public interface. The crate `classroom`
-//! exports the items that were released.
+//! This crate is internal to the `grader` command and is not a public API. The crate `classroom`
+//! re-exports the items that were released.
 
 #![allow(
     clippy::disallowed_methods,

@@ -1,4 +1,4 @@
-//! One student of a class, with all that the download and the list call them.
+//! Represents one student of a class, with all IDs and names from the download and the class list.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,33 +7,37 @@ use std::path::PathBuf;
 use grader_ledger::policy::Group;
 use reports::class::{HandedIn, Question};
 
-/// A student on the list, or somebody who has handed something in.
+/// A student who is on the class list or who has uploaded something.
 #[derive(Clone, Debug, Default)]
 pub struct Member {
-    /// The platform's id, the list's, or the name of a folder or an archive. No two have the same.
+    /// The unique ID of the student. The ID comes from the platform, from the class list, or from
+    /// the name of a folder or archive.
     pub id: String,
-    /// The id that the student has by the list alone, if the student is on it.
+    /// The ID that the class list alone gives the student. `None` if the student is not listed.
     pub listed_as: Option<String>,
-    /// Everything else that the student is known by, as keys for matching.
+    /// The student's other IDs and names, normalized for matching.
     pub aliases: BTreeSet<String>,
     pub name: Option<String>,
-    /// The list's other columns.
+    /// The remaining cells of the student's row in the class list, keyed by heading.
     pub columns: BTreeMap<String, String>,
-    /// The platform's facts about the student's own upload. Its notes say how the student got it.
+    /// The platform's metadata about the student's upload. The `notes` in the metadata explain how
+    /// the upload was assigned to the student.
     pub handed_in: HandedIn,
-    /// Whether the student's own upload has this student's id.
+    /// Whether the student's upload is filed under this student's ID, and not under a partner's ID.
     pub is_author: bool,
-    /// The accounts of the student's team, the student's own first.
+    /// The accounts of the student's team, starting with the student's own account. An account is
+    /// the name under which uploads arrive, such as a platform user or a folder.
     pub accounts: Vec<String>,
     pub group: Option<Group>,
-    /// The files of the student's own upload, and the folder into which they are unpacked.
-    pub places: Vec<PathBuf>,
-    /// The open questions about whose an upload is.
+    /// The paths of the files in the student's upload, and of the folder into which they are
+    /// unpacked.
+    pub upload_paths: Vec<PathBuf>,
+    /// The open questions about which student an upload belongs to.
     pub questions: Vec<Question>,
 }
 
-/// Something that stands for a student. `S` is the type of its package, which callers of the
-/// released interface may name.
+/// A type that can be viewed as a student (`Member`). `S` is the package type, which callers of the
+/// released API may specify.
 pub trait AsMember<S = ()> {
     fn as_member(&self) -> Cow<'_, Member>;
 }

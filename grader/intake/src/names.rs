@@ -1,7 +1,8 @@
-//! Names of submissions, as people write them and see them.
+//! Normalizes and compares the names of submissions.
 //!
-//! Letters with an accent can be stored whole or in two parts, and people see no difference. macOS
-//! takes them apart, so names are put together before they are compared.
+//! Unicode can store an accented letter as one character or as two, and both forms look the same.
+//! macOS uses the decomposed form, so names are converted to the composed form (NFC) before they
+//! are compared.
 
 use std::collections::BTreeSet;
 use std::os::unix::ffi::OsStrExt;
@@ -11,33 +12,35 @@ use confine::walk;
 use protocol::harmless;
 use unicode_normalization::UnicodeNormalization;
 
-/// `text` as a name that can be shown anywhere.
+/// Converts `text` to Unicode NFC and sanitizes it, so that the result is safe to display.
 pub fn plain(text: &str) -> String {
     harmless::line(&text.nfc().collect::<String>())
 }
 
-/// The name of a path as it can be shown anywhere.
+/// Converts `path` to a string that is safe to display. A path that is not valid UTF-8 is escaped.
 pub fn of_path(path: &Path) -> String {
     let name = path.as_os_str();
     name.to_str().map_or_else(|| harmless::line(&name.as_bytes().escape_ascii().to_string()), plain)
 }
 
-/// The name as people see it: without characters that take no room.
+/// Returns `name` as it appears on screen. Removes zero-width characters and collapses whitespace.
 pub fn seen(name: &str) -> String {
-    let is_seen = |c: &char| {
-        let joins = matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}'..='\u{2064}' | '\u{feff}');
-        !joins && !matches!(c, '\u{ad}' | '\u{34f}' | '\u{180e}' | '\u{fe00}'..='\u{fe0f}')
+    let is_visible = |c: &char| {
+        let is_zero_width =
+            matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}'..='\u{2064}' | '\u{feff}');
+        !is_zero_width && !matches!(c, '\u{ad}' | '\u{34f}' | '\u{180e}' | '\u{fe00}'..='\u{fe0f}')
     };
-    let text: String = name.chars().filter(is_seen).collect();
+    let text: String = name.chars().filter(is_visible).collect();
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Whether the submission `id` is called like `folder`, or lies in it.
+/// Returns `true` if the submission `id` equals `folder` or is a path inside `folder`.
 pub fn is_in(id: &str, folder: &str) -> bool {
     id.strip_prefix(folder).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Ids of submissions. A class may have thousands, so that comparing each with each takes minutes.
+/// A set of submission IDs with fast lookup by folder. A class may have thousands of IDs, so
+/// comparing every pair would take minutes.
 pub struct Ids<'a>(BTreeSet<&'a str>);
 
 impl<'a> FromIterator<&'a str> for Ids<'a> {
@@ -47,53 +50,55 @@ impl<'a> FromIterator<&'a str> for Ids<'a> {
 }
 
 impl Ids<'_> {
-    /// Whether `id` is one of them, or lies in a folder that is called like one.
+    /// Returns `true` if the set contains `id` or a parent folder of `id`.
     pub fn cover(&self, id: &str) -> bool {
         let folders = id.match_indices('/').map(|(end, _)| &id[..end]);
         folders.chain([id]).any(|name| self.0.contains(name))
     }
 
-    /// Whether one of them is `id`, or one is the folder that the other lies in: somebody had one
-    /// submission before and has several now, or the other way round.
+    /// Returns `true` if the set contains `id`, a parent folder of `id`, or a path inside `id`. The
+    /// last two cases occur if a student changes between one submission and several.
     pub fn overlap(&self, id: &str) -> bool {
-        let inside = format!("{id}/");
-        let next = self.0.range(inside.as_str()..).next();
-        self.cover(id) || next.is_some_and(|next| next.starts_with(&inside))
+        let prefix = format!("{id}/");
+        let next = self.0.range(prefix.as_str()..).next();
+        self.cover(id) || next.is_some_and(|next| next.starts_with(&prefix))
     }
 }
 
-/// Whether `name` means the submission `id`: it is its name or that of a folder around it. The
-/// summary puts an apostrophe before a name that a spreadsheet would compute, such as `=ann`.
+/// Returns `true` if `name` refers to the submission `id` or to a folder that contains it.
+///
+/// `name` may start with an apostrophe. The summary adds an apostrophe to names that a spreadsheet
+/// would treat as a formula, such as `=ann`.
 pub fn means(name: &str, id: &str) -> bool {
-    let is_computed = |bare: &&str| !bare.trim_start().starts_with(char::is_alphanumeric);
-    let copied = name.strip_prefix('\'').filter(is_computed);
-    is_in(id, name) || copied.is_some_and(|bare| is_in(id, bare))
+    let is_formula = |bare: &&str| !bare.trim_start().starts_with(char::is_alphanumeric);
+    let unescaped = name.strip_prefix('\'').filter(is_formula);
+    is_in(id, name) || unescaped.is_some_and(|bare| is_in(id, bare))
 }
 
-/// `path` as it is written here: Windows has `\\` between folders. Where there is something that is
-/// called so, it stays.
+/// Replaces the Windows separator `\\` in `path` with `/`. Returns `path` unchanged if a file with
+/// exactly that path exists in the folder `class`.
 pub fn with_slashes(class: &Path, path: &str) -> String {
-    let is_there = class.join(path).symlink_metadata().is_ok();
-    if is_there { path.to_owned() } else { path.replace('\\', "/") }
+    let exists = class.join(path).symlink_metadata().is_ok();
+    if exists { path.to_owned() } else { path.replace('\\', "/") }
 }
 
-/// The folder that somebody calls `path`, seen from the folder `class`. Accents may be stored in
-/// another way, and letters be capitals, if only one folder is called so.
+/// Resolves the user-supplied `path` relative to the folder `class`. A path component may differ
+/// from the name on disk in case or in Unicode normalization, if exactly one entry matches.
 pub fn folder(class: &Path, path: &str) -> PathBuf {
-    let is_there = |path: &Path| path.symlink_metadata().is_ok();
+    let exists = |path: &Path| path.symlink_metadata().is_ok();
     Path::new(path).components().fold(class.to_owned(), |folder, part| {
         let exact = folder.join(part);
-        if is_there(&exact) {
+        if exists(&exact) {
             return exact;
         }
         let wanted = of_path(part.as_ref());
         let names: Vec<PathBuf> = walk::entries(&folder).map(|entry| entry.relative).collect();
-        let only = |is_meant: &dyn Fn(&str) -> bool| {
-            let mut meant = names.iter().filter(|name| is_meant(&of_path(name)));
-            meant.next().filter(|_| meant.next().is_none())
+        let find_unique = |is_match: &dyn Fn(&str) -> bool| {
+            let mut matching = names.iter().filter(|name| is_match(&of_path(name)));
+            matching.next().filter(|_| matching.next().is_none())
         };
-        let found = only(&|name| name == wanted)
-            .or_else(|| only(&|name| name.to_lowercase() == wanted.to_lowercase()));
+        let found = find_unique(&|name| name == wanted)
+            .or_else(|| find_unique(&|name| name.to_lowercase() == wanted.to_lowercase()));
         found.map_or(exact, |name| folder.join(name))
     })
 }
@@ -130,19 +135,19 @@ mod tests {
         }
     }
 
-    const WHOLE: &str = "Jos\u{e9}";
-    const IN_PARTS: &str = "Jose\u{301}";
+    const COMPOSED: &str = "Jos\u{e9}";
+    const DECOMPOSED: &str = "Jose\u{301}";
 
     #[test]
     fn accents_are_the_same_however_they_are_stored() {
-        assert_ne!(WHOLE, IN_PARTS);
-        assert_eq!(plain(IN_PARTS), WHOLE);
-        assert_eq!(of_path(IN_PARTS.as_ref()), WHOLE);
-        for (there, named) in [(WHOLE, IN_PARTS), (IN_PARTS, WHOLE)] {
+        assert_ne!(COMPOSED, DECOMPOSED);
+        assert_eq!(plain(DECOMPOSED), COMPOSED);
+        assert_eq!(of_path(DECOMPOSED.as_ref()), COMPOSED);
+        for (on_disk, requested) in [(COMPOSED, DECOMPOSED), (DECOMPOSED, COMPOSED)] {
             let class = tempfile::tempdir().expect("a folder");
-            let lab = class.path().join(there).join("lab3");
+            let lab = class.path().join(on_disk).join("lab3");
             fs::create_dir_all(&lab).expect("made");
-            assert_eq!(folder(class.path(), &format!("{named}/lab3")), lab);
+            assert_eq!(folder(class.path(), &format!("{requested}/lab3")), lab);
             assert_eq!(folder(class.path(), "Jose"), class.path().join("Jose"));
         }
     }

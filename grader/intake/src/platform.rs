@@ -1,4 +1,4 @@
-//! All that sets one platform apart from the others.
+//! Defines the properties in which course platforms, such as Canvas and Moodle, differ.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -8,137 +8,150 @@ use handin::time::Moment;
 use reports::class::{self, Class, List, Origin};
 
 use crate::Result;
-use crate::file_name::FileName;
+use crate::file_name::ParsedName;
 use crate::sheet::Sheet;
 use crate::table::Table;
 use crate::table::column::Column;
 use crate::upload::Upload;
 
-/// The cells of a student's line in the list, by their headings.
-pub(crate) type Cells = BTreeMap<String, String>;
+/// The cells of a student's row in the class list, keyed by heading.
+pub(crate) type CellsByHeading = BTreeMap<String, String>;
 
-/// The state of a submission, and the end of its extension.
+/// The status of a submission, and the extended deadline if the student has an extension.
 type StatusWithDue = (SubmissionStatus, Option<Moment>);
 
-/// A course platform. Each has a module in [`platforms`](crate::platforms), which sets the fields
-/// that differ from [`Platform::PLAIN`].
+/// The description of a course platform. Each platform has a module in
+/// [`platforms`](crate::platforms), which sets the fields that differ from [`Platform::PLAIN`].
 pub struct Platform {
-    /// Its name in a summary.
+    /// The value that identifies this platform in the summary of a class.
     pub(crate) id: class::Platform,
-    /// The facts in the name of a file or a folder, if the platform may have given that name.
-    pub(crate) read_name: fn(&str) -> Option<FileName>,
-    /// Corrects or drops the names that it has read, by all of them together.
-    pub(crate) check_names: fn(&mut [NamedItem], &Hints<'_>),
-    /// The file that says whose the folders of a download are, where their names do not.
-    pub(crate) index: Option<Index>,
+    /// Parses the name of a file or folder. Returns `None` if this platform cannot have generated
+    /// the name.
+    pub(crate) parse_name: fn(&str) -> Option<ParsedName>,
+    /// Checks all parsed names of a download together, and corrects or discards wrong results.
+    pub(crate) check_names: fn(&mut [NamedItem], &ListHints<'_>),
+    /// The file that lists the owner of each folder in a download, if the folder names do not
+    /// identify the owners.
+    pub(crate) index_file: Option<IndexFile>,
     pub(crate) identity: Identity,
     pub(crate) group_ids: GroupIds,
-    /// Whether a download lacks all attempts but the last, and nothing shows that there were any.
+    /// Whether a download contains only each student's last attempt, with no sign of earlier
+    /// attempts.
     pub(crate) hides_attempts: bool,
-    /// The letters of the names of accounts that the platform makes for its staff to try it.
+    /// The normalized names of the test accounts that the platform creates for the course staff.
     pub(crate) test_accounts: &'static [&'static str],
-    /// Notes in each of its uploads the numbers under which it takes feedback back.
-    pub(crate) note_origins: fn(&mut [&mut Upload]),
-    /// The status in the cells, if they are of its own list.
-    pub(crate) read_status: fn(&Cells) -> Option<StatusWithDue>,
+    /// Sets the `Origin` of each upload. The origin contains the IDs that the platform needs to
+    /// accept feedback on the upload.
+    pub(crate) set_origins: fn(&mut [&mut Upload]),
+    /// Parses the submission status from a student's cells. Returns `None` if the cells do not come
+    /// from this platform's class list.
+    pub(crate) parse_status: fn(&CellsByHeading) -> Option<StatusWithDue>,
     pub importer: Option<Importer>,
 }
 
 impl Platform {
     pub(crate) const PLAIN: Self = Self {
         id: class::Platform::Other,
-        read_name: |_| None,
+        parse_name: |_| None,
         check_names: |_, _| {},
-        index: None,
+        index_file: None,
         identity: Identity::FileName,
         group_ids: GroupIds::None,
         hides_attempts: false,
         test_accounts: &[],
-        note_origins: |_| {},
-        read_status: |_| None,
+        set_origins: |_| {},
+        parse_status: |_| None,
         importer: None,
     };
 }
 
-/// The name of a file or a folder at the top of a download.
+/// The parsed name of a file or folder at the top level of a download.
 pub(crate) struct NamedItem {
-    pub(crate) facts: Option<FileName>,
+    pub(crate) parsed: Option<ParsedName>,
     pub(crate) is_folder: bool,
 }
 
-/// What the list says about the names in a download.
+/// Information from the class list that helps to parse the file names in a download.
 #[derive(Default)]
-pub(crate) struct Hints<'a> {
-    /// The cells of its column `id`.
-    pub(crate) users: BTreeSet<String>,
+pub(crate) struct ListHints<'a> {
+    /// The values in the column `id` of the class list.
+    pub(crate) user_ids: BTreeSet<String>,
     pub(crate) table: Option<&'a Table>,
 }
 
-/// A file that describes the uploads of a download.
-pub(crate) struct Index {
-    pub(crate) file: &'static str,
-    /// The number in the name of a folder that it describes.
-    pub(crate) number_in: fn(&str) -> Option<&str>,
-    /// Adds what the files say to the uploads. Returns the names of those that are not used.
+/// A metadata file in a download that describes the uploads.
+pub(crate) struct IndexFile {
+    pub(crate) name: &'static str,
+    /// Extracts the submission number from the name of a folder that the index file describes.
+    /// Returns `None` for other names.
+    pub(crate) folder_number: fn(&str) -> Option<&str>,
+    /// Reads the given index files and adds their information to the uploads. Returns the names of
+    /// the uploads that are not used.
     pub(crate) apply: fn(&[PathBuf], &mut Vec<Upload>) -> Result<Vec<String>>,
 }
 
-/// How a platform names a student.
+/// How a platform identifies a student.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Identity {
-    /// By its own number, which its list has in this column.
+    /// The platform assigns a number to each student. Its class list has the number in the given
+    /// column.
     Number(Column),
-    /// By an address, and a student id that a person has typed.
+    /// The platform uses an email address, and a student ID that was entered manually.
     Email,
-    /// By whatever the pattern of its file names has.
+    /// The platform uses the fields that occur in the pattern of its file names.
     FileName,
 }
 
-/// The id that a platform gives to a group's upload.
+/// The kind of ID that a platform gives to the upload of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GroupIds {
     None,
-    /// That of one member, so only the name tells the upload from the member's own.
+    /// The upload has the ID of one group member. Only the name distinguishes the group's upload
+    /// from an individual upload by that member.
     OfMember,
-    /// The group's own, which may also be the number of a student.
-    Own,
+    /// Groups have separate IDs, so the ID of a group may equal the ID of a student.
+    Separate,
 }
 
-/// The part of a platform that imports grades and feedback.
+/// Describes how a platform imports grades and feedback.
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "the habits of a platform are independent")]
 pub struct Importer {
-    /// Its name for `--export`, and in the names of its files.
+    /// The name of the platform as a value of `--export` and in the names of exported files.
     pub name: &'static str,
     pub platform: class::Platform,
-    /// The words on the button that takes the zip file of feedback.
+    /// The label of the button on the platform's website that uploads the zip file with feedback.
     pub feedback_button: &'static str,
-    /// Whether a list has all assignments, so that a class must remember which is its own.
+    /// Whether the platform's class list contains all assignments. If so, the grader must store
+    /// which assignment the class is for.
     pub lists_all_assignments: bool,
-    /// The heading of the column of comments, if an import replaces those.
+    /// The heading of the comment column, if an import replaces the comments on the platform.
     pub comment_column: Option<&'static str>,
-    /// Whether it takes more points than the assignment has.
-    pub(crate) takes_bonus: bool,
-    /// Whether its import may pass over a grade of 0.
+    /// Whether the platform accepts more points than the maximum of the assignment.
+    pub(crate) accepts_bonus: bool,
+    /// Whether the platform may ignore a grade of 0 during an import.
     pub(crate) may_skip_zero: bool,
-    /// Whether a student sees feedback under the name of the file that was handed in.
+    /// Whether the platform shows a feedback file under the name of the file that the student
+    /// uploaded.
     pub(crate) renames_feedback: bool,
-    pub(crate) is_own_list: fn(&List) -> bool,
-    /// The file for a class, without its grades.
-    pub(crate) sheet: fn(&Class) -> Result<Sheet>,
-    /// Its number for an upload.
+    pub(crate) recognizes_list: fn(&List) -> bool,
+    /// Builds the table to import for a class, without filling in the grades.
+    pub(crate) build_sheet: fn(&Class) -> Result<Sheet>,
+    /// Returns the number by which the platform identifies an upload.
     pub(crate) upload_number: fn(&Origin) -> Option<u64>,
-    /// The beginning of the name of a feedback file, or why there is none.
-    pub(crate) address: fn(&Addressee<'_>) -> Result<String, &'static str>,
+    /// Returns the file name prefix that routes a feedback file to its recipients, or the reason
+    /// why the platform cannot deliver the file.
+    pub(crate) feedback_prefix: fn(&FeedbackRecipients<'_>) -> Result<String, &'static str>,
 }
 
-/// The students who are to get one feedback file.
-pub(crate) struct Addressee<'a> {
-    /// The platform's numbers for them.
-    pub(crate) members: Vec<u64>,
-    /// Their upload and its number, if it came from the platform.
+/// The students who should receive one feedback file.
+pub(crate) struct FeedbackRecipients<'a> {
+    /// The platform's numeric IDs of the students who should receive the feedback.
+    pub(crate) student_ids: Vec<u64>,
+    /// The origin and the platform's number of the students' upload, if the upload came from this
+    /// platform.
     pub(crate) upload: Option<(&'a Origin, u64)>,
     pub(crate) is_from_platform: bool,
-    /// Whether the assignment may be one for groups.
+    /// Whether the assignment may be a group assignment.
     pub(crate) has_groups: bool,
 }

@@ -1,4 +1,5 @@
-//! The JSON files that a class keeps beside its reports. People may edit them.
+//! Reads and writes the JSON files that are stored next to the reports of a class. Users may edit
+//! these files.
 
 use std::path::Path;
 
@@ -7,7 +8,7 @@ use reports::Writer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::files::{self, LIST_CAP, Links};
+use crate::files::{self, Links, MAX_LIST_BYTES};
 use crate::{Error, Result};
 
 #[derive(Serialize, Deserialize)]
@@ -17,30 +18,32 @@ struct Versioned<T> {
     content: T,
 }
 
-/// The content of `file`, or the default if there is none. An error is `FILE: CAUSE`.
+/// Parses the JSON `file`, or returns the default value if the file does not exist. An error
+/// message has the form `FILE: CAUSE`.
 pub fn read<T: DeserializeOwned + Default>(file: &Path, schema: &str) -> Result<T, String> {
     if file.symlink_metadata().is_err() {
         return Ok(T::default());
     }
-    let bytes = files::bytes(file, LIST_CAP, Links::Followed).map_err(|why| format!("it {why}"));
-    let stored = bytes.and_then(|bytes| {
+    let bytes = files::bytes(file, MAX_LIST_BYTES, Links::Followed)
+        .map_err(|reason| format!("it {reason}"));
+    let parsed = bytes.and_then(|bytes| {
         let text = files::decoded(&bytes).0;
-        serde_json::from_str::<Versioned<T>>(&text).map_err(|why| why.to_string())
+        serde_json::from_str::<Versioned<T>>(&text).map_err(|error| error.to_string())
     });
-    let why = match stored {
-        Ok(stored) if stored.schema == schema => return Ok(stored.content),
+    let reason = match parsed {
+        Ok(versioned) if versioned.schema == schema => return Ok(versioned.content),
         Ok(_) => format!("its schema is not {schema}"),
-        Err(why) => harmless::line(&why),
+        Err(reason) => harmless::line(&reason),
     };
-    Err(format!("{}: {why}", file.display()))
+    Err(format!("{}: {reason}", file.display()))
 }
 
-/// Writes `content` to `file`, whole or not at all.
+/// Writes `content` to `file` as JSON. The file is written either completely or not at all.
 pub fn write(file: &Path, schema: &str, content: &impl Serialize) -> Result<()> {
-    let stored = Versioned { schema: schema.to_owned(), content };
-    let text = serde_json::to_string_pretty(&stored).expect("its keys are texts") + "\n";
-    // A folder that cannot be made shows in the write.
+    let versioned = Versioned { schema: schema.to_owned(), content };
+    let text = serde_json::to_string_pretty(&versioned).expect("its keys are texts") + "\n";
+    // Ignore a failure to create the folder, because the write below then reports an error.
     let _ = file.parent().map(std::fs::create_dir_all);
-    let written = Writer::open(file).and_then(|file| file.write(text.as_bytes()));
-    written.map_err(|error| Error::Write(error.to_string()))
+    let result = Writer::open(file).and_then(|file| file.write(text.as_bytes()));
+    result.map_err(|error| Error::Write(error.to_string()))
 }

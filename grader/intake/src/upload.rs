@@ -1,4 +1,4 @@
-//! The files and folders of one student or group.
+//! Represents the files and folders that one student or group uploaded.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,39 +9,41 @@ use reports::class::{HandedIn, Origin};
 use crate::names;
 use crate::unpack::content;
 use crate::unpack::extract::Extraction;
-use crate::unpack::kind::Kind;
+use crate::unpack::kind::FileKind;
 use handin::folders::files_below;
 
-/// All that one student or group handed in.
+/// All files and folders that one student or group uploaded.
 #[derive(Clone, Debug)]
 pub struct Upload {
-    /// Its name: the platform's id, or the name of its folder or archive.
+    /// The name of the upload. This is the platform's ID for the owner, or the name of the uploaded
+    /// folder or archive.
     pub name: PathBuf,
-    /// Its files and folders.
+    /// The files and folders of the upload.
     pub parts: Vec<Part>,
-    /// The students, where the platform names them.
+    /// The students who own the upload, if the platform identifies them.
     pub(crate) people: Vec<Person>,
-    /// The platform's facts about it.
+    /// The platform's metadata about the upload.
     pub handed_in: HandedIn,
-    /// Why nothing of it can be read.
-    pub(crate) refusal: Option<String>,
+    /// The reason why the upload cannot be read at all, or `None` if the upload is readable.
+    pub(crate) rejection_reason: Option<String>,
 }
 
-/// A file or a folder of an upload.
+/// One file or folder of an upload.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// Where it lies.
+    /// The path of the file or folder on disk.
     pub path: PathBuf,
-    /// The name that the student gave it.
+    /// The name that the student gave to the file or folder.
     pub(crate) name: String,
     pub(crate) attempt: Attempt,
-    /// A number that is probably higher for a later file: the platform's id, or that of a copy.
+    /// A number that is probably higher for a newer file. This is the platform's file ID or the
+    /// copy number in the file name.
     pub(crate) rank: u64,
-    /// Whether it is the platform's own note on the attempt.
+    /// Whether the file is a receipt that the platform generated for the upload attempt.
     pub(crate) is_receipt: bool,
 }
 
-/// The platform's facts about one attempt, by which a later one is greater.
+/// The platform's metadata about one upload attempt. A later attempt compares as greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Attempt {
     pub number: u64,
@@ -49,20 +51,20 @@ pub struct Attempt {
     pub is_late: Option<bool>,
 }
 
-/// A student, as a platform knows them.
+/// A student as identified by a course platform.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Person {
-    /// The platform's id, or else the address.
+    /// The platform's ID for the student, or the email address if there is no such ID.
     pub(crate) id: String,
     pub(crate) name: Option<String>,
     pub(crate) email: Option<String>,
-    /// The school's number or login for the student.
-    pub(crate) number: Option<String>,
+    /// The student number or login that the school assigned to the student.
+    pub(crate) school_id: Option<String>,
 }
 
 impl Person {
-    /// The origin of an upload that a platform has named after this person.
-    pub(crate) fn as_origin(&self) -> Origin {
+    /// Returns an `Origin` that has this person as the owner of the upload.
+    pub(crate) fn to_origin(&self) -> Origin {
         let mut origin = Origin::default();
         origin.owner_id.clone_from(&self.id);
         origin.owner = self.name.clone().unwrap_or_default();
@@ -76,7 +78,8 @@ impl Part {
         Self { path, name, attempt: Attempt::default(), rank: 0, is_receipt: false }
     }
 
-    /// The files in it, or else itself.
+    /// Returns the files below this part if the part is a folder. Otherwise returns the part
+    /// itself.
     pub(crate) fn files(&self) -> Vec<Self> {
         if self.path.is_dir() && !self.path.is_symlink() {
             return files_below(&self.path).into_iter().map(Self::new).collect();
@@ -84,71 +87,85 @@ impl Part {
         vec![self.clone()]
     }
 
-    pub(crate) fn shown(&self) -> String {
+    pub(crate) fn display_name(&self) -> String {
         names::of_path(self.path.file_name().unwrap_or_default().as_ref())
     }
 }
 
 impl Upload {
-    /// An upload without any part.
+    /// Creates an upload that contains no files yet.
     pub(crate) fn new(name: PathBuf) -> Self {
         let handed_in = HandedIn::default();
-        Self { name, parts: Vec::new(), people: Vec::new(), handed_in, refusal: None }
+        Self { name, parts: Vec::new(), people: Vec::new(), handed_in, rejection_reason: None }
     }
 
-    /// The upload called `name` of the one file or folder at `path`.
+    /// Creates an upload called `name` that consists of the single file or folder at `path`.
     pub fn named(name: PathBuf, path: PathBuf) -> Self {
         Self { parts: vec![Part::new(path)], ..Self::new(name) }
     }
 
-    /// A hash of all its files. The names that a platform gave them play no part.
+    /// Returns a hash of all files in the upload. The hash does not depend on the file names that a
+    /// platform generated.
     pub fn content(&self) -> String {
         let mut parts: Vec<String> =
-            self.parts.iter().map(|part| content::of(&part.path)).collect();
+            self.parts.iter().map(|part| content::hash(&part.path)).collect();
         parts.sort();
         parts.concat()
     }
 
-    /// The upload as it was after each of its attempts, the earliest first.
+    /// Returns the state of the upload after each attempt, starting with the earliest attempt.
     #[doc(hidden)]
     pub fn after_each_attempt(&self) -> Vec<Self> {
-        let mut earlier: Vec<Attempt> = self.attempts().into_keys().collect();
-        earlier.pop();
-        let until = |attempt: Attempt| {
+        let mut earlier_attempts: Vec<Attempt> = self.attempts().into_keys().collect();
+        earlier_attempts.pop();
+        let state_after = |attempt: Attempt| {
             let mut upload = self.clone();
             upload.parts.retain(|part| part.attempt <= attempt);
             upload
         };
-        earlier.into_iter().map(until).chain([self.clone()]).collect()
+        earlier_attempts.into_iter().map(state_after).chain([self.clone()]).collect()
     }
 
-    /// The names of the files of its last attempt.
+    /// Returns the names of the files in the last attempt of the upload.
     #[doc(hidden)]
     pub fn last_names(&self) -> Vec<String> {
-        self.attempts().into_values().next_back().into_iter().flatten().map(Part::shown).collect()
+        self.attempts()
+            .into_values()
+            .next_back()
+            .into_iter()
+            .flatten()
+            .map(Part::display_name)
+            .collect()
     }
 
-    /// The highest number among its files, if the platform numbers all files of a class; else 0.
+    /// Returns the highest file ID in the upload, if the platform numbers all files of a class in
+    /// one sequence. Otherwise returns 0.
     #[doc(hidden)]
     pub fn serial(&self) -> u64 {
-        let numbered = self.parts.iter().filter(|part| part.attempt.is_late.is_some());
-        numbered.map(|part| part.rank).max().unwrap_or(0)
+        let numbered_parts = self.parts.iter().filter(|part| part.attempt.is_late.is_some());
+        numbered_parts.map(|part| part.rank).max().unwrap_or(0)
     }
 
-    /// The parts of each attempt that could have work.
+    /// Groups the parts of the upload by attempt. Omits receipts and attempts that cannot contain a
+    /// solution, unless nothing else would remain.
     pub(crate) fn attempts(&self) -> BTreeMap<Attempt, Vec<&Part>> {
         let mut attempts = BTreeMap::<Attempt, Vec<&Part>>::new();
         for part in &self.parts {
             attempts.entry(part.attempt).or_default().push(part);
         }
-        // A receipt quotes what the student typed: code, or in place of files an address.
+        // A receipt quotes the text that the student typed, which may be code, or a URL instead of
+        // files. If the attempt has other files too, drop a receipt whose content is not
+        // recognized.
         for parts in attempts.values_mut().filter(|parts| parts.len() > 1) {
-            parts.retain(|part| !part.is_receipt || Kind::of(&part.path) != Kind::Unknown);
+            parts.retain(|part| {
+                !part.is_receipt || FileKind::detect(&part.path) != FileKind::Unknown
+            });
         }
-        // Some platforms make an attempt of each file, also of a report that follows the work.
+        // Ignore attempts that contain only documents. Some platforms treat each file as a new
+        // attempt, including a report that is uploaded after the code.
         let has_content = |parts: &[&Part]| {
             let mut files = parts.iter().flat_map(|part| part.files());
-            files.any(|file| Kind::of(&file.path) != Kind::Document)
+            files.any(|file| FileKind::detect(&file.path) != FileKind::Document)
         };
         if attempts.len() > 1 && attempts.values().any(|parts| has_content(parts)) {
             attempts.retain(|_, parts| has_content(parts));
@@ -156,16 +173,17 @@ impl Upload {
         attempts
     }
 
-    /// Adds a part, which came out of the download by `extraction`.
+    /// Adds `part` to the upload. `extraction` is the result of unpacking the part from the
+    /// download.
     pub(crate) fn add(&mut self, part: Part, extraction: Extraction) {
         self.handed_in.notes.extend(extraction.notes());
-        self.refusal = self
-            .refusal
-            .take()
-            .or_else(|| extraction.refusal.map(|why| format!("`{}` {why}", part.shown())));
+        self.rejection_reason = self.rejection_reason.take().or_else(|| {
+            extraction.refusal.map(|reason| format!("`{}` {reason}", part.display_name()))
+        });
         self.handed_in.is_late = self.handed_in.is_late.max(part.attempt.is_late);
         self.handed_in.time = self.handed_in.time.max(part.attempt.time);
-        // Most uploads have one part, and a class may have thousands.
+        // Allocate space for only one part at first, because most uploads have one part and a class
+        // may have thousands of uploads.
         self.parts.reserve_exact(usize::from(self.parts.is_empty()));
         self.parts.push(part);
     }

@@ -1,4 +1,4 @@
-//! One entry, from its package to its result.
+//! Builds and tests one entry of an audit, and evaluates the result.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -13,50 +13,56 @@ use super::packages::{AnyEntry, PackagedEntry};
 use super::plan::AuditPlan;
 use crate::build::Needs;
 use crate::exit::{Result, SETUP, Stop};
-use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
-use crate::explore::plan::Search;
+use crate::explore::plan::SearchConfig;
+use crate::explore::runs::ExploreWorkers;
 use crate::lab::Lab;
 use crate::plan::submission::Source;
-use crate::session::early_stop::Enough;
+use crate::session::early_stop::StopCondition;
 use crate::terminal::Progress;
-use crate::workers::Turn;
+use crate::workers::TaskContext;
 use crate::workers::environment::{Environment, GradeOptions};
 
-/// Why not every run was made.
-const OUT_OF_TIME: &str = "its tests did not finish in time";
+/// The reason that is reported if an entry's time limit expired before all runs were made.
+const TIMEOUT_REASON: &str = "its tests did not finish in time";
 
-/// All that is needed to audit entries.
+/// Builds and tests the entries of an audit, which are known faulty and known correct solutions.
 pub(crate) struct EntryAuditor<'a> {
-    /// The plan of the audit.
+    /// The options of the audit, resolved from the flags and the settings.
     pub(crate) plan: &'a AuditPlan,
-    /// How submissions are built and run.
+    /// The environment in which the entries are built and run.
     pub(crate) environment: Environment<'a>,
-    /// The suites.
+    /// The catalogue of all available suites.
     pub(crate) catalogue: &'a Catalogue,
-    /// Where logs go, until nobody needs them.
+    /// The temporary folder for the logs of the runs.
     pub(crate) logs: &'a Path,
 }
 
-/// The result of an entry.
+/// The result of auditing one solution.
 #[derive(Debug)]
 pub(crate) enum Finding {
-    /// Of a faulty solution.
+    /// The result of a faulty solution.
     Bug(Box<Bug>),
-    /// Of a correct one.
+    /// The result of a correct solution.
     Variant(Box<Variant>),
 }
 
 impl EntryAuditor<'_> {
-    /// Builds the entry and runs its lab's suites.
+    /// Builds one entry and runs the suites of its lab.
     ///
     /// # Errors
-    /// When something failed that says nothing about the entry.
-    pub(crate) fn try_one(&self, packaged: &AnyEntry, turn: Turn<'_>) -> Result<Finding> {
+    /// Returns an error only for a failure that is not the entry's fault.
+    pub(crate) fn audit_entry(
+        &self,
+        packaged: &AnyEntry,
+        task: TaskContext<'_>,
+    ) -> Result<Finding> {
         let start = Instant::now();
         let mut finding = match packaged {
-            AnyEntry::Bug(packaged) => Finding::Bug(self.bug(packaged, turn)?.into()),
-            AnyEntry::Variant(packaged) => Finding::Variant(self.variant(packaged, turn)?.into()),
+            AnyEntry::Bug(packaged) => Finding::Bug(self.audit_bug(packaged, task)?.into()),
+            AnyEntry::Variant(packaged) => {
+                Finding::Variant(self.audit_variant(packaged, task)?.into())
+            }
         };
         let wall_s = rounded(start.elapsed().as_secs_f64(), 3);
         match &mut finding {
@@ -66,65 +72,76 @@ impl EntryAuditor<'_> {
         Ok(finding)
     }
 
-    fn bug(&self, packaged: &PackagedEntry<AboutBug>, turn: Turn<'_>) -> Result<Bug> {
-        let about = packaged.about.clone();
-        let count = self.count(packaged.lab, self.plan.count);
-        let settled = |report: &Report| Bug::judged(about.clone(), report, count).is_settled(count);
-        let enough: Option<Enough<'_>> = if self.plan.exhaustive { None } else { Some(&settled) };
-        let options =
-            GradeOptions { enough, warnings_fail: packaged.about.warns, ..GradeOptions::default() };
-        Ok(match self.run(packaged, count, options, turn) {
+    fn audit_bug(&self, packaged: &PackagedEntry<AboutBug>, task: TaskContext<'_>) -> Result<Bug> {
+        let about = packaged.description.clone();
+        let count = self.iteration_count(packaged.lab, self.plan.count);
+        let is_settled =
+            |report: &Report| Bug::judged(about.clone(), report, count).is_settled(count);
+        let enough: Option<StopCondition<'_>> =
+            if self.plan.exhaustive { None } else { Some(&is_settled) };
+        let options = GradeOptions {
+            early_stop: enough,
+            warnings_fail: packaged.description.warns,
+            ..GradeOptions::default()
+        };
+        Ok(match self.run(packaged, count, options, task) {
             Ok(report) => {
                 let mut bug = Bug::judged(about, &report, count);
-                bug.reason = turn.cancel.is_cancelled().then(|| OUT_OF_TIME.to_owned());
+                bug.reason = task.cancel.is_cancelled().then(|| TIMEOUT_REASON.to_owned());
                 bug
             }
-            Err(stop) => Bug::broken(about, own_fault(stop)?),
+            Err(stop) => Bug::broken(about, entry_fault_message(stop)?),
         })
     }
 
-    fn variant(&self, packaged: &PackagedEntry<AboutVariant>, turn: Turn<'_>) -> Result<Variant> {
-        let about = packaged.about.clone();
-        let count = self.count(packaged.lab, self.plan.variants_count);
-        Ok(match self.run(packaged, count, GradeOptions::default(), turn) {
+    fn audit_variant(
+        &self,
+        packaged: &PackagedEntry<AboutVariant>,
+        task: TaskContext<'_>,
+    ) -> Result<Variant> {
+        let about = packaged.description.clone();
+        let count = self.iteration_count(packaged.lab, self.plan.variants_count);
+        Ok(match self.run(packaged, count, GradeOptions::default(), task) {
             Ok(report) => Variant::judged(about, &report),
-            Err(stop) => Variant::broken(about, own_fault(stop)?),
+            Err(stop) => Variant::broken(about, entry_fault_message(stop)?),
         })
     }
 
-    /// Iterations of each suite of `lab`, where the simulated clock would have `count`.
-    pub(crate) fn count(&self, lab: &Lab, count: u64) -> u64 {
-        self.plan.affordable(count, self.clock(lab))
+    /// Returns the number of iterations for each suite of `lab`. `count` is the number for the
+    /// simulated clock, and may be reduced if the lab runs on the real clock.
+    pub(crate) fn iteration_count(&self, lab: &Lab, iteration_count: u64) -> u64 {
+        self.plan.count_for_clock(iteration_count, self.clock(lab))
     }
 
-    /// The suites of `lab`.
+    /// Returns the suites that belong to `lab`.
     pub(super) fn suites(&self, lab: &Lab) -> impl Iterator<Item = &SuiteInfo> {
-        self.catalogue.suites.iter().filter(|suite| lab.has(suite))
+        self.catalogue.suites.iter().filter(|suite| lab.has_suite(suite))
     }
 
-    /// The real clock, where a suite of `lab` runs on that only.
+    /// Returns `Clock::Real` if any suite of `lab` runs only on the real clock, and `Clock::Sim`
+    /// otherwise.
     pub(crate) fn clock(&self, lab: &Lab) -> Clock {
         let mut clocks = self.suites(lab).map(|suite| suite.clock(Clock::Sim));
         if clocks.any(|clock| clock == Clock::Real) { Clock::Real } else { Clock::Sim }
     }
 
-    /// Builds the entry and runs the suites of its lab.
+    /// Builds the entry `packaged`, and runs each suite of its lab `count` times.
     fn run<A>(
         &self,
         packaged: &PackagedEntry<A>,
         count: u64,
         options: GradeOptions<'_>,
-        turn: Turn<'_>,
+        task: TaskContext<'_>,
     ) -> Result<Report> {
         let suites = self.suites(packaged.lab).map(|suite| suite.id.clone()).collect();
-        let tests = self.plan.tests(suites, count);
+        let tests = self.plan.test_plan(suites, count);
         let logs = self.logs.join(packaged.lab.name).join(&packaged.package.name);
         let source = Source::Package(packaged.package.clone());
-        self.environment.grade(&source, &tests, options, logs, turn)
+        self.environment.grade(&source, &tests, options, logs, task)
     }
 
-    /// Explores a bug on all cores, for so long, or until a run fails or gives a warning. `None`
-    /// when it was interrupted.
+    /// Explores a bug on all cores for at most `time`, and stops when a run fails or produces a
+    /// warning. Returns `None` if the exploration was interrupted.
     pub(crate) fn explore(
         &self,
         packaged: &PackagedEntry<AboutBug>,
@@ -134,11 +151,16 @@ impl EntryAuditor<'_> {
             &Source::Package(packaged.package.clone()),
             Needs::all(self.plan.world.isolation),
         )?;
-        // The references give no warnings, so one tells of the bug as well as a failure.
+        // Stop at the first warning, too. The reference solutions produce no warnings, so a warning
+        // reveals the bug just as a failure does.
         let (seed, ends_at_warnings) = (self.plan.seed, true);
-        let search =
-            Search { time: Some(time), seed, ends_at_warnings, ..Search::of(packaged.lab) };
-        let shares = Shares::new(self.plan.jobs.shares());
+        let search = SearchConfig {
+            max_time: Some(time),
+            seed,
+            stop_on_warning: ends_at_warnings,
+            ..SearchConfig::for_lab(packaged.lab)
+        };
+        let shares = Shares::new(self.plan.jobs.total_shares());
         let jobs = self.plan.jobs;
         let holder = shares.join();
         let workers = ExploreWorkers::new(&harness, jobs, &holder);
@@ -152,17 +174,19 @@ impl EntryAuditor<'_> {
             return Err(Stop::new(SETUP, format!("{name} cannot be explored: {message}")));
         }
         let violations = findings.violations.into_values();
-        let failed = violations.map(|violation| (violation.run, violation.ended.failure.message));
-        let (found, message) = failed.chain(findings.warned).min().unzip();
-        let (runs, wall_s) = (findings.runs, findings.wall.as_secs_f64());
+        let failed = violations
+            .map(|violation| (violation.first_run, violation.first_failure.failure.message));
+        let (found, message) = failed.chain(findings.first_warning).min().unzip();
+        let (runs, wall_s) = (findings.runs, findings.wall_time.as_secs_f64());
         Ok(Some(Explored { runs, wall_s, found, message }))
     }
 }
 
-/// Why an entry could not be run, if that is its own fault.
+/// Returns the message of `stop` if the entry itself caused that error, for example by not
+/// compiling.
 ///
 /// # Errors
-/// With `stop` itself, where it says nothing of the entry.
-fn own_fault(stop: Stop) -> Result<String> {
+/// Returns `stop` unchanged if the entry did not cause it.
+fn entry_fault_message(stop: Stop) -> Result<String> {
     if stop.defect().is_some() { Ok(stop.message) } else { Err(stop) }
 }

@@ -1,7 +1,8 @@
-//! Changes that turn a reference into an entry: pieces of its sources, and what replaces them.
+//! Applies the text replacements in a `changes.toml` file, which turn a reference solution into an
+//! audit entry.
 //!
-//! A piece is found by its code, wherever it stands. Spaces, line breaks and comments between lines
-//! do not matter, so that an entry survives most changes of the reference.
+//! Each replaced snippet is located by its code, not by its position. Whitespace and comment lines
+//! are ignored, so that an entry still applies after most edits of the reference.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -11,182 +12,195 @@ use serde::Deserialize;
 
 use crate::settings::parse;
 
-/// Files below one folder: their paths relative to it, and their texts.
-pub(crate) type Files = Vec<(PathBuf, String)>;
+/// The files in one folder, as pairs of a relative path and the file's text.
+pub(crate) type SourceFiles = Vec<(PathBuf, String)>;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Changes {
-    /// The lab's variant that is changed, in place of the reference.
+struct ChangesFile {
+    /// The name of the lab's variant that the changes apply to. If it is `None`, they apply to the
+    /// reference solution.
     variant: Option<String>,
     change: Vec<Change>,
 }
 
-/// The change of one piece.
+/// The replacement of one code snippet in one file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Change {
-    /// The file that it stands in: `src/vote.rs`.
+    /// Path of the file that contains the snippet, such as `src/vote.rs`.
     file: PathBuf,
-    /// The piece, which stands there once.
+    /// The snippet to replace, which must occur exactly once in the file.
     old: String,
-    /// The text that replaces it.
+    /// The text that replaces the snippet.
     new: String,
 }
 
-/// The variant that the list in `text` changes; none if it changes the reference.
+/// Returns the name of the variant that the changes file `text` applies to, or `None` if it applies
+/// to the reference solution.
 ///
 /// # Errors
-/// As [`make`].
-pub(crate) fn variant(text: &str) -> Result<Option<String>> {
-    parse(text).map(|changes: Changes| changes.variant)
+/// Returns an error if `text` is invalid. The message has the same format as in [`apply`].
+pub(crate) fn base_variant(text: &str) -> Result<Option<String>> {
+    parse(text).map(|changes: ChangesFile| changes.variant)
 }
 
-/// Makes the changes that `text` lists in `files`. Each looks for its piece in the file as it was.
+/// Applies the changes that `text` lists to `files`. All snippets are located in the original
+/// files, before any replacement is made.
 ///
 /// # Errors
-/// A message that says what is wrong with the list, or which piece is not found; it goes on after
-/// the list's name.
-pub(crate) fn make(text: &str, files: &mut Files) -> Result<()> {
-    let Changes { change: changes, .. } = parse(text)?;
-    let mut found = Vec::new();
-    for (at, change) in changes.iter().enumerate() {
-        let (number, shown) = (at + 1, change.file.display());
+/// Returns an error if `text` is invalid or a snippet cannot be located. The caller prepends the
+/// name of the changes file to the message.
+pub(crate) fn apply(text: &str, files: &mut SourceFiles) -> Result<()> {
+    let ChangesFile { change: changes, .. } = parse(text)?;
+    let mut edits = Vec::new();
+    for (index, change) in changes.iter().enumerate() {
+        let (number, display_path) = (index + 1, change.file.display());
         let file = files.iter().position(|(file, _)| *file == change.file).with_context(|| {
-            format!(": change {number} is in {shown}, which the reference does not have")
+            format!(": change {number} is in {display_path}, which the reference does not have")
         })?;
-        let place = place(&files[file].1, &change.old)
-            .map_err(|why| anyhow!(": change {number} {why:#} in {shown}"))?;
-        let place = match change.new.trim() {
-            "" => with_comments(&files[file].1, place),
-            _ => place,
+        let range = find_snippet(&files[file].1, &change.old)
+            .map_err(|error| anyhow!(": change {number} {error:#} in {display_path}"))?;
+        let range = match change.new.trim() {
+            "" => extend_over_comments(&files[file].1, range),
+            _ => range,
         };
-        found.push((file, place, at));
+        edits.push((file, range, index));
     }
-    // From the end on, so that the other places stay where they are.
-    found.sort_by_key(|(file, place, _)| (*file, std::cmp::Reverse(place.start)));
-    for pair in found.windows(2) {
-        let [(file, later, one), (same, earlier, other)] = pair else { continue };
-        let overlap = file == same && earlier.end > later.start;
-        ensure!(!overlap, ": changes {} and {} overlap", other + 1, one + 1);
+    // Apply the replacements from the end of each file, so that the offsets of the remaining
+    // snippets stay valid.
+    edits.sort_by_key(|(file, range, _)| (*file, std::cmp::Reverse(range.start)));
+    for pair in edits.windows(2) {
+        let [(file, later, later_index), (other_file, earlier, earlier_index)] = pair else {
+            continue;
+        };
+        let overlap = file == other_file && earlier.end > later.start;
+        ensure!(!overlap, ": changes {} and {} overlap", earlier_index + 1, later_index + 1);
     }
-    for (file, place, at) in found {
-        files[file].1.replace_range(place, changes[at].new.trim());
+    for (file, range, index) in edits {
+        files[file].1.replace_range(range, changes[index].new.trim());
     }
     Ok(())
 }
 
-/// Where `piece` stands in `text`. An error goes on after the number of the change.
-fn place(text: &str, piece: &str) -> Result<Range<usize>> {
-    let (code, places) = code(text);
-    let (piece, _) = self::code(piece);
-    ensure!(!piece.is_empty(), "has no text to look for");
-    let mut found = code.match_indices(&piece);
-    let (start, _) = found.next().context("no longer finds its text")?;
+/// Returns the byte range of `snippet` in `text`. The caller prepends the number of the change to
+/// an error message.
+fn find_snippet(text: &str, snippet: &str) -> Result<Range<usize>> {
+    let (code, offsets) = strip_to_code(text);
+    let (snippet, _) = self::strip_to_code(snippet);
+    ensure!(!snippet.is_empty(), "has no text to look for");
+    let mut matches = code.match_indices(&snippet);
+    let (start, _) = matches.next().context("no longer finds its text")?;
     ensure!(
-        found.next().is_none(),
+        matches.next().is_none(),
         "finds its text more than once; add some of the text around it"
     );
-    let last = start + piece.len() - 1;
-    Ok(places[start]..places[last] + 1)
+    let last = start + snippet.len() - 1;
+    Ok(offsets[start]..offsets[last] + 1)
 }
 
-/// `place` and the comments right above it: they say what is in it, and nothing else can have them.
-fn with_comments(text: &str, mut place: Range<usize>) -> Range<usize> {
-    let above = text[..place.start].rfind('\n').map_or(0, |end| end + 1);
-    if !text[above..place.start].trim().is_empty() {
-        return place;
+/// Extends `range` to include the comment lines directly above it. These comments describe the
+/// deleted code, so they must be deleted with it.
+fn extend_over_comments(text: &str, mut range: Range<usize>) -> Range<usize> {
+    let line_start = text[..range.start].rfind('\n').map_or(0, |end| end + 1);
+    if !text[line_start..range.start].trim().is_empty() {
+        return range;
     }
-    let mut begin = above;
-    for line in text[..above].split_inclusive('\n').rev() {
-        let line_of_comment = line.trim_start();
-        if !line_of_comment.starts_with("//") || line_of_comment.starts_with("//!") {
+    let mut begin = line_start;
+    for line in text[..line_start].split_inclusive('\n').rev() {
+        let trimmed = line.trim_start();
+        if !trimmed.starts_with("//") || trimmed.starts_with("//!") {
             break;
         }
         begin -= line.len();
-        place.start = begin;
+        range.start = begin;
     }
-    place
+    range
 }
 
-/// The code of a source without spaces and without lines that are comments, and where each byte of
-/// it stands.
-fn code(text: &str) -> (String, Vec<usize>) {
-    let (mut code, mut places) = (String::new(), Vec::new());
-    let mut begin = 0;
+/// Returns `text` without whitespace and comment lines, together with the offset in `text` of each
+/// remaining byte.
+fn strip_to_code(text: &str) -> (String, Vec<usize>) {
+    let (mut code, mut offsets) = (String::new(), Vec::new());
+    let mut line_start = 0;
     for line in text.split_inclusive('\n') {
         if !line.trim_start().starts_with("//") {
-            for (at, c) in line.char_indices().filter(|(_, c)| !c.is_whitespace()) {
+            for (column, c) in line.char_indices().filter(|(_, c)| !c.is_whitespace()) {
                 code.push(c);
-                places.extend((0..c.len_utf8()).map(|byte| begin + at + byte));
+                offsets.extend((0..c.len_utf8()).map(|byte| line_start + column + byte));
             }
         }
-        begin += line.len();
+        line_start += line.len();
     }
-    (code, places)
+    (code, offsets)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const OLD: &str = "/// Adds.\nfn add(a: u8, b: u8) -> u8 {\n    // As it was taught.\n    a + \
-                       b\n}\nfn same(a: u8) -> u8 { a }\n";
+    const ORIGINAL_SOURCE: &str = "/// Adds.\nfn add(a: u8, b: u8) -> u8 {\n    // As it was \
+                       taught.\n    a + b\n}\nfn same(a: u8) -> u8 { a }\n";
 
-    fn changed(pieces: &[(&str, &str)]) -> Result<String> {
+    fn apply_to_original(replacements: &[(&str, &str)]) -> Result<String> {
         let change = |(old, new): &(&str, &str)| {
             format!("[[change]]\nfile = 'src/a.rs'\nold = '''{old}'''\nnew = '''{new}'''\n")
         };
-        let mut files = vec![("src/a.rs".into(), OLD.into()), ("src/b.rs".into(), "b\n".into())];
-        make(&pieces.iter().map(change).collect::<String>(), &mut files)?;
+        let mut files =
+            vec![("src/a.rs".into(), ORIGINAL_SOURCE.into()), ("src/b.rs".into(), "b\n".into())];
+        apply(&replacements.iter().map(change).collect::<String>(), &mut files)?;
         assert_eq!(files[1].1, "b\n");
         Ok(files.swap_remove(0).1)
     }
 
     #[test]
     fn a_piece_is_found_however_it_is_set() {
-        let expected = OLD.replace("a + b", "a - b");
+        let expected = ORIGINAL_SOURCE.replace("a + b", "a - b");
         for old in ["a + b", "a+b", "a\n    +\n    b"] {
-            assert_eq!(changed(&[(old, "a - b")]).expect(old), expected);
+            assert_eq!(apply_to_original(&[(old, "a - b")]).expect(old), expected);
         }
-        let over_a_comment = changed(&[("-> u8 {\n a + b", "-> u8 { b")]);
+        let over_a_comment = apply_to_original(&[("-> u8 {\n a + b", "-> u8 { b")]);
         assert_eq!(over_a_comment.expect("found").matches("u8 { b").count(), 1);
     }
 
     #[test]
     fn the_comment_of_what_goes_goes_too() {
-        let left = changed(&[("fn add(a: u8, b: u8) -> u8 { a + b }", "")]).expect("found");
+        let left =
+            apply_to_original(&[("fn add(a: u8, b: u8) -> u8 { a + b }", "")]).expect("found");
         assert_eq!(left.trim(), "fn same(a: u8) -> u8 { a }");
     }
 
     #[test]
     fn each_looks_in_the_file_as_it_was() {
-        let both = changed(&[("a + b", "fn same"), ("fn same", "fn other")]).expect("found");
+        let both =
+            apply_to_original(&[("a + b", "fn same"), ("fn same", "fn other")]).expect("found");
         assert!(both.contains("    fn same\n}\nfn other("), "{both}");
     }
 
     #[test]
     fn what_is_not_found_once_is_named() {
-        let wrong = |pieces: &[(&str, &str)]| changed(pieces).expect_err("wrong").to_string();
+        let error_for = |replacements: &[(&str, &str)]| {
+            apply_to_original(replacements).expect_err("wrong").to_string()
+        };
         assert_eq!(
-            wrong(&[("a + b", "b"), ("a * b", "b")]),
+            error_for(&[("a + b", "b"), ("a * b", "b")]),
             ": change 2 no longer finds its text in src/a.rs"
         );
         assert_eq!(
-            wrong(&[("-> u8", "")]),
+            error_for(&[("-> u8", "")]),
             ": change 1 finds its text more than once; add some of the text around it in src/a.rs"
         );
-        assert_eq!(wrong(&[("// one", "")]), ": change 1 has no text to look for in src/a.rs");
-        assert_eq!(wrong(&[("a + b", ""), ("+ b }", "")]), ": changes 1 and 2 overlap");
+        assert_eq!(error_for(&[("// one", "")]), ": change 1 has no text to look for in src/a.rs");
+        assert_eq!(error_for(&[("a + b", ""), ("+ b }", "")]), ": changes 1 and 2 overlap");
         let elsewhere = "[[change]]\nfile = 'src/z.rs'\nold = 'a'\nnew = 'b'\n";
-        let mut files = vec![("src/a.rs".into(), OLD.into())];
-        let mut wrong = |text| make(text, &mut files).expect_err("wrong").to_string();
+        let mut files = vec![("src/a.rs".into(), ORIGINAL_SOURCE.into())];
+        let mut error_for = |text| apply(text, &mut files).expect_err("wrong").to_string();
         assert_eq!(
-            wrong(elsewhere),
+            error_for(elsewhere),
             ": change 1 is in src/z.rs, which the reference does not have"
         );
         assert_eq!(
-            wrong("[[change]]\nfil = 'a'\n"),
+            error_for("[[change]]\nfil = 'a'\n"),
             ":2: there is no key `fil` here (did you mean `file`?), in `fil = 'a'`"
         );
     }

@@ -1,4 +1,4 @@
-//! Where an audit goes, beside the screen.
+//! Writes the JSON and HTML reports of an audit.
 
 use std::path::PathBuf;
 
@@ -8,24 +8,26 @@ use reports::{Writer, html};
 use crate::exit::{self, Result, Stop};
 use crate::terminal::Screen;
 
-/// The places, looked at before anything is built.
+/// The destinations of an audit's reports. They are opened before anything is built, so that an
+/// unwritable path is detected early.
 #[derive(Debug)]
-pub(crate) struct Outputs(Vec<(Format, Writer)>);
+pub(crate) struct Outputs(Vec<(RenderFn, Writer)>);
 
-/// How an audit is written: as one text.
-type Format = fn(&Audit) -> String;
+/// A function that renders an audit in one report format.
+type RenderFn = fn(&Audit) -> String;
 
 impl Outputs {
-    /// Looks at the places for JSON and for a page; `-` is standard output.
+    /// Opens the destinations of the JSON report and the HTML report. The path `-` means standard
+    /// output.
     ///
     /// # Errors
-    /// When one cannot be written, or both are standard output.
+    /// Returns an error if a destination is not writable, or if both are standard output.
     pub(crate) fn open(json: Option<&PathBuf>, html: Option<&PathBuf>) -> Result<Self> {
-        let places: [(Option<&PathBuf>, Format); 2] =
+        let destinations: [(Option<&PathBuf>, RenderFn); 2] =
             [(json, Audit::to_json), (html, html::audit::render)];
         let mut files = Vec::new();
-        for (place, format) in places {
-            let writer = place.map(|place| Writer::open(place)).transpose();
+        for (path, format) in destinations {
+            let writer = path.map(|path| Writer::open(path)).transpose();
             files.extend(writer.map_err(exit::write_failed)?.map(|writer| (format, writer)));
         }
         if files.iter().filter(|(_, writer)| writer.is_stdout()).count() > 1 {
@@ -34,16 +36,18 @@ impl Outputs {
         Ok(Self(files))
     }
 
-    /// Where things for people go: beside a report on standard output.
+    /// Returns the stream for human-readable output. It is separate from standard output if a
+    /// report is written there.
     pub(crate) fn screen(&self) -> Screen {
         let on_stdout = self.0.iter().find(|(_, writer)| writer.is_stdout());
         Screen::beside(on_stdout.map(|(_, writer)| writer))
     }
 
-    /// Writes the audit to all places.
+    /// Writes the audit to all destinations, in order.
     ///
     /// # Errors
-    /// When one does not take it; the others have theirs then, if they stand before it.
+    /// Returns an error at the first destination that cannot be written. The earlier destinations
+    /// have already been written at that point.
     pub(crate) fn write(&self, audit: &Audit) -> Result<()> {
         for (format, writer) in &self.0 {
             exit::unless_closed(writer.write(format(audit).as_bytes()))?;

@@ -1,4 +1,4 @@
-//! The entries that are meant, each made into a package.
+//! Generates a Cargo package for each selected entry of the audit corpus.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,10 +10,10 @@ use reports::audit::{AboutBug, AboutVariant};
 use tempfile::TempDir;
 use toml::Table;
 
-use super::about::About;
-use super::changes::Files;
+use super::changes::SourceFiles;
 use super::corpus::{self, Entry};
 use super::dependencies;
+use super::description::EntryDescription;
 use super::plan::AuditPlan;
 use super::reference::Reference;
 use crate::build::manifest::Manifest;
@@ -24,45 +24,47 @@ use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::suggest::hint;
 
-/// All of them.
+/// The packages of all entries that are selected for an audit.
 pub(crate) struct Packages {
-    /// The entries: bugs, then variants.
+    /// The selected entries. The bugs come before the variants.
     pub(crate) entries: Vec<AnyEntry>,
-    /// The references that they are made of, by lab.
+    /// The reference solutions that the entries are based on, keyed by lab name.
     references: BTreeMap<&'static str, Reference>,
-    /// Where they lie, as long as this lives.
+    /// The temporary folder that contains the generated packages. It is deleted when this value is
+    /// dropped.
     folder: TempDir,
 }
 
-/// An entry and its package.
+/// An entry of the audit corpus, together with the Cargo package that is built for it.
 #[derive(Debug)]
 pub(crate) struct PackagedEntry<A> {
     /// The lab that the entry is for.
     pub(crate) lab: &'static Lab,
-    /// The entry's description.
-    pub(crate) about: A,
-    /// The entry's package.
+    /// The entry's description, from its `bug.toml` or `variant.toml`.
+    pub(crate) description: A,
+    /// The Cargo package that contains the entry's code.
     pub(crate) package: Package,
-    /// Dependencies of the package that are not common to all submissions; empty if it was made
-    /// from the reference.
-    pub(crate) brought: Table,
+    /// Dependencies of the package that are not available to all submissions. The table is empty if
+    /// the package was generated from the reference solution.
+    pub(crate) extra_dependencies: Table,
 }
 
-/// An entry of either kind.
+/// An audit entry with its package. The entry is either a bug or a correct variant.
 #[derive(Debug)]
 pub(crate) enum AnyEntry {
-    /// A faulty solution.
+    /// A solution with a known fault.
     Bug(PackagedEntry<AboutBug>),
-    /// A correct one.
+    /// A solution that is known to be correct.
     Variant(PackagedEntry<AboutVariant>),
 }
 
-impl<A: About> PackagedEntry<A> {
-    /// Makes the package of `entry` in `folder`, unless the entry is one.
+impl<A: EntryDescription> PackagedEntry<A> {
+    /// Generates the package of `entry` in `folder`, unless the entry is already a complete
+    /// package.
     ///
     /// # Errors
-    /// A message that names the entry's file and says what is wrong.
-    pub(crate) fn of(
+    /// The error message contains the path of the entry's file, and describes the problem.
+    pub(crate) fn from_entry(
         entry: Entry<A>,
         toolkit: &Toolkit,
         references: &BTreeMap<&'static str, Reference>,
@@ -71,26 +73,32 @@ impl<A: About> PackagedEntry<A> {
         let name = entry.folder.file_name().unwrap_or_default();
         let path = folder.join(A::FOLDER).join(entry.lab.name).join(name);
         let name = name.to_string_lossy();
-        let (path, brought) = if entry.is_package() {
-            (entry.folder.clone(), dependencies::brought(&entry.folder, toolkit)?)
-        } else if entry.is_rule()
-            && let Some((breakable, _)) = toolkit.breakable(entry.lab.name)
+        let (path, extra_dependencies) = if entry.is_package() {
+            (entry.folder.clone(), dependencies::extra_dependencies(&entry.folder, toolkit)?)
+        } else if entry.is_built_in_bug()
+            && let Some((breakable, _)) = toolkit.breakable_solution(entry.lab.name)
         {
-            write(&path, broken(&name, &breakable))?;
+            write_files(&path, built_in_bug_files(&name, &breakable))?;
             (path, Table::new())
         } else {
             let reference = &references[entry.lab.name];
             let mut files = entry.sources(reference)?;
             files.push((Manifest::FILE.into(), reference.manifest(&name)));
-            write(&path, files)?;
+            write_files(&path, files)?;
             (path, Table::new())
         };
-        Ok(Self { lab: entry.lab, about: entry.about, package: Package::read(&path)?, brought })
+        Ok(Self {
+            lab: entry.lab,
+            description: entry.description,
+            package: Package::read(&path)?,
+            extra_dependencies,
+        })
     }
 }
 
-/// The files of a package `name` that is the package `breakable` with the rule of that name broken.
-fn broken(name: &str, breakable: &str) -> Files {
+/// Returns the files of a package called `name`, which wraps the package `breakable` and enables
+/// its built-in bug `name`.
+fn built_in_bug_files(name: &str, breakable: &str) -> SourceFiles {
     let manifest = format!(
         "[package]\nname = {name:?}\nedition = \"2024\"\n\n[dependencies]\ncontracts = \"*\"\n\
          {breakable} = \"*\"\n"
@@ -103,18 +111,19 @@ fn broken(name: &str, breakable: &str) -> Files {
     vec![(Manifest::FILE.into(), manifest), ("src/lib.rs".into(), library)]
 }
 
-fn write(folder: &Path, files: Files) -> anyhow::Result<()> {
+fn write_files(folder: &Path, files: SourceFiles) -> anyhow::Result<()> {
     for (file, text) in files {
         let file = folder.join(file);
-        let written = fs::create_dir_all(file.parent().unwrap_or(folder))
+        let result = fs::create_dir_all(file.parent().unwrap_or(folder))
             .and_then(|()| fs::write(&file, text));
-        written.with_context(|| format!("cannot write {}", file.display()))?;
+        result.with_context(|| format!("cannot write {}", file.display()))?;
     }
     Ok(())
 }
 
 impl AnyEntry {
-    /// A key that no other entry has: a bug and a variant may have the same name.
+    /// Returns a unique key for this entry. The key includes the kind, because a bug and a variant
+    /// may have the same name.
     pub(crate) fn key(&self) -> (&'static str, String) {
         let kind = match self {
             Self::Bug(_) => AboutBug::FOLDER,
@@ -123,7 +132,7 @@ impl AnyEntry {
         (kind, self.name())
     }
 
-    /// The lab that the entry is for.
+    /// Returns the lab that the entry belongs to.
     pub(crate) fn lab(&self) -> &'static Lab {
         match self {
             Self::Bug(packaged) => packaged.lab,
@@ -131,48 +140,55 @@ impl AnyEntry {
         }
     }
 
-    /// `LAB/NAME`.
+    /// Returns the entry's full name, in the form `LAB/NAME`.
     pub(crate) fn name(&self) -> String {
         match self {
-            Self::Bug(packaged) => format!("{}/{}", packaged.about.lab, packaged.about.name),
-            Self::Variant(packaged) => format!("{}/{}", packaged.about.lab, packaged.about.name),
+            Self::Bug(packaged) => {
+                format!("{}/{}", packaged.description.lab, packaged.description.name)
+            }
+            Self::Variant(packaged) => {
+                format!("{}/{}", packaged.description.lab, packaged.description.name)
+            }
         }
     }
 
-    /// Dependencies of the package that are not common to all submissions; empty if it was made
-    /// from the reference.
-    pub(crate) fn brought(&self) -> &Table {
+    /// Returns the dependencies of the package that are not available to all submissions. The table
+    /// is empty if the package was generated from the reference solution.
+    pub(crate) fn extra_dependencies(&self) -> &Table {
         match self {
-            Self::Bug(packaged) => &packaged.brought,
-            Self::Variant(packaged) => &packaged.brought,
+            Self::Bug(packaged) => &packaged.extra_dependencies,
+            Self::Variant(packaged) => &packaged.extra_dependencies,
         }
     }
 
-    /// Refuses names of suites and tests that do not exist.
-    fn check(&self, catalogue: &Catalogue) -> Result<()> {
+    /// Returns an error if the entry's description refers to a suite or test that does not exist in
+    /// its lab.
+    fn check_test_ids(&self, catalogue: &Catalogue) -> Result<()> {
         let (file, suites, tests): (_, Vec<&str>, Vec<&str>) = match self {
             Self::Bug(entry) => {
-                let AboutBug { suites, tests, .. } = &entry.about;
+                let AboutBug { suites, tests, .. } = &entry.description;
                 let suites = suites.iter().map(String::as_str).collect();
                 (AboutBug::FILE, suites, tests.iter().map(String::as_str).collect())
             }
             Self::Variant(entry) => {
-                let skipped = entry.about.skipped.iter().map(|skipped| skipped.what.as_str());
-                let (tests, suites) = skipped.partition(|what| what.contains('/'));
+                let skipped = entry.description.skipped.iter().map(|skipped| skipped.what.as_str());
+                let (tests, suites) = skipped.partition(|id| id.contains('/'));
                 (AboutVariant::FILE, suites, tests)
             }
         };
-        let its = || catalogue.suites.iter().filter(|suite| self.lab().has(suite));
-        let known_suites: Vec<&str> = its().map(|suite| suite.id.as_str()).collect();
-        let known_tests: Vec<&str> =
-            its().flat_map(|suite| &suite.tests).map(|test: &TestInfo| test.id.as_str()).collect();
-        for (what, names, known) in [("suite", suites, known_suites), ("test", tests, known_tests)]
+        let lab_suites = || catalogue.suites.iter().filter(|suite| self.lab().has_suite(suite));
+        let known_suites: Vec<&str> = lab_suites().map(|suite| suite.id.as_str()).collect();
+        let known_tests: Vec<&str> = lab_suites()
+            .flat_map(|suite| &suite.tests)
+            .map(|test: &TestInfo| test.id.as_str())
+            .collect();
+        for (kind, names, known) in [("suite", suites, known_suites), ("test", tests, known_tests)]
         {
             if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
                 let (entry, hint) = (self.name(), hint(unknown, known.iter().copied()));
                 return Err(Stop::new(
                     SETUP,
-                    format!("{file} of {entry} names an unknown {what}, `{unknown}`{hint}"),
+                    format!("{file} of {entry} names an unknown {kind}, `{unknown}`{hint}"),
                 ));
             }
         }
@@ -181,14 +197,14 @@ impl AnyEntry {
 }
 
 impl Packages {
-    /// Reads the corpus and makes the packages.
+    /// Reads the audit corpus, and generates a package for each selected entry.
     ///
     /// # Errors
-    /// When an entry is not as it must be, or none is meant.
-    pub(crate) fn make(plan: &AuditPlan, toolkit: &Toolkit) -> Result<Self> {
-        let has_corpus = |lab: &Lab| toolkit.folder_of(lab).join(AboutBug::FOLDER).is_dir();
-        if plan.labs.each().all(|lab| lab.folder.is_none())
-            && !Labs::built_in().each().any(has_corpus)
+    /// Returns an error if an entry is invalid, or if no entry is selected.
+    pub(crate) fn generate(plan: &AuditPlan, toolkit: &Toolkit) -> Result<Self> {
+        let has_corpus = |lab: &Lab| toolkit.lab_folder(lab).join(AboutBug::FOLDER).is_dir();
+        if plan.labs.iter().all(|lab| lab.folder.is_none())
+            && !Labs::built_in().iter().any(has_corpus)
         {
             let message = "only a clone of the toolkit has `bugs` and `variants`; name one with \
                            --toolkit DIR";
@@ -196,18 +212,20 @@ impl Packages {
         }
         let folder = tempfile::tempdir()
             .map_err(|error| Stop::new(SETUP, format!("cannot create a folder: {error}")))?;
-        let references = references(plan, toolkit)?;
-        let mut wrong = Vec::new();
-        let bugs = packages::<AboutBug>(plan, toolkit, &references, folder.path(), &mut wrong);
+        let references = read_references(plan, toolkit)?;
+        let mut errors = Vec::new();
+        let bugs =
+            package_entries::<AboutBug>(plan, toolkit, &references, folder.path(), &mut errors);
         let variants =
-            packages::<AboutVariant>(plan, toolkit, &references, folder.path(), &mut wrong);
-        if let Some((last, others)) = wrong.split_last() {
-            let details: String = others.iter().flat_map(|one| [one.as_str(), "\n"]).collect();
+            package_entries::<AboutVariant>(plan, toolkit, &references, folder.path(), &mut errors);
+        if let Some((last, others)) = errors.split_last() {
+            let details: String =
+                others.iter().flat_map(|message| [message.as_str(), "\n"]).collect();
             return Err(Stop::new(SETUP, last.clone()).with_details(details));
         }
         let bugs = bugs.into_iter().map(AnyEntry::Bug);
         let entries: Vec<_> = bugs.chain(variants.into_iter().map(AnyEntry::Variant)).collect();
-        match &plan.only {
+        match &plan.name_filter {
             _ if !entries.is_empty() => Ok(Self { entries, references, folder }),
             Some(only) => {
                 Err(Stop::new(NO_TESTS, format!("no entry of the corpus matches `{only}`")))
@@ -216,17 +234,19 @@ impl Packages {
         }
     }
 
-    /// The folder with the packages and all that is made of them.
+    /// Returns the temporary folder that contains the generated packages and the files that are
+    /// derived from them.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// `settings` with all dependencies of references and entries that are not common to all
-    /// submissions.
+    /// Returns a copy of `settings` that also contains the extra dependencies of all references and
+    /// entries.
     ///
     /// # Errors
-    /// When two of them want different versions.
-    pub(crate) fn settings(
+    /// Returns an error if an entry needs a different version of a dependency than another entry or
+    /// a reference.
+    pub(crate) fn build_settings(
         &self,
         settings: &BuildSettings,
         toolkit: &Toolkit,
@@ -235,26 +255,32 @@ impl Packages {
         for reference in self.references.values() {
             settings
                 .dependencies
-                .extend(reference.uncommon(toolkit).map_err(references_are_broken)?);
+                .extend(reference.extra_dependencies(toolkit).map_err(broken_reference_error)?);
         }
         for entry in &self.entries {
-            dependencies::add(&mut settings.dependencies, &entry.name(), entry.brought())
-                .map_err(|why| Stop::new(SETUP, why))?;
+            dependencies::merge(
+                &mut settings.dependencies,
+                &entry.name(),
+                entry.extra_dependencies(),
+            )
+            .map_err(|error| Stop::new(SETUP, error))?;
         }
         Ok(settings)
     }
 
-    /// The packages of the toolkit whose rules entries may break.
-    pub(crate) fn breakable(&self, toolkit: &Toolkit) -> Vec<String> {
-        let breakable = |lab: &&str| toolkit.breakable(lab).map(|(package, _)| package);
+    /// Returns the names of the toolkit's breakable solutions for the audited labs. These packages
+    /// contain built-in bugs that entries can enable.
+    pub(crate) fn breakable_packages(&self, toolkit: &Toolkit) -> Vec<String> {
+        let breakable = |lab: &&str| toolkit.breakable_solution(lab).map(|(package, _)| package);
         self.references.keys().filter_map(breakable).collect()
     }
 
-    /// When an added library does not build, it need not be what the message says: entries bring
-    /// more along.
-    pub(crate) fn blame(&self, stop: Stop) -> Stop {
-        let brings = self.entries.iter().filter(|entry| !entry.brought().is_empty());
-        let names: Vec<String> = brings.map(AnyEntry::name).collect();
+    /// Adds the names of the entries that have extra dependencies to the build error `stop`. One of
+    /// those dependencies may be the cause, instead of the library that the message mentions.
+    pub(crate) fn annotate_build_error(&self, stop: Stop) -> Stop {
+        let with_extras =
+            self.entries.iter().filter(|entry| !entry.extra_dependencies().is_empty());
+        let names: Vec<String> = with_extras.map(AnyEntry::name).collect();
         if names.is_empty() {
             return stop;
         }
@@ -262,49 +288,54 @@ impl Packages {
         Stop { message, ..stop }
     }
 
-    /// Refuses names of suites and tests that do not exist.
-    pub(crate) fn check(&self, catalogue: &Catalogue) -> Result<()> {
-        self.entries.iter().try_for_each(|entry| entry.check(catalogue))
+    /// Returns an error if the description of any entry refers to a suite or test that does not
+    /// exist.
+    pub(crate) fn check_test_ids(&self, catalogue: &Catalogue) -> Result<()> {
+        self.entries.iter().try_for_each(|entry| entry.check_test_ids(catalogue))
     }
 }
 
-/// The references of the labs with entries that are meant, by name: what others depend on need not
-/// be built.
-fn references(plan: &AuditPlan, toolkit: &Toolkit) -> Result<BTreeMap<&'static str, Reference>> {
+/// Reads the reference solution of each lab that has a selected entry, keyed by lab name. Other
+/// labs are skipped, so that their dependencies need not be built.
+fn read_references(
+    plan: &AuditPlan,
+    toolkit: &Toolkit,
+) -> Result<BTreeMap<&'static str, Reference>> {
     let has_entries = |lab: &Lab| {
         [AboutBug::FOLDER, AboutVariant::FOLDER].iter().any(|kind| {
-            let names = corpus::names(&toolkit.folder_of(lab).join(kind)).unwrap_or_default();
-            names.iter().any(|name| plan.is_meant(&format!("{}/{name}", lab.name)))
+            let names = corpus::list_names(&toolkit.lab_folder(lab).join(kind)).unwrap_or_default();
+            names.iter().any(|name| plan.is_selected(&format!("{}/{name}", lab.name)))
         })
     };
-    let labs = plan.labs.each().filter(|lab| has_entries(lab));
+    let labs = plan.labs.iter().filter(|lab| has_entries(lab));
     labs.map(|lab| Reference::read(toolkit, lab).map(|reference| (lab.name, reference)))
         .collect::<Result<_, _>>()
-        .map_err(references_are_broken)
+        .map_err(broken_reference_error)
 }
 
-/// The entries of one kind; what is wrong with others is added to `wrong`.
-fn packages<A: About>(
+/// Generates the packages of the selected entries of the kind `A`. Appends a message to `errors`
+/// for each invalid entry.
+fn package_entries<A: EntryDescription>(
     plan: &AuditPlan,
     toolkit: &Toolkit,
     references: &BTreeMap<&'static str, Reference>,
     folder: &Path,
-    wrong: &mut Vec<String>,
+    errors: &mut Vec<String>,
 ) -> Vec<PackagedEntry<A>> {
-    let (entries, bad) = corpus::read::<A>(toolkit, plan.labs);
-    wrong.extend(bad);
+    let (entries, read_errors) = corpus::read::<A>(toolkit, plan.labs);
+    errors.extend(read_errors);
     let mut packaged = Vec::new();
-    for entry in entries.into_iter().filter(|entry| plan.is_meant(&entry.name())) {
-        match PackagedEntry::of(entry, toolkit, references, folder) {
-            Ok(one) => packaged.push(one),
-            Err(why) => wrong.push(format!("{why:#}")),
+    for entry in entries.into_iter().filter(|entry| plan.is_selected(&entry.name())) {
+        match PackagedEntry::from_entry(entry, toolkit, references, folder) {
+            Ok(entry) => packaged.push(entry),
+            Err(error) => errors.push(format!("{error:#}")),
         }
     }
     packaged
 }
 
-fn references_are_broken(why: Error) -> Stop {
-    Stop::new(SETUP, why.context("the toolkit's reference solutions are broken"))
+fn broken_reference_error(error: Error) -> Stop {
+    Stop::new(SETUP, error.context("the toolkit's reference solutions are broken"))
 }
 
 #[cfg(test)]
@@ -315,15 +346,17 @@ mod tests {
     use crate::cli::{Cli, Command};
     use crate::settings::Settings;
 
-    /// The tests through the command build only a few entries, so they cannot see this.
+    /// Checks the whole corpus, because the end-to-end tests of the command build only a few
+    /// entries.
     #[test]
     fn the_whole_corpus_fits_the_references_and_agrees_on_libraries() {
         let Command::Audit(args) = Cli::parse_from(["grader", "audit"]).command else { panic!() };
         let plan = AuditPlan::new(args, &Settings::default()).expect("a plan");
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let toolkit = Toolkit::at(root.clone(), root.join("target"));
-        let packages = Packages::make(&plan, &toolkit).expect("entries that fit");
-        let settings = packages.settings(&BuildSettings::default(), &toolkit).expect("no conflict");
+        let toolkit = Toolkit::new(root.clone(), root.join("target"));
+        let packages = Packages::generate(&plan, &toolkit).expect("entries that fit");
+        let settings =
+            packages.build_settings(&BuildSettings::default(), &toolkit).expect("no conflict");
         assert!(["raft", "kv-raft"].iter().all(|name| settings.dependencies.contains_key(*name)));
     }
 }

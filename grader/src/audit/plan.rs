@@ -1,4 +1,4 @@
-//! The flags of `grader audit`, resolved.
+//! Resolves the flags of `grader audit` into an `AuditPlan`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,101 +13,109 @@ use crate::exit::Result;
 use crate::lab::Labs;
 use crate::plan::jobs::Jobs;
 use crate::plan::select::Selection;
-use crate::plan::world::World;
+use crate::plan::world::RunEnvironment;
 use crate::plan::{self, TestPlan};
 use crate::settings::Settings;
 
-/// Iterations of each suite, unless something else is said.
-const COUNT: u64 = 50;
-/// The same against correct variants.
-const VARIANTS_COUNT: u64 = 20;
-/// The same of suites that run on the real clock only, of which an iteration takes many seconds.
-const REAL_COUNT: u64 = 3;
+/// Default number of iterations of each suite for a faulty solution.
+const DEFAULT_COUNT: u64 = 50;
+/// Default number of iterations of each suite for a correct variant.
+const DEFAULT_VARIANTS_COUNT: u64 = 20;
+/// Default maximum number of iterations for suites that run only on the real clock. Each of those
+/// iterations takes many seconds.
+const DEFAULT_REAL_COUNT: u64 = 3;
 
-/// The plan of an audit: what is audited, and how.
+/// The resolved options of an audit, which select the entries and determine how they are tested.
 #[derive(Debug)]
 pub(crate) struct AuditPlan {
-    /// The labs whose solutions are looked at.
+    /// The labs whose entries are audited.
     pub(crate) labs: Labs,
-    /// Pattern that `LAB/NAME` of an entry must match.
-    pub(crate) only: Option<Regex>,
-    /// Iterations of each suite.
+    /// A pattern that an entry's full name (`LAB/NAME`) must match for the entry to be audited.
+    pub(crate) name_filter: Option<Regex>,
+    /// Number of iterations of each suite for a faulty solution.
     pub(crate) count: u64,
-    /// Whether all of them are made, also of a bug that is known to be caught.
+    /// Whether all iterations are run, even if a bug is already known to be caught.
     pub(crate) exhaustive: bool,
-    /// Most iterations of suites that run on the real clock only.
+    /// Maximum number of iterations for suites that run only on the real clock.
     pub(crate) real_count: u64,
-    /// Iterations of each suite against correct variants.
+    /// Number of iterations of each suite for a correct variant.
     pub(crate) variants_count: u64,
-    /// For how long each faulty Raft is explored at most; none for not at all.
-    pub(crate) explore: Option<Duration>,
-    /// The world of its runs.
-    pub(crate) world: World,
-    /// Runs at a time.
+    /// Maximum time for exploring each faulty solution, or `None` to skip exploration.
+    pub(crate) explore_time: Option<Duration>,
+    /// The configuration of each run, such as its clock, isolation and limits.
+    pub(crate) world: RunEnvironment,
+    /// Maximum number of concurrent runs.
     pub(crate) jobs: Jobs,
-    /// Base seed.
+    /// The base seed, from which the seed of each run is derived.
     pub(crate) seed: u64,
-    /// Whether the base seed was given, and not drawn.
+    /// Whether the base seed was specified, instead of being generated randomly.
     pub(crate) has_seed: bool,
-    /// The part of the entries that is audited here.
+    /// The shard that selects which entries this machine audits.
     pub(crate) shard: Shard,
-    /// Whether the findings are to be joined with those of other machines.
-    pub(crate) is_part: bool,
-    /// An audit that says what entries cost.
-    pub(crate) costs: Option<PathBuf>,
-    /// Audits whose findings are taken over.
-    pub(crate) merge: Vec<PathBuf>,
-    /// Where the JSON report goes; `-` for standard output.
+    /// Whether this audit is one shard, whose results will be merged with the results of other
+    /// machines.
+    pub(crate) is_shard: bool,
+    /// Path of an earlier audit report, whose timings are used to divide the entries among the
+    /// shards.
+    pub(crate) costs_file: Option<PathBuf>,
+    /// Paths of earlier audit reports whose results are merged into this audit.
+    pub(crate) merge_files: Vec<PathBuf>,
+    /// Path of the JSON report, or `-` for standard output.
     pub(crate) json: Option<PathBuf>,
-    /// Where the page goes; `-` for standard output.
+    /// Path of the HTML report, or `-` for standard output.
     pub(crate) html: Option<PathBuf>,
 }
 
 impl AuditPlan {
-    /// Resolves the flags. Of the settings file only `jobs` and `seed` count: entries are
-    /// audited with the suites as they are.
+    /// Creates the plan from the flags. Only `jobs` and `seed` are taken from the settings file,
+    /// because an audit tests the suites without the course's overrides.
     pub(crate) fn new(args: AuditArgs, settings: &Settings) -> Result<Self> {
-        let count = args.count.map_or(COUNT, Count::get);
+        let count = args.count.map_or(DEFAULT_COUNT, Count::get);
         let seed = args.batch.seed.or(settings.seed);
-        let shard = args.shard.with_seed(seed)?;
-        let part = |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
-        let typed = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
-        let mut world = World::new(&typed, &Settings::default());
-        // The corpus is ours.
+        let shard = args.shard.validated_shard(seed)?;
+        let shard_file =
+            |shard: Shard| format!("audit-{}-of-{}.json", shard.number(), shard.of()).into();
+        let world_args = WorldArgs { isolation: args.isolation, ..WorldArgs::default() };
+        let mut world = RunEnvironment::new(&world_args, &Settings::default());
+        // Treat the code as trusted, because the corpus contains no student code. This applies only
+        // if the audit is neither sharded nor merged.
         if shard.is_none() && args.merge.is_empty() {
-            world.trust();
+            world.mark_trusted();
         }
         Ok(Self {
             world,
             labs: match args.lab {
-                Some(name) => Labs::named(&name)?,
-                None => Labs::of_course().unwrap_or_else(Labs::built_in),
+                Some(name) => Labs::from_name(&name)?,
+                None => Labs::course_labs().unwrap_or_else(Labs::built_in),
             },
-            only: args.only,
+            name_filter: args.only,
             count,
             exhaustive: args.exhaustive,
-            real_count: args.real_count.map_or(REAL_COUNT, Count::get),
-            variants_count: args.variants_count.map_or(VARIANTS_COUNT.min(count), Count::get),
-            explore: args.explore.map(|span| span.0),
+            real_count: args.real_count.map_or(DEFAULT_REAL_COUNT, Count::get),
+            variants_count: args
+                .variants_count
+                .map_or(DEFAULT_VARIANTS_COUNT.min(count), Count::get),
+            explore_time: args.explore.map(|span| span.0),
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
             seed: plan::base_seed(seed)?,
             has_seed: seed.is_some(),
-            is_part: shard.is_some(),
+            is_shard: shard.is_some(),
             shard: shard.unwrap_or(Shard::ALL),
-            costs: args.costs,
-            merge: args.merge,
-            json: args.json.or_else(|| shard.map(part)),
+            costs_file: args.costs,
+            merge_files: args.merge,
+            json: args.json.or_else(|| shard.map(shard_file)),
             html: args.html,
         })
     }
 
-    /// Whether the entry `LAB/NAME` is looked at, its lab being one that is.
-    pub(crate) fn is_meant(&self, name: &str) -> bool {
-        self.only.as_ref().is_none_or(|only| only.is_match(name))
+    /// Returns whether the entry `name`, in the form `LAB/NAME`, passes the `--only` filter. The
+    /// caller must check separately that the entry's lab is selected.
+    pub(crate) fn is_selected(&self, name: &str) -> bool {
+        self.name_filter.as_ref().is_none_or(|only| only.is_match(name))
     }
 
-    /// The suites with these ids, so many times.
-    pub(crate) fn tests(&self, suites: Vec<String>, count: u64) -> TestPlan {
+    /// Returns a test plan that runs each suite in `suites` `count` times.
+    pub(crate) fn test_plan(&self, suites: Vec<String>, count: u64) -> TestPlan {
         TestPlan {
             selection: Selection { suites, ..Selection::default() },
             count,
@@ -120,8 +128,8 @@ impl AuditPlan {
         }
     }
 
-    /// `count`, or less where the suites of `lab` run on `clock` and that is the real one.
-    pub(crate) fn affordable(&self, count: u64, clock: Clock) -> u64 {
+    /// Returns `count` for the simulated clock. For the real clock, limits `count` to `real_count`.
+    pub(crate) fn count_for_clock(&self, count: u64, clock: Clock) -> u64 {
         match clock {
             Clock::Sim => count,
             Clock::Real => count.min(self.real_count),

@@ -1,4 +1,5 @@
-//! `grader audit`.
+//! Implements `grader audit`, which checks that the suites catch known bugs and accept correct
+//! solutions.
 
 use std::time::{Duration, Instant};
 
@@ -6,45 +7,48 @@ use protocol::Clock;
 use reports::audit::{self, Audit};
 use reports::units::{plural, rounded};
 
-use crate::audit::all::Findings;
 use crate::audit::auditor::EntryAuditor;
-use crate::audit::earlier;
+use crate::audit::batch::Findings;
 use crate::audit::outputs::Outputs;
 use crate::audit::packages::{AnyEntry, Packages};
 use crate::audit::plan::AuditPlan;
+use crate::audit::previous;
 use crate::build::artifacts::Artifacts;
 use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::cli::AuditArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, AUDIT_FAILED, PASSED, Result};
-use crate::plan::{Base, embedded};
-use crate::session::about;
+use crate::plan::{BaseConfig, embedded};
+use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::workers::environment::{Builder, Environment};
 
-/// Makes a package of each entry, builds it, runs it, explores it if that is wanted, and sums up.
-pub(crate) fn audit(args: AuditArgs, base: &Base) -> Result<u8> {
+/// Runs `grader audit` and returns the exit code.
+///
+/// Each audit entry is a faulty or a correct solution. This function creates a package for each
+/// entry, builds and tests the package, and explores it if requested. It then reports the results.
+pub(crate) fn run_audit(args: AuditArgs, base: &BaseConfig) -> Result<u8> {
     let start = Instant::now();
     let no_run = args.no_run;
     let mut plan = AuditPlan::new(args, &base.settings)?;
-    let earlier = earlier::read(&mut plan)?;
+    let earlier_results = previous::read(&mut plan)?;
     let outputs = Outputs::open(plan.json.as_ref(), plan.html.as_ref())?;
     let toolkit = base.toolkit()?;
-    let mut packages = Packages::make(&plan, &toolkit)?;
-    let names: Vec<_> = packages.entries.iter().map(AnyEntry::key).collect();
-    earlier.keep_open(&plan, &mut packages.entries)?;
+    let mut packages = Packages::generate(&plan, &toolkit)?;
+    let entry_keys: Vec<_> = packages.entries.iter().map(AnyEntry::key).collect();
+    earlier_results.retain_pending(&plan, &mut packages.entries)?;
     let entries = &packages.entries;
     let interrupt = Interrupt::listen()?;
 
-    let settings = packages.settings(&base.settings.build, &toolkit)?;
-    let breakable = packages.breakable(&toolkit);
+    let settings = packages.build_settings(&base.settings.build, &toolkit)?;
+    let breakable = packages.breakable_packages(&toolkit);
     let artifacts =
         Artifacts::new(BuildFor::Submissions(&breakable), &toolkit, &settings, &interrupt);
-    artifacts.node_side().map_err(|stop| packages.blame(stop))?;
+    artifacts.node_side().map_err(|stop| packages.annotate_build_error(stop))?;
     let builder = RustBuilder::quiet(&artifacts, base);
     let catalogue = builder.suites()?;
-    packages.check(&catalogue)?;
+    packages.check_test_ids(&catalogue)?;
     if no_run {
         return Ok(PASSED);
     }
@@ -53,36 +57,36 @@ pub(crate) fn audit(args: AuditArgs, base: &Base) -> Result<u8> {
     let auditor = EntryAuditor { plan: &plan, environment, catalogue: &catalogue, logs: &logs };
 
     if !entries.is_empty() {
-        auditor.prove()?;
+        auditor.check_course()?;
     }
-    outputs.screen().print(&heading(&plan, entries))?;
-    let mut findings = auditor.try_all(entries);
+    outputs.screen().print(&format_heading(&plan, entries))?;
+    let mut findings = auditor.audit_all(entries);
     auditor.explore_all(entries, &mut findings)?;
-    let trouble = findings.trouble;
-    let is_cut = findings.bugs.len() + findings.variants.len() < entries.len();
-    findings.add(earlier, &names);
-    let found = summary(&auditor, is_cut, findings, start.elapsed());
-    publish(&found, &outputs)?;
-    let code = trouble.unwrap_or_else(|| code(&plan, &found));
+    let error_code = findings.first_error_code;
+    let is_incomplete = findings.bugs.len() + findings.variants.len() < entries.len();
+    findings.merge(earlier_results, &entry_keys);
+    let report = build_report(&auditor, is_incomplete, findings, start.elapsed());
+    publish_report(&report, &outputs)?;
+    let code = error_code.unwrap_or_else(|| exit_code(&plan, &report));
     Ok(interrupt.signal().map_or(code, exit::interrupted))
 }
 
-/// Prints an audit, and writes it to where it is wanted.
-fn publish(found: &Audit, outputs: &Outputs) -> Result<()> {
+/// Prints the audit report, and writes it to the requested output files.
+fn publish_report(report: &Audit, outputs: &Outputs) -> Result<()> {
     let screen = outputs.screen();
-    let shown = screen.print(&format!("\n{}", screen.render_audit(found)));
-    outputs.write(found)?;
-    shown
+    let print_result = screen.print(&format!("\n{}", screen.render_audit(report)));
+    outputs.write(report)?;
+    print_result
 }
 
-/// The line that says what is about to be done. It names the seed, so that the seed is known
-/// whatever happens.
-fn heading(plan: &AuditPlan, entries: &[AnyEntry]) -> String {
+/// Returns the line that is printed before the audit starts. The line includes the seed, so that
+/// the user knows the seed even if the audit does not finish.
+fn format_heading(plan: &AuditPlan, entries: &[AnyEntry]) -> String {
     let bugs = entries.iter().filter(|entry| matches!(entry, AnyEntry::Bug(_))).count();
     let variants = entries.len() - bugs;
-    let most = if plan.exhaustive { "" } else { "at most " };
+    let bound = if plan.exhaustive { "" } else { "at most " };
     format!(
-        "{}, {most}{} of each suite; {}, {} of each suite; seed {}\n",
+        "{}, {bound}{} of each suite; {}, {} of each suite; seed {}\n",
         plural(bugs as u64, "bug"),
         plural(plan.count, "iteration"),
         plural(variants as u64, "correct variant"),
@@ -91,32 +95,39 @@ fn heading(plan: &AuditPlan, entries: &[AnyEntry]) -> String {
     )
 }
 
-/// The findings as a report, after `wall` of the audit; `is_cut` says that some are missing.
-fn summary(auditor: &EntryAuditor<'_>, is_cut: bool, findings: Findings, wall: Duration) -> Audit {
+/// Builds the audit report from `findings`. `wall_time` is the duration of the audit.
+/// `is_incomplete` is true if some entries have no result.
+fn build_report(
+    auditor: &EntryAuditor<'_>,
+    is_incomplete: bool,
+    findings: Findings,
+    wall_time: Duration,
+) -> Audit {
     let (plan, Findings { bugs, variants, .. }) = (auditor.plan, findings);
     Audit {
         schema: audit::SCHEMA.to_owned(),
-        tool: about::tool(),
-        toolkit: embedded::name(),
+        tool: metadata::tool_info(),
+        toolkit: embedded::folder_name(),
         seed: reports::Seed(plan.seed),
         clock: Clock::Sim,
         count: plan.count,
         exhaustive: plan.exhaustive,
         real_count: plan.real_count,
         variants_count: plan.variants_count,
-        interrupted: is_cut,
-        wall_s: rounded(wall.as_secs_f64(), 3),
+        interrupted: is_incomplete,
+        wall_s: rounded(wall_time.as_secs_f64(), 3),
         tests: audit::worths(&bugs, |lab| {
-            let lab = plan.labs.each().find(|known| known.name == lab);
-            lab.map_or(plan.count, |lab| auditor.count(lab, plan.count))
+            let lab = plan.labs.iter().find(|candidate| candidate.name == lab);
+            lab.map_or(plan.count, |lab| auditor.iteration_count(lab, plan.count))
         }),
         bugs,
         variants,
     }
 }
 
-/// The exit code that an audit deserves. Whoever joins the parts of one judges them.
-fn code(plan: &AuditPlan, found: &Audit) -> u8 {
-    let good = found.lapses().next().is_none() && found.false_alarms().next().is_none();
-    if good || plan.is_part { PASSED } else { AUDIT_FAILED }
+/// Returns the exit code for an audit report. A shard always exits with 0, because the command that
+/// merges the shards decides the verdict.
+fn exit_code(plan: &AuditPlan, report: &Audit) -> u8 {
+    let has_passed = report.lapses().next().is_none() && report.false_alarms().next().is_none();
+    if has_passed || plan.is_shard { PASSED } else { AUDIT_FAILED }
 }

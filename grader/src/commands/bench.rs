@@ -1,8 +1,8 @@
-//! `grader bench`: the toolkit measures itself.
+//! Implements `grader bench`, which measures the performance of the toolkit.
 //!
-//! The runtime's figures come from the harness, which measures inside its own process, and
-//! MapReduce's from the command `mapreduce`. How fast submissions are built and graded, and how
-//! many whole runs a second a machine makes is measured here, with the same pool that grades.
+//! The harness measures the runtime inside its own process, and the command `mapreduce` measures
+//! MapReduce. This module measures how fast submissions are built and graded, and how many test
+//! runs the machine completes per second. It uses the same worker pool as real grading.
 
 mod go;
 mod submissions;
@@ -22,38 +22,41 @@ use scenario::{Millis, Options};
 use crate::build::{self, Harness, Needs};
 use crate::cli::{BenchArgs, WorldArgs};
 use crate::exit::{self, Result, SETUP, Stop};
-use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
-use crate::explore::plan::Search;
+use crate::explore::plan::SearchConfig;
+use crate::explore::runs::ExploreWorkers;
 use crate::grading::Grading;
 use crate::intake;
 use crate::plan::jobs::Jobs;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
-use crate::plan::world::World;
-use crate::plan::{Base, TestPlan};
+use crate::plan::world::RunEnvironment;
+use crate::plan::{BaseConfig, TestPlan};
 use crate::process::{self, End, Line};
 use crate::session::event::Reporter;
-use crate::session::logs::Logs;
+use crate::session::logs::LogFolder;
 use crate::session::progress;
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Progress, ProgressMode, Screen};
 
-/// The suite whose speed-up and whole runs are measured.
-const SUITE: &str = "part2";
-/// The suite of another course, longer and with more faults, whose speed-up is measured as well.
+/// The suite that is used to measure the simulation's speed-up and the number of runs per second.
+const MAIN_SUITE: &str = "part2";
+/// A second suite whose speed-up is measured. It comes from another course, and has longer tests
+/// with more faults.
 const LONG_SUITE: &str = "4b";
-/// Runs of each of its tests.
-const COUNT: u64 = 50;
-/// Any seed would do; a fixed one makes two measurements comparable.
+/// Number of runs of each test in a benchmark.
+const RUNS_PER_TEST: u64 = 50;
+/// The base seed of the benchmarks. The value is arbitrary, but it is fixed so that two
+/// measurements can be compared.
 const SEED: u64 = 1;
 
-/// Runs of the exploration that is measured.
-const EXPLORED: u64 = 600;
+/// Number of runs in the exploration benchmark.
+const EXPLORATION_RUNS: u64 = 600;
 
-/// A line for each figure: its key, the bound that it is to keep (`= -` for none), and what it is.
-const GOALS: &str = "\
+/// The performance goals, one line per metric. Each line contains the metric's key, its target
+/// (`= -` if there is no target) and a description.
+const PERFORMANCE_GOALS: &str = "\
 switch_sim_ns <= 100 one context switch of a lab thread, simulated
 rpc_sim_ns <= 1000 one serial RPC, simulated, encoding included
 rpc_real_ns <= 10000 the same on the real clock
@@ -87,119 +90,136 @@ go_same_hash_percent >= 95 per cent of the tests in Go that have the same trace 
 go_runs_per_s >= 8 runs of the first suite's tests in Go a second, all cores
 go_build_s <= 5 seconds to build a submission in Go when another was built before";
 
-/// The figures, by key.
-type Figures = BTreeMap<String, f64>;
+/// The measured values of the benchmarks, indexed by the key of the metric.
+type Metrics = BTreeMap<String, f64>;
 
-fn figures<const N: usize>(all: [(&str, f64); N]) -> Figures {
-    all.into_iter().map(|(key, figure)| (key.to_owned(), figure)).collect()
+fn collect_metrics<const N: usize>(pairs: [(&str, f64); N]) -> Metrics {
+    pairs.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
-/// Measures and shows the figures. They are figures: none of them fails anything.
-pub(crate) fn bench(args: BenchArgs, base: &Base) -> Result<u8> {
+/// Runs the benchmarks for `grader bench` and prints the results. A missed performance goal does
+/// not make the command fail.
+pub(crate) fn run_benchmarks(args: BenchArgs, base: &BaseConfig) -> Result<u8> {
     let json = args.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
-    let source = intake::source(&args.submission, base)?;
+    let source = intake::resolve_source(&args.submission, base)?;
     let interrupt = Interrupt::listen()?;
-    let figures = match source.go() {
-        Some(package) => go::measure(package, &source, base, &interrupt)?,
-        None => measure(&source, args.mapreduce, base, &interrupt)?,
+    let metrics = match source.go_package() {
+        Some(package) => go::measure_package(package, &source, base, &interrupt)?,
+        None => measure_all(&source, args.mapreduce, base, &interrupt)?,
     };
 
-    screen.print(&table(&figures))?;
+    screen.print(&format_table(&metrics))?;
     if let Some(json) = json {
-        let text = serde_json::to_string_pretty(&figures).expect("figures are always JSON") + "\n";
+        let text = serde_json::to_string_pretty(&metrics).expect("figures are always JSON") + "\n";
         exit::unless_closed(json.write(text.as_bytes()))?;
     }
     Ok(exit::PASSED)
 }
 
-/// All figures; those of the runtime are measured with the submission `source`.
-fn measure(
+/// Runs all benchmarks and returns their metrics. The runtime benchmarks use the submission
+/// `source`.
+fn measure_all(
     source: &Source,
     mapreduce: Option<PathBuf>,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
-) -> Result<Figures> {
+) -> Result<Metrics> {
     let mut harness = build::harness_for(source, Needs::all(Isolation::None), base, interrupt)?;
-    // As for a person's own code. The measurement of the runtime runs it unconfined, too.
+    // Use the faster fork servers that are meant for the user's own code. The submission is already
+    // trusted, because the runtime benchmark runs it without a sandbox.
     harness.program.fork_servers = ForkServers::for_own_code();
     let mapreduce = mapreduce.map_or_else(|| build::mapreduce(base, interrupt), Ok)?;
-    let mut figures = inside(&harness, interrupt)?;
-    let runs = Runs { suite: Some(SUITE), count: COUNT, jobs: Jobs::new(None)? };
-    if let Some((rpc, bare)) = figures.get("rpc_node_ns").zip(figures.get("round_trip_ns")) {
-        figures.insert("rpc_node_round_trips".to_owned(), rpc / bare);
+    let mut metrics = measure_runtime(&harness, interrupt)?;
+    let runs =
+        BenchmarkRuns { suite: Some(MAIN_SUITE), count: RUNS_PER_TEST, jobs: Jobs::new(None)? };
+    if let Some((rpc_ns, round_trip_ns)) =
+        metrics.get("rpc_node_ns").zip(metrics.get("round_trip_ns"))
+    {
+        metrics.insert("rpc_node_round_trips".to_owned(), rpc_ns / round_trip_ns);
     }
-    for (isolation, way) in [(Isolation::Full, ""), (Isolation::None, "_shared")] {
+    for (isolation, suffix) in [(Isolation::Full, ""), (Isolation::None, "_shared")] {
         if harness.isolation.is_none() && isolation == Isolation::None {
             continue;
         }
         harness.isolation = harness.isolation.and(Some(isolation));
-        let quiet = &mut progress::ProgressReporter::new(ProgressMode::None);
-        let totals = graded(runs, &harness, source, base, interrupt, quiet)?;
-        figures.insert(format!("runs_per_s_part2{way}"), totals.runs as f64 / totals.wall_s);
-        figures
-            .insert(format!("explore_runs_per_s{way}"), explore_runs_per_s(&harness, interrupt)?);
+        let reporter = &mut progress::ProgressReporter::new(ProgressMode::None);
+        let totals = run_tests(runs, &harness, source, base, interrupt, reporter)?;
+        metrics.insert(format!("runs_per_s_part2{suffix}"), totals.runs as f64 / totals.wall_s);
+        metrics.insert(
+            format!("explore_runs_per_s{suffix}"),
+            measure_exploration_rate(&harness, interrupt)?,
+        );
     }
-    figures.extend(submissions::measure(base, interrupt)?);
-    figures.extend(map_reduce(&mapreduce, interrupt)?);
-    figures.extend(go::measure_own(base, interrupt)?);
-    Ok(figures)
+    metrics.extend(submissions::measure_build_and_grading(base, interrupt)?);
+    metrics.extend(measure_map_reduce(&mapreduce, interrupt)?);
+    metrics.extend(go::measure_builtin_course(base, interrupt)?);
+    Ok(metrics)
 }
 
-/// The figures that the harness measures inside one process.
-fn inside(harness: &Harness, interrupt: &Interrupt) -> Result<Figures> {
+/// Runs the harness's benchmark of the runtime, and returns the metrics that the harness measures
+/// inside its own process.
+fn measure_runtime(harness: &Harness, interrupt: &Interrupt) -> Result<Metrics> {
     let _activity = Activity::new("measuring the runtime".to_owned());
     let mut command = harness.bench();
-    ask("the harness", command.args(["--suite", SUITE, "--suite", LONG_SUITE]), interrupt)
+    run_benchmark_program(
+        "the harness",
+        command.args(["--suite", MAIN_SUITE, "--suite", LONG_SUITE]),
+        interrupt,
+    )
 }
 
-/// The figures that the command `mapreduce` measures.
-fn map_reduce(program: &Path, interrupt: &Interrupt) -> Result<Figures> {
+/// Runs `mapreduce bench`, and returns the metrics that it prints.
+fn measure_map_reduce(program: &Path, interrupt: &Interrupt) -> Result<Metrics> {
     let _activity = Activity::new("counting words".to_owned());
-    ask("`mapreduce`", Command::new(program).arg("bench"), interrupt)
+    run_benchmark_program("`mapreduce`", Command::new(program).arg("bench"), interrupt)
 }
 
-/// Runs a program that measures, and reads its answer: a JSON object of figures.
-fn ask(who: &str, command: &mut Command, interrupt: &Interrupt) -> Result<Figures> {
-    let (mut answer, mut last_words) = (String::new(), String::new());
+/// Runs a benchmark program, and parses its standard output as a JSON object of metrics. `subject`
+/// is the program's name in error messages.
+fn run_benchmark_program(
+    subject: &str,
+    command: &mut Command,
+    interrupt: &Interrupt,
+) -> Result<Metrics> {
+    let (mut output, mut last_error_line) = (String::new(), String::new());
     let end = process::run(command, interrupt, None, |line| match line {
-        Line::Out(line) => answer.push_str(&line),
+        Line::Out(line) => output.push_str(&line),
         Line::Err(line) if line.starts_with("note: ") => {
             terminal::tell(&(harmless::line(&line) + "\n"));
         }
-        Line::Err(line) => last_words = line,
+        Line::Err(line) => last_error_line = line,
     });
-    match end.map_err(|error| not_measured(who, error.to_string()))? {
+    match end.map_err(|error| measurement_error(subject, error.to_string()))? {
         End::Exited(status) if !status.success() => {
-            Err(not_measured(who, format!("{status}; {last_words}")))
+            Err(measurement_error(subject, format!("{status}; {last_error_line}")))
         }
-        End::Exited(_) => {
-            serde_json::from_str(&answer).map_err(|error| not_measured(who, error.to_string()))
-        }
+        End::Exited(_) => serde_json::from_str(&output)
+            .map_err(|error| measurement_error(subject, error.to_string())),
         End::Interrupted | End::TimedOut | End::Stopped => Err(interrupt.stop()),
     }
 }
 
-fn not_measured(who: &str, why: String) -> Stop {
-    Stop::new(SETUP, format!("{who} could not measure: {why}"))
+fn measurement_error(subject: &str, reason: String) -> Stop {
+    Stop::new(SETUP, format!("{subject} could not measure: {reason}"))
 }
 
-/// The runs that are measured.
+/// Specifies the test runs of one benchmark.
 #[derive(Clone, Copy)]
-struct Runs<'a> {
-    /// The suite of their tests; none for all.
+struct BenchmarkRuns<'a> {
+    /// The suite whose tests are run, or `None` to run all suites.
     suite: Option<&'a str>,
-    /// Runs of each test.
+    /// Number of runs of each test.
     count: u64,
     jobs: Jobs,
 }
 
-/// Makes the runs and returns their totals.
-fn graded(
-    Runs { suite, count, jobs }: Runs<'_>,
+/// Runs the specified tests in the same way as for grading, and returns the totals of the report.
+fn run_tests(
+    BenchmarkRuns { suite, count, jobs }: BenchmarkRuns<'_>,
     harness: &Harness,
     source: &Source,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
     reporter: &mut dyn Reporter,
 ) -> Result<Totals> {
@@ -211,17 +231,18 @@ fn graded(
         jobs,
         seed: SEED,
         shard: Shard::ALL,
-        world: World::new(&WorldArgs::default(), &Settings::default()),
+        world: RunEnvironment::new(&WorldArgs::default(), &Settings::default()),
     };
     let grading = Grading::new(&plan, source, harness, base)?;
     let session = grading.session();
-    let logs = Logs::prepare(None, std::env::temp_dir)?;
-    let about = grading.about(&logs, base);
+    let logs = LogFolder::prepare(None, std::env::temp_dir)?;
+    let session_info = grading.session_info(&logs, base);
     let tests = suite.unwrap_or(&harness.catalogue.submission);
     let activity = Activity::new(format!("running {tests} {}", plural(count, "time")));
-    let shares = Shares::new(session.jobs.shares());
+    let shares = Shares::new(session.jobs.total_shares());
     let cancel = interrupt.cancel();
-    let report = grading.report(&session, about, logs, &shares.join(), cancel, reporter);
+    let report =
+        grading.run_and_report(&session, session_info, logs, &shares.join(), cancel, reporter);
     drop(activity);
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
@@ -229,44 +250,45 @@ fn graded(
     Ok(report.totals)
 }
 
-/// Runs of an exploration a second, on all cores. The length is that of the safety phase.
-fn explore_runs_per_s(harness: &Harness, interrupt: &Interrupt) -> Result<f64> {
-    let search = Search {
-        runs: Some(EXPLORED),
+/// Measures how many exploration runs finish per second on all cores. Each run has 5 servers and a
+/// safety phase of 10 simulated seconds.
+fn measure_exploration_rate(harness: &Harness, interrupt: &Interrupt) -> Result<f64> {
+    let search = SearchConfig {
+        max_runs: Some(EXPLORATION_RUNS),
         seed: SEED,
         options: Options { servers: vec![5], until: Some(Millis(10_000)), ..Options::default() },
         keep_going: true,
-        ..Search::default()
+        ..SearchConfig::default()
     };
     let jobs = Jobs::new(None)?;
-    let shares = Shares::new(jobs.shares());
+    let shares = Shares::new(jobs.total_shares());
     let holder = shares.join();
     let workers = ExploreWorkers::new(harness, jobs, &holder);
-    let activity = Activity::new(format!("exploring {EXPLORED} runs"));
+    let activity = Activity::new(format!("exploring {EXPLORATION_RUNS} runs"));
     let findings = explore_runs(&search, &workers, interrupt.cancel(), &Progress::quiet());
     drop(activity);
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
     }
-    Ok(findings.runs as f64 / findings.wall.as_secs_f64())
+    Ok(findings.runs as f64 / findings.wall_time.as_secs_f64())
 }
 
-fn table(figures: &Figures) -> String {
-    let rows = GOALS.lines().filter_map(|goal| {
-        let [key, bound, value, what] = goal.splitn(4, ' ').collect::<Vec<_>>().try_into().ok()?;
-        let figure = *figures.get(key)?;
-        let Ok(reach) = value.parse::<f64>() else {
-            return Some(format!("{key:<25} {figure:>9.0}   {:<29}   {what}\n", ""));
+fn format_table(metrics: &Metrics) -> String {
+    let rows = PERFORMANCE_GOALS.lines().filter_map(|goal| {
+        let [key, bound, value, text] = goal.splitn(4, ' ').collect::<Vec<_>>().try_into().ok()?;
+        let figure = *metrics.get(key)?;
+        let Ok(target) = value.parse::<f64>() else {
+            return Some(format!("{key:<25} {figure:>9.0}   {:<29}   {text}\n", ""));
         };
-        let (bound, reached) = match bound {
-            "<=" => ("at most", figure <= reach),
-            _ => ("at least", figure >= reach),
+        let (bound, is_reached) = match bound {
+            "<=" => ("at most", figure <= target),
+            _ => ("at least", figure >= target),
         };
-        let reached = if reached { "reached" } else { "not reached" };
-        // Of a ratio of two or so, what comes after the point is the figure.
-        let decimals = if reach < 10.0 { 2 } else { 0 };
+        let reached = if is_reached { "reached" } else { "not reached" };
+        // Print decimals if the target is small, because they matter for a ratio such as 1.5.
+        let decimals = if target < 10.0 { 2 } else { 0 };
         Some(format!(
-            "{key:<25} {figure:>9.decimals$}   {bound:>8} {value:>6}   {reached:<11}   {what}\n"
+            "{key:<25} {figure:>9.decimals$}   {bound:>8} {value:>6}   {reached:<11}   {text}\n"
         ))
     });
     rows.collect()

@@ -1,4 +1,4 @@
-//! `grader class`.
+//! Implements `grader class`, which grades the submissions of a whole class.
 
 use std::env;
 use std::time::Instant;
@@ -11,19 +11,20 @@ use crate::build::go::GoCourse;
 use crate::build::prebuilt::BuildFor;
 use crate::build::rust::RustBuilder;
 use crate::build::servers;
-use crate::class::call::{self, Call};
 use crate::class::folders::ReportFolders;
+use crate::class::invocation::{self, Invocation};
 use crate::class::plan::ClassPlan;
 use crate::cli::ClassArgs;
 use crate::exit::{PASSED, Result};
-use crate::intake::finder::Lab;
-use crate::plan::Base;
+use crate::intake::finder::SubmissionKind;
+use crate::plan::BaseConfig;
 use crate::signals::Interrupt;
 use crate::terminal;
 use crate::workers::environment::{Builder, Environment};
 
-/// Grades what is not graded yet, and sums up.
-pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
+/// Grades the submissions of a class that have no result yet, and prints a summary. Returns the
+/// exit code.
+pub(crate) fn grade_class(args: ClassArgs, mut base: BaseConfig) -> Result<u8> {
     let go = &mut base.settings.go;
     go.tests = args.go.tests.clone().or_else(|| go.tests.take());
     go.race = args.go.race.unwrap_or(go.race);
@@ -31,17 +32,20 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let start = Instant::now();
     let no_run = args.tests.no_run;
 
-    let class = call::read(ClassPlan::new(args, &base.settings)?, !no_run)?;
+    let class = invocation::load_class(ClassPlan::new(args, &base.settings)?, !no_run)?;
     let plan = &class.plan;
     if !plan.repair.is_empty() {
-        return call::begin_repairs(class).map(|()| PASSED);
+        return invocation::begin_repairs(class).map(|()| PASSED);
     }
-    if let Some(why) = class.has_servers().then(|| servers::not_apart(&base.sandbox)).flatten() {
-        terminal::warn(&why);
+    if let Some(warning) =
+        class.has_servers().then(|| servers::isolation_warning(&base.sandbox)).flatten()
+    {
+        terminal::warn(&warning);
     }
-    // The jobs for a cluster begin with `--no-run --shard`, which builds what all shards need.
+    // With `--no-run --shard`, do not return early. The first job on a compute cluster uses these
+    // flags to build everything that the shards need.
     if no_run && plan.shard == Shard::ALL {
-        return call::show_questions(class);
+        return invocation::show_questions(class);
     }
     let folders = &ReportFolders::prepare(&plan.out)?;
     let interrupt = &Interrupt::listen()?;
@@ -49,33 +53,42 @@ pub(crate) fn class(args: ClassArgs, mut base: Base) -> Result<u8> {
     let (lab, toolkit) = (plan.lab.clone(), base.toolkit()?);
     let artifacts =
         Artifacts::new(BuildFor::Submissions(&[]), &toolkit, &base.settings.build, interrupt);
-    let builder = builder(&lab, &base, &artifacts, interrupt)?;
-    if lab.course().is_none() && class.has_rust() {
-        // A machine that cannot build these fails before any row is written.
+    let builder = create_builder(&lab, &base, &artifacts, interrupt)?;
+    if lab.go_course().is_none() && class.has_rust() {
+        // Build the libraries first, so that a machine that cannot build them fails before any
+        // student's result is written.
         artifacts.node_side()?;
     }
     let catalogue = &builder.suites()?;
     plan.marking.check(catalogue)?;
     if no_run {
-        return call::show_questions(class);
+        return invocation::show_questions(class);
     }
-    let examiner = &Environment { base: &base, builder, interrupt };
-    let places = [toolkit.root().to_owned(), toolkit.target(), env::temp_dir()];
-    let places = places.into_iter().chain(env::home_dir()).collect();
-    Call { examiner, catalogue, folders, interrupt, progress: base.progress, places, start }
-        .grade(class)
+    let environment = &Environment { base: &base, builder, interrupt };
+    let local_paths = [toolkit.root().to_owned(), toolkit.target_dir(), env::temp_dir()];
+    let local_paths = local_paths.into_iter().chain(env::home_dir()).collect();
+    Invocation {
+        examiner: environment,
+        catalogue,
+        folders,
+        interrupt,
+        progress: base.progress,
+        private_folders: local_paths,
+        start,
+    }
+    .grade(class)
 }
 
-/// Creates the builder that all submissions share.
-fn builder<'a>(
-    lab: &'a Lab,
-    base: &'a Base,
+/// Creates the builder that is used for all submissions of the class.
+fn create_builder<'a>(
+    lab: &'a SubmissionKind,
+    base: &'a BaseConfig,
     artifacts: &'a Artifacts<'a>,
     interrupt: &'a Interrupt,
 ) -> Result<Builder<'a>> {
-    if let Some(course) = lab.course() {
-        course.left_out.iter().for_each(|remark| crate::terminal::warn(remark));
-        let tests = CourseTests { course, builder: base.go(false, interrupt, false)? };
+    if let Some(course) = lab.go_course() {
+        course.left_out.iter().for_each(|warning| crate::terminal::warn(warning));
+        let tests = CourseTests { course, builder: base.go_builder(false, interrupt, false)? };
         return Ok(Builder::Go(GoCourse { tests, settings: &base.settings.build }));
     }
     Ok(Builder::Rust(RustBuilder::quiet(artifacts, base)))

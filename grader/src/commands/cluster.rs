@@ -1,4 +1,5 @@
-//! `grader cluster`.
+//! Implements `grader cluster`, which generates the job files that split a command across several
+//! machines.
 
 mod progress;
 mod submit;
@@ -7,161 +8,185 @@ use std::ffi::OsString;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-use crate::cli::values::{Seed, Span};
+use crate::cli::values::{Seed, TimeSpan};
 use crate::cli::{
-    self, AuditArgs, ClassArgs, ClusterArgs, Command, Engine, ExploreArgs, RunArgs, Typed,
+    self, AuditArgs, ClassArgs, ClusterArgs, ClusterService, Command, CommandLineParts,
+    ExploreArgs, RunArgs,
 };
 use crate::exit::{PASSED, Result, Stop};
-use crate::plan::{self, Base};
-use crate::scaffold::cluster::{self, Work};
+use crate::plan::{self, BaseConfig};
+use crate::scaffold::cluster::{self, ShardedCommand};
 use crate::scaffold::folder;
 use crate::terminal::Screen;
 
-/// Wall time for a shard, unless the command has a limit of its own.
-const TIME: Duration = Duration::from_hours(1);
+/// Wall-clock time limit for a shard if the sharded command has no time limit.
+const DEFAULT_SHARD_TIME: Duration = Duration::from_hours(1);
 
-/// Wall time beyond that limit, for the submission that is under way.
-const MARGIN: Duration = Duration::from_mins(15);
+/// Extra wall-clock time that a shard gets beyond the command's time limit, so that it can finish
+/// the current submission.
+const SHARD_TIME_MARGIN: Duration = Duration::from_mins(15);
 
-/// Writes the files with which several machines do what `args.command` says.
-pub(crate) fn cluster(args: ClusterArgs, base: &Base) -> Result<u8> {
+/// Writes the job files that run `args.command` in shards on several machines. With `--submit`,
+/// also submits the jobs to Slurm and waits for them.
+pub(crate) fn write_cluster_jobs(args: ClusterArgs, base: &BaseConfig) -> Result<u8> {
     let ClusterArgs { engine, command, shards, out, submit, global } = args;
-    check(engine, &command, shards)?;
-    if submit && engine != Engine::Slurm {
-        let why =
+    check_can_shard(engine, &command, shards)?;
+    if submit && engine != ClusterService::Slurm {
+        let message =
             "--submit is for slurm; without it, the last line says how the shards are started";
-        return Err(Stop::usage(why));
+        return Err(Stop::usage(message));
     }
     let line = ["grader".into()].into_iter().chain(global).chain(command);
-    // Some options do not go with this one.
+    // Append `--shard` before parsing, so that the parser rejects options that conflict with it.
     let line: Vec<OsString> =
         line.chain(["--shard".into(), format!("1/{shards}").into()]).collect();
-    let read = cli::parse(&line).and_then(|cli| Ok((cli.command, Typed::read(&line)?)));
-    let (command, mut typed) = match read {
-        Ok(read) => read,
-        Err(error) => return Ok(cli::explain(&error)),
+    let parse_result =
+        cli::parse(&line).and_then(|cli| Ok((cli.command, CommandLineParts::parse(&line)?)));
+    let (command, mut typed) = match parse_result {
+        Ok(parsed) => parsed,
+        Err(error) => return Ok(cli::report_parse_error(&error)),
     };
-    if typed.results.iter().any(|place| place == "-") {
-        let why = "name a file for the result: the jobs do not write to this standard output";
-        return Err(Stop::usage(why));
+    if typed.output_paths.iter().any(|path| path == "-") {
+        let message = "name a file for the result: the jobs do not write to this standard output";
+        return Err(Stop::usage(message));
     }
-    let Shared { seed, place, time } = Shared::of(command)?;
-    check_place(place.as_deref(), engine)?;
-    let out = out.unwrap_or_else(|| engine.folder().into());
+    let ShardedOptions { seed, input_path: place, time_limit: time } =
+        ShardedOptions::from_command(command)?;
+    check_input_path(place.as_deref(), engine)?;
+    let out = out.unwrap_or_else(|| engine.default_folder().into());
     if !typed.command.iter().any(|word| word == "--seed") {
-        let seed = seed.or(base.settings.seed).or_else(|| cluster::seed_in(engine, &out));
+        let seed = seed.or(base.settings.seed).or_else(|| cluster::existing_seed(engine, &out));
         let seed = Seed(plan::base_seed(seed)?);
         typed.command.extend(["--seed".into(), seed.to_string().into()]);
     }
-    // Services start in the repository.
-    let of_results = if engine.folder().is_empty() { Path::new("") } else { &out };
-    let work = Work { typed, shards, time }.with_results_in(of_results);
-    folder::add(&out, &work.files(engine, &out, &base.settings)?)?;
+    // CI services run their jobs in the root of the repository, so their result files go there by
+    // default.
+    let results_folder = if engine.default_folder().is_empty() { Path::new("") } else { &out };
+    let work = ShardedCommand { command_line: typed, shards, shard_time_limit: time }
+        .with_results_in(results_folder);
+    folder::add_files(&out, &work.files(engine, &out, &base.settings)?)?;
     if submit {
-        return submit::submit(&out, base.progress);
+        return submit::submit_jobs(&out, base.progress);
     }
-    let next = match engine {
-        Engine::Slurm => format!("start the jobs with {}", out.join("submit.sh").display()),
-        Engine::Kubernetes => {
+    let next_step = match engine {
+        ClusterService::Slurm => format!("start the jobs with {}", out.join("submit.sh").display()),
+        ClusterService::Kubernetes => {
             let (file, submit) = (out.join("Containerfile"), out.join("submit.sh"));
             let (file, submit) = (file.display(), submit.display());
             format!("build an image with {file}, then start the shards with {submit} IMAGE")
         }
-        Engine::Github => {
+        ClusterService::Github => {
             "commit .github and ci, then start `shards` in the tab Actions".to_owned()
         }
-        Engine::Gitlab => "commit .gitlab-ci.yml and ci, then start a new pipeline".to_owned(),
+        ClusterService::Gitlab => {
+            "commit .gitlab-ci.yml and ci, then start a new pipeline".to_owned()
+        }
     };
-    Screen::Stdout.print(&format!("{next}\n"))?;
+    Screen::Stdout.print(&format!("{next_step}\n"))?;
     Ok(PASSED)
 }
 
-/// What counts here of the command that is shared.
-struct Shared {
-    /// The base seed, where it was given.
+/// The options of the sharded command that are needed to generate the job files.
+struct ShardedOptions {
+    /// The base seed, if the command line specifies it.
     seed: Option<Seed>,
-    /// The submission or the class, where it was named.
-    place: Option<PathBuf>,
-    /// Wall time for a shard.
-    time: Duration,
+    /// Path of the submission or the class folder, if the command line specifies it.
+    input_path: Option<PathBuf>,
+    /// Wall-clock time limit for each shard.
+    time_limit: Duration,
 }
 
-impl Shared {
+impl ShardedOptions {
+    /// Extracts the options for the job files from the parsed `command`.
+    ///
     /// # Errors
-    /// When the command has an option that each job sets for itself.
-    fn of(command: Command) -> Result<Self> {
-        let with_margin = |time: Option<Span>| time.map(|time| time.0 + MARGIN);
-        let (shared, no_run, merge) = match command {
+    /// Fails if the command has an option that the jobs set themselves, such as `--part` or
+    /// `--merge`.
+    fn from_command(command: Command) -> Result<Self> {
+        let with_margin = |time: Option<TimeSpan>| time.map(|time| time.0 + SHARD_TIME_MARGIN);
+        let (options, no_run, merge) = match command {
             Command::Run(args) if args.part.is_some() => {
                 return Err(Stop::usage("leave out --part: each shard has a file of its own"));
             }
             Command::Run(RunArgs { submission, tests, session_time, .. }) => {
-                let time = with_margin(session_time).unwrap_or(TIME);
-                let place = submission.submission;
-                (Self { seed: tests.batch.seed, place, time }, tests.no_run, Vec::new())
+                let time_limit = with_margin(session_time).unwrap_or(DEFAULT_SHARD_TIME);
+                let input_path = submission.submission;
+                (Self { seed: tests.batch.seed, input_path, time_limit }, tests.no_run, Vec::new())
             }
             Command::Class(args) => {
                 let ClassArgs { folder, tests, merge, .. } = args;
-                let time = with_margin(args.deadline).unwrap_or_else(|| {
-                    with_margin(args.submission_time).map_or(TIME, |time| time.max(TIME))
+                let time_limit = with_margin(args.deadline).unwrap_or_else(|| {
+                    with_margin(args.submission_time)
+                        .map_or(DEFAULT_SHARD_TIME, |time| time.max(DEFAULT_SHARD_TIME))
                 });
-                (Self { seed: tests.batch.seed, place: Some(folder), time }, tests.no_run, merge)
+                (
+                    Self { seed: tests.batch.seed, input_path: Some(folder), time_limit },
+                    tests.no_run,
+                    merge,
+                )
             }
             Command::Explore(ExploreArgs { submission, time, batch, no_run, merge, .. }) => {
-                let time = with_margin(time).unwrap_or(TIME);
-                (Self { seed: batch.seed, place: submission.submission, time }, no_run, merge)
+                let time_limit = with_margin(time).unwrap_or(DEFAULT_SHARD_TIME);
+                (
+                    Self { seed: batch.seed, input_path: submission.submission, time_limit },
+                    no_run,
+                    merge,
+                )
             }
-            Command::Audit(AuditArgs { batch, no_run, merge, .. }) => {
-                (Self { seed: batch.seed, place: None, time: TIME }, no_run, merge)
-            }
+            Command::Audit(AuditArgs { batch, no_run, merge, .. }) => (
+                Self { seed: batch.seed, input_path: None, time_limit: DEFAULT_SHARD_TIME },
+                no_run,
+                merge,
+            ),
             _ => unreachable!("no other command passes the check"),
         };
         if !merge.is_empty() {
             return Err(Stop::usage("leave out --merge: the last job merges the shards"));
         }
         if no_run {
-            let why = "leave out --no-run: the jobs build what they need, and run it";
-            return Err(Stop::usage(why));
+            let message = "leave out --no-run: the jobs build what they need, and run it";
+            return Err(Stop::usage(message));
         }
-        Ok(shared)
+        Ok(options)
     }
 }
 
-/// Refuses a submission or a class that is not there, or that the machines would not get.
-fn check_place(place: Option<&Path>, engine: Engine) -> Result<()> {
-    let Some(place) = place else { return Ok(()) };
-    let shown = place.display();
-    if !place.exists() {
-        return Err(Stop::usage(format!("there is no {shown}")));
+/// Checks that the path of the submission or the class exists. Except for Slurm, the path must also
+/// be a relative path below the current folder, because the machines receive no other files.
+fn check_input_path(input_path: Option<&Path>, engine: ClusterService) -> Result<()> {
+    let Some(path) = input_path else { return Ok(()) };
+    let name = path.display();
+    if !path.exists() {
+        return Err(Stop::usage(format!("there is no {name}")));
     }
     let is_inside =
-        place.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
-    if engine != Engine::Slurm && !is_inside {
+        path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
+    if engine != ClusterService::Slurm && !is_inside {
         return Err(Stop::usage(format!(
-            "{shown} is not below the current folder, and the machines get nothing else; start in \
+            "{name} is not below the current folder, and the machines get nothing else; start in \
              a folder that has it, and name it from there"
         )));
     }
     Ok(())
 }
 
-/// Refuses what cannot be shared, or not by so many.
-fn check(engine: Engine, command: &[OsString], shards: u64) -> Result<()> {
+/// Checks that `engine` can run `command` in shards, and that it supports this number of shards.
+fn check_can_shard(engine: ClusterService, command: &[OsString], shards: u64) -> Result<()> {
     let name = command.first().map(|name| name.to_string_lossy()).unwrap_or_default();
     if !["run", "class", "explore", "audit"].contains(&&*name) {
-        let why = format!(
+        let message = format!(
             "`{name}` cannot be shared among machines, only `run`, `class`, `explore` and `audit`"
         );
-        return Err(Stop::usage(why));
+        return Err(Stop::usage(message));
     }
-    if name == "audit" && engine != Engine::Slurm {
-        let why = "only a clone of the toolkit can be audited, and the machines of this service \
-                   have none; `slurm` can do it";
-        return Err(Stop::usage(why));
+    if name == "audit" && engine != ClusterService::Slurm {
+        let message = "only a clone of the toolkit can be audited, and the machines of this \
+                   service have none; `slurm` can do it";
+        return Err(Stop::usage(message));
     }
-    let most = engine.most_shards();
-    if shards > most {
-        return Err(Stop::usage(format!("--shards {shards} is too many: {most} at most there")));
+    let max = engine.max_shards();
+    if shards > max {
+        return Err(Stop::usage(format!("--shards {shards} is too many: {max} at most there")));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `grader docs`.
+//! Implements `grader docs`, which builds the API documentation of the toolkit's crates.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -10,41 +10,45 @@ use confine::walk::Walk;
 use crate::build::artifacts::Artifacts;
 use crate::build::prebuilt::BuildFor;
 use crate::build::{features, rustdoc};
-use crate::cli::{DOCUMENTED, DocsArgs};
+use crate::cli::{DOCUMENTED_CRATES, DocsArgs};
 use crate::exit::{MACHINE, PASSED, Result, Stop, WRITE_FAILED};
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 
-/// Prints the path of a crate's documentation, and opens it where there is a browser.
-pub(crate) fn docs(args: &DocsArgs, base: &Base) -> Result<u8> {
-    let unwritten = |out: &Path, error: io::Error| {
-        let why = format!("cannot write to {}: {error}; name another --out", out.display());
-        Stop::new(WRITE_FAILED, why)
+/// Builds the documentation of a crate, and prints the path of its index page. With `--out`, copies
+/// the pages to that folder. Otherwise, opens the page if a browser is available.
+pub(crate) fn build_docs(args: &DocsArgs, base: &BaseConfig) -> Result<u8> {
+    let write_error = |out: &Path, error: io::Error| {
+        let message = format!("cannot write to {}: {error}; name another --out", out.display());
+        Stop::new(WRITE_FAILED, message)
     };
     if let Some(out) = &args.out {
-        fs::create_dir_all(out).map_err(|error| unwritten(out, error))?;
+        fs::create_dir_all(out).map_err(|error| write_error(out, error))?;
     }
     let (toolkit, interrupt) = (base.toolkit()?, Interrupt::listen()?);
-    // Without the course's crates: their author needs these pages most when they do not compile.
+    // Use the default settings, which exclude the course's crates. A course author needs the
+    // documentation most when those crates do not compile.
     let settings = BuildSettings::default();
-    let wanted = features::named_in(&DOCUMENTED.join(" "));
-    let artifacts = Artifacts::new(BuildFor::One(&wanted), &toolkit, &settings, &interrupt);
+    let wanted_features = features::mentioned_in(&DOCUMENTED_CRATES.join(" "));
+    let artifacts =
+        Artifacts::new(BuildFor::OneSubmission(&wanted_features), &toolkit, &settings, &interrupt);
     let index = Path::new(&args.name.replace('-', "_")).join("index.html");
-    let libraries = artifacts.both_sides().map_err(|stop| with_prebuilt_page(stop, &index))?;
-    let pages = rustdoc::pages(&toolkit, libraries, &interrupt)?;
+    let libraries = artifacts.both_sides().map_err(|stop| with_prebuilt_page_hint(stop, &index))?;
+    let pages = rustdoc::build_docs(&toolkit, libraries, &interrupt)?;
     let page = args.out.as_ref().unwrap_or(&pages).join(index);
     match &args.out {
-        Some(out) => copy(&pages, out).map_err(|error| unwritten(out, error))?,
-        None => open(&page),
+        Some(out) => copy_folder(&pages, out).map_err(|error| write_error(out, error))?,
+        None => open_in_browser(&page),
     }
     Screen::Stdout.command(&format!("{}\n", page.display()))?;
     Ok(PASSED)
 }
 
-/// If the machine cannot build the libraries, adds that the release archive has the page `index`.
-fn with_prebuilt_page(stop: Stop, index: &Path) -> Stop {
+/// Adds a hint to the error `stop` if the machine caused the build failure. The hint says that the
+/// release archive contains the prebuilt page `index`.
+fn with_prebuilt_page_hint(stop: Stop, index: &Path) -> Stop {
     if stop.code != MACHINE {
         return stop;
     }
@@ -53,23 +57,26 @@ fn with_prebuilt_page(stop: Stop, index: &Path) -> Stop {
     Stop { message, ..stop }.with_remedy(&remedy)
 }
 
-/// Shows `page` in `$BROWSER`, or else in the desktop's browser if a person is watching.
-fn open(page: &Path) {
-    let set = |name: &str| env::var_os(name).filter(|value| !value.is_empty());
-    if let Some(browser) = set("BROWSER") {
-        // It may need this terminal until it ends.
+/// Opens `page` with `$BROWSER`. If that variable is not set, uses the desktop's default browser,
+/// but only if stderr is a terminal and a display is available.
+fn open_in_browser(page: &Path) {
+    let non_empty_var = |name: &str| env::var_os(name).filter(|value| !value.is_empty());
+    if let Some(browser) = non_empty_var("BROWSER") {
+        // Wait until the browser exits, because a text browser needs this terminal.
         if let Err(error) = Command::new(&browser).arg(page).status() {
             terminal::warn(&format!("cannot start BROWSER={}: {error}", browser.display()));
         }
-    } else if terminal::is_watched() && (set("DISPLAY").or(set("WAYLAND_DISPLAY"))).is_some() {
-        // The path is printed in any case.
+    } else if terminal::is_watched()
+        && (non_empty_var("DISPLAY").or(non_empty_var("WAYLAND_DISPLAY"))).is_some()
+    {
+        // Ignore a failure to start `xdg-open`, because the caller prints the page's path anyway.
         let _ =
             Command::new("xdg-open").arg(page).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     }
 }
 
-/// Copies all that is in the folder `from` into `to`.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
+/// Copies the contents of the folder `from` recursively into the folder `to`.
+fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in Walk::new(from, Links::Followed) {
         let entry = entry?;

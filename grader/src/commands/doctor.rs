@@ -1,4 +1,4 @@
-//! `grader doctor`.
+//! Implements `grader doctor`, which checks that the machine has everything that grading needs.
 
 mod scope;
 
@@ -21,108 +21,120 @@ use crate::cli::{self, DoctorArgs};
 use crate::exit::{MACHINE, PASSED, Result, Stop};
 use crate::language;
 use crate::machine;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::jobs::Jobs;
-use crate::session::about;
+use crate::session::metadata;
 use crate::signals::Interrupt;
 use crate::terminal::Screen;
-use scope::{Need, Scope, Work};
+use scope::{CheckScope, Requirement, SubmissionKind};
 
-/// The state of one thing that grading uses.
-enum Finding {
-    /// It is there.
-    Fine(String),
-    /// It is missing, and grading goes on without it.
-    Lacking(String),
-    /// Without it, nothing can be graded.
+/// The result of checking one requirement, such as the compiler or the disk space. Each variant
+/// contains the message for the user.
+enum CheckOutcome {
+    /// The requirement is met.
+    Satisfied(String),
+    /// The requirement is not met, but grading works without it.
+    Degraded(String),
+    /// The requirement is not met, and nothing can be graded without it.
     Missing(String),
-    /// It was not tried, since that takes a long build which may not be needed.
+    /// The check was skipped, because it needs a long build that may be unnecessary.
     Skipped(String),
 }
 
-use Finding::{Fine, Lacking, Missing, Skipped};
+use CheckOutcome::{Degraded, Missing, Satisfied, Skipped};
 
-/// Looks at all that grading uses, and says how to get what is missing.
-pub(crate) fn doctor(args: &DoctorArgs, base: &Base) -> Result<u8> {
+/// Checks each requirement of grading, and prints how to fix the unmet requirements. Returns the
+/// exit code `MACHINE` if grading is impossible.
+pub(crate) fn diagnose_machine(args: &DoctorArgs, base: &BaseConfig) -> Result<u8> {
     let interrupt = Interrupt::listen()?;
     let mut code = PASSED;
-    // Each line is shown at once, since the trials take a while.
-    let mut show = |what: &str, finding: Finding| {
+    // Print each result immediately, because the trial builds take some time.
+    let mut show = |label: &str, outcome: CheckOutcome| {
         if interrupt.signal().is_some() {
             return Err(interrupt.stop());
         }
-        if matches!(finding, Missing(_)) {
+        if matches!(outcome, Missing(_)) {
             code = MACHINE;
         }
-        Screen::Stdout.print(&line(what, &finding))
+        Screen::Stdout.print(&format_outcome(label, &outcome))
     };
-    let jobs = Jobs::new(base.settings.jobs)?.simulated();
-    show("machine", limits(jobs))?;
-    show("command", command())?;
-    show("toolkit", toolkit(base))?;
-    let scope = Scope::new(&args.languages, &base.settings);
-    show("language", Fine(scope.words()))?;
-    let rust = scope.need(Work::Rust);
+    let jobs = Jobs::new(base.settings.jobs)?.max_parallel_simulated();
+    show("machine", check_resource_limits(jobs))?;
+    show("command", check_grader_binary())?;
+    show("toolkit", check_toolkit(base))?;
+    let scope = CheckScope::new(&args.languages, &base.settings);
+    show("language", Satisfied(scope.describe()))?;
+    let rust_need = scope.requirement_for(SubmissionKind::Rust);
     let is_packaged =
         build::with_builder(BuildFor::Submissions(&[]), base, &interrupt, |builder| {
             Ok(builder.artifacts.is_packaged())
         });
     let compiles_judge = !is_packaged.unwrap_or(false) && !scope.is_only_go_test();
-    if rust != Need::Unused || compiles_judge {
-        for (what, finding) in [("compiler", compiler(base)), ("linker", linker())] {
-            match finding {
-                Missing(why) if rust != Need::Required && !compiles_judge => {
-                    show(what, Lacking(format!("for labs in Rust: {why}")))?;
+    if rust_need != Requirement::Unused || compiles_judge {
+        for (label, outcome) in [("compiler", check_compiler(base)), ("linker", check_linker())] {
+            match outcome {
+                Missing(reason) if rust_need != Requirement::Required && !compiles_judge => {
+                    show(label, Degraded(format!("for labs in Rust: {reason}")))?;
                 }
-                finding => show(what, finding)?,
+                outcome => show(label, outcome)?,
             }
         }
     }
-    if rust != Need::Unused {
-        show("style", style_tools(base))?;
+    if rust_need != Requirement::Unused {
+        show("style", check_style_tools(base))?;
     }
-    show("disk", disk(base))?;
-    show("sandbox", sandbox(base))?;
-    if scope.need(Work::GoTest) != Need::Unused {
-        show("network", network(base))?;
+    show("disk", check_disk(base))?;
+    show("sandbox", check_sandbox(base))?;
+    if scope.requirement_for(SubmissionKind::GoTest) != Requirement::Unused {
+        show("network", check_network(base))?;
     }
-    show("clock", clock())?;
-    show("history", history(base))?;
-    let servers = language::all().iter().map(|it| (it.name, Work::Servers(it.name)));
-    for (name, work) in [("rust", Work::Rust)].into_iter().chain(servers) {
-        let need = scope.need(work);
-        if need == Need::Unused {
+    show("clock", check_determinism())?;
+    show("history", check_history(base))?;
+    let servers = language::all()
+        .iter()
+        .map(|language| (language.name, SubmissionKind::Servers(language.name)));
+    for (name, kind) in [("rust", SubmissionKind::Rust)].into_iter().chain(servers) {
+        let need = scope.requirement_for(kind);
+        if need == Requirement::Unused {
             continue;
         }
-        let wanted = if work == Work::Rust { [].into() } else { features::of_raft_servers() };
-        let tried = build::with_builder(BuildFor::One(&wanted), base, &interrupt, |builder| {
-            try_work(work, need, &scope, builder)
-        });
-        if let Some(finding) = tried.unwrap_or_else(|stop| Some(Missing(stop.message))) {
-            show(name, finding)?;
+        let wanted_features =
+            if kind == SubmissionKind::Rust { [].into() } else { features::for_raft_servers() };
+        let trial_result = build::with_builder(
+            BuildFor::OneSubmission(&wanted_features),
+            base,
+            &interrupt,
+            |builder| run_trial(kind, need, &scope, builder),
+        );
+        if let Some(outcome) = trial_result.unwrap_or_else(|stop| Some(Missing(stop.message))) {
+            show(name, outcome)?;
         }
     }
-    let need = scope.need(Work::GoTest);
-    if need != Need::Unused {
-        show("go test", go_lab(base, jobs, need == Need::Required, &interrupt))?;
+    let need = scope.requirement_for(SubmissionKind::GoTest);
+    if need != Requirement::Unused {
+        show("go test", check_go_lab(base, jobs, need == Requirement::Required, &interrupt))?;
     }
     Ok(code)
 }
 
-/// Tries a package in Rust or servers, unless that needs a first build of the toolkit for nothing.
-/// `None` if it is of no interest.
-fn try_work(
-    work: Work,
-    need: Need,
-    scope: &Scope,
+/// Builds and runs a known-good submission of the given `kind` (a Rust package or JSON-lines
+/// servers). An optional trial is skipped if it would need the slow first build of the toolkit.
+///
+/// Returns `None` if this kind of submission is irrelevant on this machine.
+fn run_trial(
+    kind: SubmissionKind,
+    need: Requirement,
+    scope: &CheckScope,
     builder: &RustBuilder<'_>,
-) -> Result<Option<Finding>> {
+) -> Result<Option<CheckOutcome>> {
     let artifacts = builder.artifacts;
-    let language = language::all().iter().find(|it| work == Work::Servers(it.name));
-    let is_required = need == Need::Required;
+    let language =
+        language::all().iter().find(|language| kind == SubmissionKind::Servers(language.name));
+    let is_required = need == Requirement::Required;
     let has_judge = language.is_some() && artifacts.is_packaged();
     if !is_required && !has_judge {
-        // Whoever has no compiler, and needs none for the judge, works in another language.
+        // If the judge is prebuilt and there is no Rust compiler, assume that the user works in
+        // another language.
         let has_no_rust = artifacts.is_packaged() && compiler::find(builder.toolkit).is_err();
         if has_no_rust || scope.is_only_go_test() {
             return Ok(None);
@@ -139,174 +151,194 @@ fn try_work(
         }
     }
     Ok(Some(if let Some(language) = language {
-        tried(trial::servers(language, builder), is_required)
+        trial_outcome(trial::check_language(language, builder), is_required)
     } else {
         artifacts.node_side()?;
-        tried(trial::rust(builder), true)
+        trial_outcome(trial::check_rust(builder), true)
     }))
 }
 
-fn line(what: &str, finding: &Finding) -> String {
-    let (color, mark, text) = match finding {
-        Fine(text) => (AnsiColor::Green, "ok", text),
-        Lacking(text) => (AnsiColor::Yellow, "lacking", text),
+fn format_outcome(label: &str, outcome: &CheckOutcome) -> String {
+    let (color, mark, text) = match outcome {
+        Satisfied(text) => (AnsiColor::Green, "ok", text),
+        Degraded(text) => (AnsiColor::Yellow, "lacking", text),
         Missing(text) => (AnsiColor::Red, "missing", text),
         Skipped(text) => (AnsiColor::Yellow, "skipped", text),
     };
     let style = Style::new().fg_color(Some(color.into()));
     let mut line = String::new();
     // Writing to a string cannot fail.
-    let _ = writeln!(line, "{style}{mark:7}{style:#}  {what:8}  {text}");
+    let _ = writeln!(line, "{style}{mark:7}{style:#}  {label:8}  {text}");
     line
 }
 
-/// The result of a step, or its error.
-fn found(result: Result<String>) -> Finding {
-    result.map_or_else(|Stop { message, .. }| Missing(message), Fine)
+/// Converts the result of a mandatory check to a `CheckOutcome`. An error becomes `Missing`.
+fn required_outcome(result: Result<String>) -> CheckOutcome {
+    result.map_or_else(|Stop { message, .. }| Missing(message), Satisfied)
 }
 
-fn limits(jobs: usize) -> Finding {
+fn check_resource_limits(jobs: usize) -> CheckOutcome {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let checked = machine::check().and_then(|()| machine::check_jobs(jobs));
-    found(checked.map(|()| format!("{cores} processor cores, and no limit that is too low")))
+    let result = machine::check().and_then(|()| machine::check_jobs(jobs));
+    required_outcome(
+        result.map(|()| format!("{cores} processor cores, and no limit that is too low")),
+    )
 }
 
-fn command() -> Finding {
+fn check_grader_binary() -> CheckOutcome {
     if cli::is_optimized() {
-        return Fine(format!("grader {}, optimized", cli::version()));
+        return Satisfied(format!("grader {}, optimized", cli::version()));
     }
-    Lacking(format!(
+    Degraded(format!(
         "grader {} is not optimized, which slows down classes and labs in Go; use the release \
          archive, or build it in a clone with `--release` or `cargo install`",
         cli::version()
     ))
 }
 
-fn toolkit(base: &Base) -> Finding {
-    found(base.toolkit().map(|toolkit| toolkit.root().display().to_string()))
+fn check_toolkit(base: &BaseConfig) -> CheckOutcome {
+    required_outcome(base.toolkit().map(|toolkit| toolkit.root().display().to_string()))
 }
 
-fn compiler(base: &Base) -> Finding {
-    found(base.toolkit().and_then(|toolkit| {
+fn check_compiler(base: &BaseConfig) -> CheckOutcome {
+    required_outcome(base.toolkit().and_then(|toolkit| {
         let compiler = compiler::find(&toolkit)?;
-        let advice = packaged::crates::advice(&compiler).map(|advice| format!("; {advice}"));
+        let advice =
+            packaged::crates::compiler_switch_hint(&compiler).map(|advice| format!("; {advice}"));
         Ok(compiler.version()? + &advice.unwrap_or_default())
     }))
 }
 
-fn linker() -> Finding {
-    found(version(Command::new("cc")).map_err(|why| machine::fault("linker `cc` not found", why)))
+fn check_linker() -> CheckOutcome {
+    required_outcome(
+        read_version(Command::new("cc"))
+            .map_err(|reason| machine::fault("linker `cc` not found", reason)),
+    )
 }
 
-/// The tools that the suite `style` asks about a submission's sources.
-fn style_tools(base: &Base) -> Finding {
+/// Checks that rustfmt and clippy are installed. The `style` suite runs these tools on a
+/// submission's sources.
+fn check_style_tools(base: &BaseConfig) -> CheckOutcome {
     let Ok(compiler) = base.toolkit().and_then(|toolkit| compiler::find(&toolkit)) else {
-        return Lacking("no compiler, so neither rustfmt nor clippy".to_owned());
+        return Degraded("no compiler, so neither rustfmt nor clippy".to_owned());
     };
     let tools = ["rustfmt", "clippy-driver"];
-    let lacking = tools.iter().find(|tool| version(Command::new(compiler.tool(tool))).is_err());
-    match lacking {
-        None => Fine("rustfmt and clippy".to_owned()),
-        Some(tool) => Lacking(format!(
+    let missing_tool =
+        tools.iter().find(|tool| read_version(Command::new(compiler.tool(tool))).is_err());
+    match missing_tool {
+        None => Satisfied("rustfmt and clippy".to_owned()),
+        Some(tool) => Degraded(format!(
             "no {tool}, which the suite `style` needs: `rustup component add rustfmt clippy`"
         )),
     }
 }
 
-/// The result of a trial. A failure is fatal if the course needs the language.
-fn tried(trial: Result<()>, is_needed: bool) -> Finding {
+/// Converts the result of a trial with a known-good submission to a `CheckOutcome`. A failure is
+/// fatal only if `is_needed` is true, which means that the course uses the language.
+fn trial_outcome(trial: Result<()>, is_needed: bool) -> CheckOutcome {
     match trial {
-        Ok(()) => Fine("a known-good submission builds and runs".to_owned()),
+        Ok(()) => Satisfied("a known-good submission builds and runs".to_owned()),
         Err(stop) if is_needed => Missing(stop.message),
-        Err(stop) => Lacking(stop.message),
+        Err(stop) => Degraded(stop.message),
     }
 }
 
-/// The toolchain for labs in Go, and a trial of it.
-fn go_lab(base: &Base, jobs: usize, is_needed: bool, interrupt: &Interrupt) -> Finding {
+/// Checks the toolchain for Go labs by building and running a known-good submission.
+fn check_go_lab(
+    base: &BaseConfig,
+    jobs: usize,
+    is_needed: bool,
+    interrupt: &Interrupt,
+) -> CheckOutcome {
     let clock = base.settings.clock.unwrap_or(Clock::Sim);
-    let trial = base.go(false, interrupt, true).and_then(|go| go.trial_with(clock, jobs));
-    match (tried(trial, is_needed), toolchain::found(&base.settings.go)) {
-        (Fine(works), Ok(toolchain)) => Fine(format!("{works}, with {toolchain}")),
-        (finding, _) => finding,
+    let trial = base.go_builder(false, interrupt, true).and_then(|go| go.trial_with(clock, jobs));
+    match (trial_outcome(trial, is_needed), toolchain::found(&base.settings.go)) {
+        (Satisfied(message), Ok(toolchain)) => Satisfied(format!("{message}, with {toolchain}")),
+        (outcome, _) => outcome,
     }
 }
 
-/// The first line of what a program says of its version.
-fn version(mut program: Command) -> anyhow::Result<String> {
-    let answer = program.arg("--version").output()?;
-    ensure!(answer.status.success(), "it ended with {}", answer.status);
-    let said = String::from_utf8_lossy(&answer.stdout);
-    Ok(harmless::line(said.lines().next().unwrap_or_default()))
+/// Runs `program --version`, and returns the first line of its output.
+fn read_version(mut program: Command) -> anyhow::Result<String> {
+    let output = program.arg("--version").output()?;
+    ensure!(output.status.success(), "it ended with {}", output.status);
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    Ok(harmless::line(stdout.lines().next().unwrap_or_default()))
 }
 
-/// Bytes that libraries, programs and logs of a course take.
-const ROOM: u64 = 4 << 30;
+/// Recommended free disk space, in bytes, for the libraries, programs and logs of a course.
+const RECOMMENDED_FREE_BYTES: u64 = 4 << 30;
 
-fn disk(base: &Base) -> Finding {
-    let target = base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target());
-    let folder = existing(&target);
+fn check_disk(base: &BaseConfig) -> CheckOutcome {
+    let target =
+        base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
+    let folder = nearest_existing_folder(&target);
     if let Err(error) = access(folder, Access::WRITE_OK) {
-        let what = format!("cannot build anything in {}", target.display());
-        return Missing(machine::fault(what, error).message);
+        let context = format!("cannot build anything in {}", target.display());
+        return Missing(machine::fault(context, error).message);
     }
-    let Ok(found) = statvfs(folder) else {
-        return Lacking(format!("nothing is known about {}", folder.display()));
+    let Ok(stats) = statvfs(folder) else {
+        return Degraded(format!("nothing is known about {}", folder.display()));
     };
-    let free = found.f_bavail.saturating_mul(found.f_frsize);
-    let said = format!("{} GiB free for what is built, in {}", free >> 30, target.display());
-    if free < ROOM { Lacking(format!("{said}; a course needs some 4 GiB")) } else { Fine(said) }
+    let free = stats.f_bavail.saturating_mul(stats.f_frsize);
+    let text = format!("{} GiB free for what is built, in {}", free >> 30, target.display());
+    if free < RECOMMENDED_FREE_BYTES {
+        Degraded(format!("{text}; a course needs some 4 GiB"))
+    } else {
+        Satisfied(text)
+    }
 }
 
-/// `folder`, or where it will be when it is made.
-fn existing(folder: &Path) -> &Path {
+/// Returns `folder` if it exists, and otherwise its nearest existing ancestor.
+fn nearest_existing_folder(folder: &Path) -> &Path {
     folder.ancestors().find(|folder| folder.exists()).unwrap_or(folder)
 }
 
-fn sandbox(base: &Base) -> Finding {
-    // As before each grading; whether it worked is among the protections.
+fn check_sandbox(base: &BaseConfig) -> CheckOutcome {
+    // Adopt orphaned processes, as a grading session does. The error is ignored here, because the
+    // list of sandbox protections shows whether adoption works.
     let _ = children::adopt_orphans();
-    let sandbox = about::sandbox(&base.sandbox, false);
+    let sandbox = metadata::sandbox_info(&base.sandbox, false);
     if sandbox.is_whole() {
-        return Fine(sandbox.words());
+        return Satisfied(sandbox.words());
     }
-    Lacking(format!("{}; docs/trust.md says what each needs", sandbox.words()))
+    Degraded(format!("{}; docs/trust.md says what each needs", sandbox.words()))
 }
 
-fn network(base: &Base) -> Finding {
-    let Err(why) = base.sandbox.own_network() else {
-        return Fine("each run of a lab in Go can have a network of its own".to_owned());
+fn check_network(base: &BaseConfig) -> CheckOutcome {
+    let Err(reason) = base.sandbox.own_network() else {
+        return Satisfied("each run of a lab in Go can have a network of its own".to_owned());
     };
-    let then = match base.sandbox.mode() {
+    let consequence = match base.sandbox.mode() {
         Mode::Require => "are refused",
         Mode::Auto | Mode::Off => "get the machine's network, one run at a time",
     };
-    Lacking(format!("{why}; labs in Go that use TCP or UDP {then}"))
+    Degraded(format!("{reason}; labs in Go that use TCP or UDP {consequence}"))
 }
 
-fn clock() -> Finding {
+fn check_determinism() -> CheckOutcome {
     match runner::addresses::fix() {
-        Ok(()) => Fine("a run on the simulated clock repeats exactly".to_owned()),
-        Err(why) => Lacking(format!(
-            "{why}; a replay may differ where a hash depends on addresses (in Docker, add \
+        Ok(()) => Satisfied("a run on the simulated clock repeats exactly".to_owned()),
+        Err(reason) => Degraded(format!(
+            "{reason}; a replay may differ where a hash depends on addresses (in Docker, add \
                  --security-opt seccomp=unconfined)"
         )),
     }
 }
 
-fn history(base: &Base) -> Finding {
+fn check_history(base: &BaseConfig) -> CheckOutcome {
     match base.history() {
         Ok(store) => {
             let (sessions, folder) = (store.entries().len(), store.folder());
-            let said = format!("{} in {}", plural(sessions as u64, "session"), folder.display());
-            match access(existing(folder), Access::WRITE_OK) {
-                Ok(()) => Fine(said),
-                Err(error) => Lacking(format!(
-                    "{said}, and no more can be kept: {error}; name another folder with \
+            let text = format!("{} in {}", plural(sessions as u64, "session"), folder.display());
+            match access(nearest_existing_folder(folder), Access::WRITE_OK) {
+                Ok(()) => Satisfied(text),
+                Err(error) => Degraded(format!(
+                    "{text}, and no more can be kept: {error}; name another folder with \
                      GRADER_HISTORY"
                 )),
             }
         }
-        Err(stop) => Lacking(stop.message),
+        Err(stop) => Degraded(stop.message),
     }
 }

@@ -1,4 +1,5 @@
-//! `grader explore`.
+//! Implements `grader explore`, which searches for violations by running randomly generated fault
+//! scenarios.
 
 use std::sync::Arc;
 
@@ -16,70 +17,77 @@ use crate::build::{self, Harness, go, lock_rules};
 use crate::cli::ExploreArgs;
 use crate::cli::values::Seed;
 use crate::exit::{self, NO_TESTS, PASSED, Result, Stop};
-use crate::explore::account::{About, account, add_shrunk, replay, told};
-use crate::explore::drawn::ExploreWorkers;
 use crate::explore::exploration::explore_runs;
-use crate::explore::plan::{ExplorePlan, Search};
+use crate::explore::plan::{ExplorePlan, SearchConfig};
 use crate::explore::progress;
+use crate::explore::reporting::{
+    ReportMetadata, add_shrink_result, build_report, parse_failed_run, replay_command,
+};
+use crate::explore::runs::ExploreWorkers;
 use crate::explore::shards::{self, OtherShards};
 use crate::explore::shrink::shrink;
 use crate::intake;
 use crate::lab::{Lab, Labs};
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::select::Selection;
-use crate::session::about;
-use crate::session::replay_line::Origin;
+use crate::session::metadata;
+use crate::session::replay_line::RunOrigin;
 use crate::signals::Interrupt;
 use crate::terminal::{self, Progress, Screen};
 
-/// Builds the submission for the runs of `plan`.
-fn harness(plan: &ExplorePlan, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
+/// Builds the submission and its harness for the exploration that `plan` describes.
+fn build_harness(plan: &ExplorePlan, base: &BaseConfig, interrupt: &Interrupt) -> Result<Harness> {
     let (needs, lab) = (build::Needs::all(plan.isolation), plan.search.lab);
-    if plan.source.go().is_some() {
-        let needs = build::Needs { suites: &go::exploring, ..needs };
+    if plan.source.go_package().is_some() {
+        let needs = build::Needs { suites: &go::exploration_suite_ids, ..needs };
         let harness = build::harness_for(&plan.source, needs, base, interrupt)?;
-        for note in &go::player(&harness, None)?.notes {
+        for note in &go::scenario_player(&harness, None)?.notes {
             terminal::tell(&format!("note: {note}\n"));
         }
         return Ok(harness);
     }
-    let selection = Selection::of(lab.name);
+    let selection = Selection::from_name(lab.name);
     let mut harness =
-        build::harness_with(&plan.source, needs, &selection, base, interrupt, |all| {
-            all.suites.iter().any(|suite| lab.has(suite))
+        build::minimal_harness(&plan.source, needs, &selection, base, interrupt, |catalogue| {
+            catalogue.suites.iter().any(|suite| lab.has_suite(suite))
         })?;
-    build::exploration::check(lab, &harness.catalogue)?;
+    build::exploration::check_explorable(lab, &harness.catalogue)?;
     if (plan.isolation, harness.isolation) == (Isolation::Auto, Some(Isolation::Full)) {
         terminal::tell("note: --isolation none explores faster, after one build of the suites\n");
     }
-    if plan.is_own {
+    if plan.is_own_code {
         harness.program.fork_servers = ForkServers::for_own_code();
     }
-    // An exploration has no tests, and so no first runs.
+    // `--isolation auto` isolates the first run of each test. An exploration has no tests, so none
+    // of its runs is treated as a first run.
     let isolation = harness.isolation.map(|isolation| isolation.of_run(false, Clock::Sim));
     Ok(Harness { isolation, ..harness })
 }
 
-/// Builds, explores, joins that with what others found, shrinks, reports.
-pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
-    let mut plan = ExplorePlan::new(args, base, |named| intake::source(named, base))?;
-    let others = OtherShards::read(&mut plan)?;
+/// Runs `grader explore` and returns the exit code.
+///
+/// Builds the submission, explores it, and merges the results with the results of other shards.
+/// Then shrinks the violations and writes the report.
+pub(crate) fn run_exploration(args: ExploreArgs, base: &BaseConfig) -> Result<u8> {
+    let mut plan =
+        ExplorePlan::new(args, base, |submission| intake::resolve_source(submission, base))?;
+    let other_shards = OtherShards::read(&mut plan)?;
     let json = plan.json.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let screen = Screen::beside(json.as_ref());
     let interrupt = Interrupt::listen()?;
-    let harness = harness(&plan, base, &interrupt)?;
+    let harness = build_harness(&plan, base, &interrupt)?;
     if plan.no_run {
         return Ok(PASSED);
     }
-    if let Err(why) = runner::addresses::fix() {
-        terminal::warn(&format!("{why}; a run may differ where a hash depends on addresses"));
+    if let Err(reason) = runner::addresses::fix() {
+        terminal::warn(&format!("{reason}; a run may differ where a hash depends on addresses"));
     }
     let contracts = plan.search.lab.contracts.iter().map(String::as_str);
     if let Some(warning) = lock_rules::warning(&harness, contracts) {
         terminal::warn(&warning);
     }
 
-    let shares = Shares::new(plan.jobs.shares());
+    let shares = Shares::new(plan.jobs.total_shares());
     let holder = shares.join();
     let workers = ExploreWorkers::new(&harness, plan.jobs, &holder);
     if let Some(test) = &plan.test {
@@ -87,48 +95,52 @@ pub(crate) fn explore(args: ExploreArgs, base: &Base) -> Result<u8> {
         plan.search.options.servers = vec![scenario.servers];
         plan.search.scenario = Some(Arc::new(scenario));
     }
-    let origin = Origin::new(&plan.source, &harness, base);
+    let origin = RunOrigin::new(&plan.source, &harness, base);
     let explorer = Explorer { plan: &plan, base, harness: &harness, workers, origin, interrupt };
-    let (missing, terms) = (others.missing(&plan), plan.terms(&harness));
-    let mut parts = others.on(&terms)?;
-    for shard in missing {
+    let (missing_shards, terms) = (other_shards.missing(&plan), plan.terms(&harness));
+    let mut parts = other_shards.into_validated_reports(&terms)?;
+    for shard in missing_shards {
         if explorer.interrupt.signal().is_none() {
-            let search = Search { shard, ..plan.search.clone() };
-            screen.print(&heading(&plan, &search, &harness))?;
+            let search = SearchConfig { shard, ..plan.search.clone() };
+            screen.print(&format_heading(&plan, &search, &harness))?;
             parts.push(explorer.explore(&search, &terms)?);
         }
     }
-    let found = explorer.conclude(shards::join(parts));
+    let report = explorer.finalize_report(shards::merge_reports(parts));
 
-    let shown = screen.print(&format!("\n{}", screen.render_exploration(&found)));
+    let print_result = screen.print(&format!("\n{}", screen.render_exploration(&report)));
     if let Some(json) = json {
-        exit::unless_closed(json.write(exploration::json(&found).as_bytes()))?;
+        exit::unless_closed(json.write(exploration::json(&report).as_bytes()))?;
     }
-    shown?;
-    if found.outcome == Conclusion::NothingFound && !plan.is_part {
-        explorer.left_out().iter().try_for_each(|what| screen.print(&format!("note: {what}\n")))?;
+    print_result?;
+    if report.outcome == Conclusion::NothingFound && !plan.is_shard {
+        explorer
+            .unexplored_hint()
+            .iter()
+            .try_for_each(|hint| screen.print(&format!("note: {hint}\n")))?;
     }
-    // Whoever joins the parts judges them.
-    let code = if plan.is_part { PASSED } else { code(&found) };
+    // A shard exits with 0, because the command that merges the shards decides the verdict.
+    let code = if plan.is_shard { PASSED } else { exit_code(&report) };
     Ok(explorer.interrupt.signal().map_or(code, exit::interrupted))
 }
 
-/// Repeats the run of `test` that has the seed of `search`, and returns the scenario that it fails
-/// in. Alone, that scenario has another schedule, so a search must make it fail again.
+/// Reruns `test` with the seed of `search`, and returns the scenario in which the test fails.
+///
+/// The scenario gets a different schedule when it runs outside of the test, so the caller must
+/// search for a run that fails again.
 fn failing_scenario(
     test: &str,
-    search: &Search,
+    search: &SearchConfig,
     harness: &Harness,
     workers: &ExploreWorkers<'_>,
     interrupt: &Interrupt,
 ) -> Result<Scenario> {
-    if !harness.catalogue.suites.iter().flat_map(|suite| &suite.tests).any(|known| known.id == test)
-    {
+    if !harness.catalogue.suites.iter().flat_map(|suite| &suite.tests).any(|info| info.id == test) {
         let message = format!("no test `{}`; `grader list` shows all tests", test.escape_debug());
         return Err(Stop::new(NO_TESTS, message));
     }
     let result = workers
-        .make_test(test, search.seed, search.policy.unwrap_or_default(), interrupt.cancel())
+        .run_test(test, search.seed, search.policy.unwrap_or_default(), interrupt.cancel())
         .map_err(|error| Stop::new(exit::SETUP, format!("cannot draw a nonce: {error}")))?;
     if interrupt.signal().is_some() {
         return Err(interrupt.stop());
@@ -147,113 +159,119 @@ fn failing_scenario(
     })
 }
 
-/// All that exploring takes.
+/// The plan, harness and workers that an exploration needs.
 struct Explorer<'a> {
     plan: &'a ExplorePlan,
-    base: &'a Base,
+    base: &'a BaseConfig,
     harness: &'a Harness,
     workers: ExploreWorkers<'a>,
-    origin: Origin,
+    origin: RunOrigin,
     interrupt: Interrupt,
 }
 
 impl Explorer<'_> {
-    /// Makes the runs that `search` says.
-    fn explore(&self, search: &Search, terms: &Terms) -> Result<Exploration> {
+    /// Performs the exploration runs that `search` specifies, and returns their report.
+    fn explore(&self, search: &SearchConfig, terms: &Terms) -> Result<Exploration> {
         let started = Timestamp::now();
         let progress = progress::start(search, self.base.progress);
         let cancel = self.interrupt.cancel();
         let findings = explore_runs(search, &self.workers, cancel, &progress);
-        if let Some(message) = findings.unwritten() {
+        if let Some(message) = findings.unimplemented_reason() {
             return Err(Stop::new(NO_TESTS, message));
         }
-        let about = About {
-            submission: about::submission(&self.plan.source, self.harness, self.base),
+        let about = ReportMetadata {
+            submission: metadata::submission_info(&self.plan.source, self.harness, self.base),
             origin: &self.origin,
             terms: terms.clone(),
-            sandbox: about::confinement(self.harness, Clock::Sim),
+            sandbox: metadata::harness_sandbox_info(self.harness, Clock::Sim),
             started,
             interrupted: self.interrupt.signal().is_some(),
         };
-        Ok(account(search, about, findings))
+        Ok(build_report(search, about, findings))
     }
 
-    /// What could be explored and was not, unless the flags have left it out.
-    fn left_out(&self) -> Option<String> {
-        let Search { lab, options, .. } = &self.plan.search;
+    /// Returns a hint about optional faults or another lab that could also be explored. There is no
+    /// hint about a choice that the user made explicitly on the command line.
+    fn unexplored_hint(&self) -> Option<String> {
+        let SearchConfig { lab, options, .. } = &self.plan.search;
         if options.faults.is_empty() && !self.plan.has_faults && lab.folder.is_some() {
             return Some(
                 "`--faults all` also draws held and duplicate messages, pauses and more".into(),
             );
         }
-        let builds_on_it = |other: &&Lab| other.starter.builds_on.as_deref() == Some(lab.name);
-        let mut others = Labs::explorable().filter(builds_on_it).filter(|_| !self.plan.has_lab);
-        let other = others.find(|other| self.workers.implements(&other.contracts[0]))?.name;
+        let builds_on_lab = |other: &&Lab| other.starter.builds_on.as_deref() == Some(lab.name);
+        let mut other_labs =
+            Labs::explorable().filter(builds_on_lab).filter(|_| !self.plan.has_lab);
+        let other = other_labs.find(|other| self.workers.implements(&other.contracts[0]))?.name;
         Some(format!("this explored {}; `grader explore {other}` explores {other}", lab.name))
     }
 
-    /// Makes violations smaller. Those of a shard stay as they are: others may have the same.
-    fn conclude(&self, mut found: Exploration) -> Exploration {
+    /// Shrinks the violations in `report`, and returns the final report. A shard does not shrink
+    /// its violations, because other shards may have found the same violations.
+    fn finalize_report(&self, mut report: Exploration) -> Exploration {
         if !self.plan.search.keep_going {
-            // The others were under way by chance; the first is the same whatever runs beside it.
-            found.violations.truncate(1);
+            // Keep only the first violation, which is the same for any number of parallel jobs.
+            // Later violations come from runs that happened to be in progress.
+            report.violations.truncate(1);
         }
-        if !self.plan.is_part {
-            found.part = None;
+        if !self.plan.is_shard {
+            report.part = None;
             let progress = progress::start(&self.plan.search, self.base.progress);
-            for violation in &mut found.violations {
-                self.shrink(violation, &progress);
+            for violation in &mut report.violations {
+                self.shrink_violation(violation, &progress);
             }
         }
-        found.interrupted |= self.interrupt.signal().is_some();
-        found
+        report.interrupted |= self.interrupt.signal().is_some();
+        report
     }
 
-    /// Makes a violation smaller, if that is wanted.
-    fn shrink(&self, violation: &mut Violation, progress: &Progress) {
-        let ended = told(&violation.found).expect("a scenario was written as it is read");
-        // It may have been found on another machine.
-        violation.found.replay = replay(&self.origin, &ended);
+    /// Updates the replay command of `violation`, and shrinks its scenario if shrinking is enabled.
+    fn shrink_violation(&self, violation: &mut Violation, progress: &Progress) {
+        let failed_run =
+            parse_failed_run(&violation.found).expect("a scenario was written as it is read");
+        // Regenerate the replay command, because the violation may have been found on another
+        // machine.
+        violation.found.replay = replay_command(&self.origin, &failed_run);
         if let Some(effort) = self.plan.shrink.filter(|_| self.interrupt.signal().is_none()) {
             let cancel = self.interrupt.cancel();
-            let shrunk = shrink(&self.workers, &ended, effort, cancel, progress);
-            add_shrunk(&self.origin, violation, shrunk);
+            let shrunk = shrink(&self.workers, &failed_run, effort, cancel, progress);
+            add_shrink_result(&self.origin, violation, shrunk);
         }
     }
 }
 
-/// The line that says what is about to be explored. It names the seed, so that the seed is known
-/// whatever happens.
-fn heading(plan: &ExplorePlan, search: &Search, harness: &Harness) -> String {
+/// Returns the line that is printed before the exploration starts. The line includes the seed, so
+/// that the user knows the seed even if the exploration does not finish.
+fn format_heading(plan: &ExplorePlan, search: &SearchConfig, harness: &Harness) -> String {
     let servers: Vec<String> = search.options.servers.iter().map(ToString::to_string).collect();
     let policy = match search.policy {
-        _ if plan.source.go().is_some() => String::new(),
+        _ if plan.source.go_package().is_some() => String::new(),
         Some(policy) => format!(", {policy}"),
         None => ", mixed policies".to_owned(),
     };
-    let runs = search.own_runs().map(|runs| plural(runs, "run"));
-    let time = search.time.map(|time| humantime::format_duration(time).to_string());
+    let runs = search.max_shard_runs().map(|runs| plural(runs, "run"));
+    let time = search.max_time.map(|time| humantime::format_duration(time).to_string());
     let shard = match search.shard {
         Shard::ALL => String::new(),
         shard => format!(", shard {shard}"),
     };
     let lab = if plan.has_lab { format!("{} ", search.lab.name) } else { String::new() };
     let lab = plan.test.as_ref().map_or(lab, |test| format!("the failing scenario of {test} "));
-    let much: Vec<String> = [runs, time].into_iter().flatten().collect();
+    let limits: Vec<String> = [runs, time].into_iter().flatten().collect();
     format!(
         "{}: exploring {lab}for {}, {} at a time, {} server{}{policy}, seed {}{shard}\n",
         harness.catalogue.submission,
-        much.join(" or "),
-        plan.jobs.simulated(),
+        limits.join(" or "),
+        plan.jobs.max_parallel_simulated(),
         servers.join(", "),
         if search.options.servers == [1] { "" } else { "s" },
         Seed(search.seed),
     )
 }
 
-/// The exit code that a finding deserves.
-fn code(found: &Exploration) -> u8 {
-    match found.outcome {
+/// Returns the exit code for the outcome of an exploration.
+fn exit_code(report: &Exploration) -> u8 {
+    match report.outcome {
         Conclusion::Violation => exit::TESTS_FAILED,
         Conclusion::Undetermined => exit::UNDETERMINED,
         Conclusion::NothingFound => PASSED,

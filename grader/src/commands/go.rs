@@ -1,4 +1,4 @@
-//! The commands under `grader go`.
+//! Implements `grader go install` and `grader go gradescope`.
 
 use std::path::Path;
 
@@ -9,30 +9,33 @@ use go_labs::plan::course::Course;
 use reports::units;
 
 use crate::build::go::GoCourse;
-use crate::cli::{Ci, GradescopeArgs};
+use crate::cli::{CiService, GradescopeArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::write_if_changed;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::proof;
 use crate::scaffold::draft::File;
 use crate::scaffold::installer::Installer;
-use crate::scaffold::project::{Kind, Project};
+use crate::scaffold::project::{Project, ProjectKind};
 use crate::scaffold::{self, ci};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Screen};
 use crate::workers::environment::{Builder, Environment};
 
-/// Installs Go. Standard output has nothing but its folder, for scripts.
-pub(crate) fn install(version: &str) -> Result<u8> {
-    let place = install::install_version(version, &Interrupt::listen()?)?;
+/// Installs the given version of Go. Prints only the installation folder to standard output, so
+/// that scripts can read it.
+pub(crate) fn install_go(version: &str) -> Result<u8> {
+    let folder = install::install_version(version, &Interrupt::listen()?)?;
     terminal::tell("`grader` uses this Go unless PATH has one that fits, or one is named:\n");
-    Screen::Stdout.print(&format!("{}\n", place.display()))?;
+    Screen::Stdout.print(&format!("{}\n", folder.display()))?;
     Ok(PASSED)
 }
 
-/// Makes the autograder of a course. What is wrong with its files or settings shows now, and not at
-/// the first student's.
-pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
+/// Writes the Gradescope autograder of a Go course as a zip file.
+///
+/// The course's files and settings are validated first, so that a mistake appears before any
+/// student submits.
+pub(crate) fn write_gradescope_zip(args: &GradescopeArgs, base: &BaseConfig) -> Result<u8> {
     let settings = &base.settings;
     let Some(tests) = args.tests.as_deref().or(settings.go.tests.as_deref()) else {
         return Err(Stop::usage(
@@ -40,24 +43,28 @@ pub(crate) fn gradescope(args: &GradescopeArgs, base: &Base) -> Result<u8> {
              `tests` in [go] of grader.toml",
         ));
     };
-    let (graded_by, graded) = checked(tests, base)?;
+    let (grading_files, labs) = validate_go_course(tests, base)?;
     super::setup::note_on_exploration(base).into_iter().for_each(terminal::warn);
-    let project = Project { name: String::new(), kind: Kind::GoCourse };
-    let files = ci::of_service(Ci::Gradescope, &Installer::new(&project, settings)?, &graded_by)?;
+    let project = Project { name: String::new(), kind: ProjectKind::GoCourse };
+    let files = ci::service_files(
+        CiService::Gradescope,
+        &Installer::new(&project, settings)?,
+        &grading_files,
+    )?;
     let (zip, out) = (&files[0].contents, args.out.display());
-    let failed = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
-    write_if_changed(&args.out, zip).map_err(failed)?;
+    let write_error = |error| Stop::new(WRITE_FAILED, format!("cannot write {out}: {error}"));
+    write_if_changed(&args.out, zip).map_err(write_error)?;
     Screen::Stdout.print(&format!(
-        "wrote {out} ({}), which grades {graded}\n\nOn Gradescope, upload it under Configure \
+        "wrote {out} ({}), which grades {labs}\n\nOn Gradescope, upload it under Configure \
          Autograder, with Ubuntu 22.04 or later as the base image.\n",
         units::bytes(zip.len() as u64),
     ))?;
     Ok(PASSED)
 }
 
-/// Proves the course whose files are in `tests`. Returns the files by which an autograder grades
-/// it, and in words what it grades.
-pub(super) fn checked(tests: &Path, base: &Base) -> Result<(Vec<File>, String)> {
+/// Validates the Go course whose test files are in the folder `tests`. Returns the files that an
+/// autograder needs for grading, and a description of the graded labs for the user.
+pub(super) fn validate_go_course(tests: &Path, base: &BaseConfig) -> Result<(Vec<File>, String)> {
     let settings = &base.settings;
     for (key, is_set, variable) in [
         ("`toolchain` in [go]", settings.go.toolchain.is_some(), "GRADER_GO"),
@@ -74,21 +81,21 @@ pub(super) fn checked(tests: &Path, base: &Base) -> Result<(Vec<File>, String)> 
     let interrupt = Interrupt::listen()?;
     let mut activity = Activity::new("checking the course's tests".into());
     activity.at("compiling");
-    let builder = base.go(false, &interrupt, false)?;
-    let graded =
+    let builder = base.go_builder(false, &interrupt, false)?;
+    let go_course =
         GoCourse { tests: CourseTests { course: &course, builder }, settings: &settings.build };
-    let catalogue = graded.suites()?;
-    let carried = graded.tests.builder.carried(&course)?;
+    let catalogue = go_course.suites()?;
+    let bundled_files = go_course.tests.builder.carried(&course)?;
     drop(activity);
-    course.left_out.iter().for_each(|remark| terminal::warn(remark));
-    let builder = Builder::Go(graded);
+    course.left_out.iter().for_each(|warning| terminal::warn(warning));
+    let builder = Builder::Go(go_course);
     let environment = Environment { base, builder, interrupt: &interrupt };
-    let plan = proof::autograder::check(&environment, &catalogue, settings)?;
+    let plan = proof::autograder::check_settings(&environment, &catalogue, settings)?;
     let suites = plan.selection.apply(&catalogue)?;
     let tests: usize = suites.iter().map(|suite| suite.tests.len()).sum();
 
-    let labs: Vec<_> = course.each().iter().map(|it| it.package.display().to_string()).collect();
-    let files = scaffold::course::for_go(&course, carried, settings)
+    let labs: Vec<_> = course.each().iter().map(|lab| lab.package.display().to_string()).collect();
+    let files = scaffold::course::go_autograder_files(&course, bundled_files, settings)
         .map_err(|error| Stop::usage(format!("cannot read the course's files: {error}")))?;
     Ok((files, format!("`{}` with {}", labs.join("`, `"), units::plural(tests as u64, "test"))))
 }

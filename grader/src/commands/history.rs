@@ -1,4 +1,4 @@
-//! `grader history` and `grader show`.
+//! Implements `grader history` and `grader show`, which list and display stored sessions.
 
 use std::path::Path;
 
@@ -10,33 +10,34 @@ use super::report;
 use crate::cli::{HistoryArgs, ShowArgs};
 use crate::exit::{PASSED, Result, Stop, WRITE_FAILED};
 use crate::files::current_folder;
-use crate::history::{Entry, Name, Store};
+use crate::history::{HistoryStore, SessionRef, SessionSummary};
 use crate::outputs::Outputs;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::terminal::Screen;
 
-/// Lists sessions, or lets all of them go.
-pub(crate) fn history(args: HistoryArgs, base: &Base) -> Result<u8> {
+/// Lists the stored sessions, or deletes them if `--clear` is given.
+pub(crate) fn list_or_clear_sessions(args: HistoryArgs, base: &BaseConfig) -> Result<u8> {
     let store = base.history()?;
     let folder = current_folder()?;
     if args.clear {
-        let entries = if args.all { store.entries() } else { store.only_of(&folder) };
-        return clear(&store, &entries);
+        let entries = if args.all { store.entries() } else { store.package_entries(&folder) };
+        return delete_sessions(&store, &entries);
     }
-    let mut entries = if args.all { store.entries() } else { store.of_folder(&folder) };
+    let mut entries =
+        if args.all { store.entries() } else { store.package_entries_or_all(&folder) };
     entries.truncate(args.number.map_or(usize::MAX, |number| number.get() as usize));
     let text = if args.json {
         serde_json::to_string_pretty(&entries).expect("entries are always JSON") + "\n"
     } else {
         let zone = TimeZone::system();
-        let rows: Vec<Row> = entries.iter().map(|entry| row(entry, &zone)).collect();
+        let rows: Vec<Row> = entries.iter().map(|entry| session_row(entry, &zone)).collect();
         sessions::render(&rows, Screen::Stdout.options())
     };
     Screen::Stdout.print(&text)?;
     Ok(PASSED)
 }
 
-fn clear(store: &Store, entries: &[Entry]) -> Result<u8> {
+fn delete_sessions(store: &HistoryStore, entries: &[SessionSummary]) -> Result<u8> {
     for entry in entries {
         store.remove(entry).map_err(|error| {
             let (id, store) = (&entry.id, store.folder().display());
@@ -47,7 +48,7 @@ fn clear(store: &Store, entries: &[Entry]) -> Result<u8> {
     Ok(PASSED)
 }
 
-fn row(entry: &Entry, zone: &TimeZone) -> Row {
+fn session_row(entry: &SessionSummary, zone: &TimeZone) -> Row {
     Row {
         id: entry.id.clone(),
         when: entry.started.to_zoned(zone.clone()).strftime("%Y-%m-%d %H:%M").to_string(),
@@ -57,27 +58,29 @@ fn row(entry: &Entry, zone: &TimeZone) -> Row {
     }
 }
 
-/// Shows a session, or writes its report in other formats.
-pub(crate) fn show(args: ShowArgs, base: &Base) -> Result<u8> {
+/// Prints the report of a stored session, or writes the report in the requested formats.
+pub(crate) fn show_session(args: ShowArgs, base: &BaseConfig) -> Result<u8> {
     let store = base.history()?;
     let entry = store.find(&args.session, &current_folder()?)?;
-    let report = store.report(&entry)?;
-    let outputs = Outputs::typed(args.outputs, &base.settings)?;
-    report::write(&report, &outputs, base)
+    let report = store.read_report(&entry)?;
+    let outputs = Outputs::open_from_args(args.outputs, &base.settings)?;
+    report::output_saved_report(&report, &outputs, base)
 }
 
-/// A report by the name of its file, or of its session. A file wins.
-pub(super) fn find(name: &str, base: &Base) -> Result<Report> {
+/// Loads a report by `name`, which is a file path or the name of a stored session. An existing file
+/// takes precedence over a session.
+pub(super) fn load_report(name: &str, base: &BaseConfig) -> Result<Report> {
     if name == "-" || Path::new(name).exists() {
-        return report::read(Path::new(name));
+        return report::read_report(Path::new(name));
     }
     let is_path = name.contains('/') || Path::new(name).extension().is_some();
-    match name.parse::<Name>() {
+    match name.parse::<SessionRef>() {
         Ok(name) if !is_path => {
             let store = base.history()?;
-            store.report(&store.find(&name, &current_folder()?)?)
+            store.read_report(&store.find(&name, &current_folder()?)?)
         }
-        // The error names the file.
-        _ => report::read(Path::new(name)),
+        // Try to read the file although it does not exist, to get an error message that contains
+        // its path.
+        _ => report::read_report(Path::new(name)),
     }
 }

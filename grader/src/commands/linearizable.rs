@@ -1,4 +1,4 @@
-//! `grader linearizable`.
+//! Implements `grader linearizable`, which checks a Jepsen history for linearizability.
 
 use std::io::Read;
 
@@ -15,19 +15,20 @@ use crate::exit::{self, PASSED, Result, Stop, TESTS_FAILED, UNDETERMINED};
 use crate::files::{self, Links};
 use crate::terminal::Screen;
 
-/// The most bytes of a history.
-const HISTORY_CAP: u64 = 64 << 20;
-/// Steps of the search, unless the flags say otherwise.
-const STEPS: u64 = 100_000_000;
+/// Maximum size of a history file in bytes, both before and after decompression.
+const MAX_HISTORY_BYTES: u64 = 64 << 20;
+/// Maximum number of search steps of the linearizability checker if `--steps` is not given.
+const DEFAULT_MAX_STEPS: u64 = 100_000_000;
 
-/// Checks a history from elsewhere.
-pub(crate) fn linearizable(args: &LinearizableArgs) -> Result<u8> {
+/// Checks whether the Jepsen history in `args.file` is linearizable, prints the verdict, and
+/// returns the exit code.
+pub(crate) fn check_history_file(args: &LinearizableArgs) -> Result<u8> {
     let page = args.html.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
     let name = harmless::line(&args.file.to_string_lossy());
-    let text = read(args).map_err(|why| Stop::usage(format!("{name} {why}")))?;
+    let text = read_history(args).map_err(|error| Stop::usage(format!("{name} {error}")))?;
     let registers =
         Registers { initial: args.initial.as_deref(), mismatch: args.check_failed_cas.as_deref() };
-    let steps = args.steps.map_or(STEPS, Count::get);
+    let steps = args.steps.map_or(DEFAULT_MAX_STEPS, Count::get);
     let checked = match args.model {
         Model::Kv if registers.initial.or(registers.mismatch).is_some() => {
             return Err(Stop::usage("--initial and --check-failed-cas need --model register"));
@@ -35,64 +36,71 @@ pub(crate) fn linearizable(args: &LinearizableArgs) -> Result<u8> {
         Model::Kv => jepsen::check_kv(&text, steps),
         Model::Register => jepsen::check_register(&text, registers, steps),
     };
-    let checked = checked.map_err(|why| Stop::usage(harmless::line(&format!("{name}: {why}"))))?;
+    let checked =
+        checked.map_err(|error| Stop::usage(harmless::line(&format!("{name}: {error}"))))?;
     if checked.operations == 0 {
         return Err(Stop::usage(format!("{name} has no operations; name a Jepsen history")));
     }
-    let (code, outcome, mut story) = match &checked.verdict {
+    let (code, outcome, mut details) = match &checked.verdict {
         CheckResult::Linearizable => (PASSED, "linearizable".to_owned(), Vec::new()),
-        CheckResult::Violated(it) => {
-            (TESTS_FAILED, format!("not linearizable: {}", it.sentence), it.lines.clone())
-        }
+        CheckResult::Violated(violation) => (
+            TESTS_FAILED,
+            format!("not linearizable: {}", violation.sentence),
+            violation.lines.clone(),
+        ),
         CheckResult::Undetermined(limit) => {
-            let why = match limit {
+            let reason = match limit {
                 Limit::Steps => format!("it takes more than {steps} steps; raise --steps"),
                 Limit::Overlap => {
                     "more than 128 answered calls on one key overlap; record it with fewer clients"
                         .to_owned()
                 }
             };
-            (UNDETERMINED, format!("undetermined: {why}"), Vec::new())
+            (UNDETERMINED, format!("undetermined: {reason}"), Vec::new())
         }
     };
-    // No other operation has a part in it, so it may be the first value that is different.
-    let is_alone =
-        matches!(&checked.verdict, CheckResult::Violated(it) if it.operations.len() == 1);
-    if is_alone && matches!(args.model, Model::Register) && args.initial.is_none() {
-        story.push("registers were taken to start as nil; --initial names another value".into());
+    // If the violation involves only one operation, the assumed initial value of the register may
+    // be wrong.
+    let is_single_operation = matches!(
+        &checked.verdict,
+        CheckResult::Violated(violation) if violation.operations.len() == 1
+    );
+    if is_single_operation && matches!(args.model, Model::Register) && args.initial.is_none() {
+        details.push("registers were taken to start as nil; --initial names another value".into());
     }
-    story.push(counts(&checked));
-    let lines: Vec<String> = story.iter().map(|line| harmless::line(line)).collect();
+    details.push(format_counts(&checked));
+    let lines: Vec<String> = details.iter().map(|line| harmless::line(line)).collect();
     let text = format!("{}\n  {}\n", harmless::line(&outcome), lines.join("\n  "));
     Screen::beside(page.as_ref()).print(&text)?;
     if let Some(page) = page {
         let replay = command_line(args);
         let passed = code == PASSED;
         let run =
-            html::Run { title: &name, outcome: &outcome, passed, replay: &replay, story: &story };
-        let operations = checked.shown.into_iter().map(span).collect();
+            html::Run { title: &name, outcome: &outcome, passed, replay: &replay, story: &details };
+        let operations = checked.shown.into_iter().map(operation_span).collect();
         let timeline = Timeline::of_history(operations, (code == TESTS_FAILED).then_some(&outcome));
         exit::unless_closed(page.write(html::run(&run, &timeline).as_bytes()))?;
     }
     Ok(code)
 }
 
-/// The text of the history, which may be packed with gzip. An error goes on after the file's name.
-fn read(args: &LinearizableArgs) -> Result<String, String> {
-    let mut bytes =
-        files::bytes(&args.file, HISTORY_CAP, Links::Followed).map_err(|why| why.to_string())?;
+/// Reads the history file, and decompresses it if it is in gzip format. An error message is worded
+/// so that the caller can put the file's name in front of it.
+fn read_history(args: &LinearizableArgs) -> Result<String, String> {
+    let mut bytes = files::bytes(&args.file, MAX_HISTORY_BYTES, Links::Followed)
+        .map_err(|error| error.to_string())?;
     if bytes.starts_with(&[0x1f, 0x8b]) {
-        let packed = std::mem::take(&mut bytes);
-        let mut unpacked = MultiGzDecoder::new(&*packed).take(HISTORY_CAP + 1);
-        unpacked.read_to_end(&mut bytes).map_err(|why| format!("cannot be unpacked: {why}"))?;
-        if bytes.len() as u64 > HISTORY_CAP {
-            return Err(format!("unpacks to more than {} MiB", HISTORY_CAP >> 20));
+        let compressed = std::mem::take(&mut bytes);
+        let mut decoder = MultiGzDecoder::new(&*compressed).take(MAX_HISTORY_BYTES + 1);
+        decoder.read_to_end(&mut bytes).map_err(|error| format!("cannot be unpacked: {error}"))?;
+        if bytes.len() as u64 > MAX_HISTORY_BYTES {
+            return Err(format!("unpacks to more than {} MiB", MAX_HISTORY_BYTES >> 20));
         }
     }
     Ok(files::decoded(&bytes).0)
 }
 
-/// The command that gives the same result.
+/// Returns the command line that repeats this linearizability check.
 fn command_line(args: &LinearizableArgs) -> String {
     let model = match args.model {
         Model::Kv => "kv",
@@ -101,15 +109,16 @@ fn command_line(args: &LinearizableArgs) -> String {
     let quoted =
         |text: &str| shlex::try_quote(&harmless::line(text)).unwrap_or_default().into_owned();
     let mut words = vec![quoted(&args.file.to_string_lossy()), format!("--model {model}")];
-    words.extend(args.initial.as_deref().map(|it| format!("--initial={}", quoted(it))));
+    words.extend(args.initial.as_deref().map(|value| format!("--initial={}", quoted(value))));
     let mismatch = args.check_failed_cas.as_deref();
-    words.extend(mismatch.map(|it| format!("--check-failed-cas={}", quoted(it))));
-    words.extend(args.steps.map(|it| format!("--steps {}", it.get())));
+    words.extend(mismatch.map(|value| format!("--check-failed-cas={}", quoted(value))));
+    words.extend(args.steps.map(|steps| format!("--steps {}", steps.get())));
     format!("grader linearizable {}", words.join(" "))
 }
 
-/// "85 operations, 16 with an unknown outcome; skipped 4 lines of the nemesis or other loggers".
-fn counts(Checked { operations, unknown, skipped, .. }: &Checked) -> String {
+/// Formats the operation counts of a history, for example "85 operations, 16 with an unknown
+/// outcome; skipped 4 lines of the nemesis or other loggers".
+fn format_counts(Checked { operations, unknown, skipped, .. }: &Checked) -> String {
     let counts =
         format!("{}, {unknown} with an unknown outcome", plural(*operations as u64, "operation"));
     match *skipped as u64 {
@@ -120,6 +129,6 @@ fn counts(Checked { operations, unknown, skipped, .. }: &Checked) -> String {
     }
 }
 
-fn span(Shown { client, from, to, text, is_blamed }: Shown) -> OperationSpan {
+fn operation_span(Shown { client, from, to, text, is_blamed }: Shown) -> OperationSpan {
     OperationSpan { client, from_us: from, to_us: to, text, is_blamed }
 }

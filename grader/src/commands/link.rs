@@ -1,4 +1,4 @@
-//! `grader link`.
+//! Implements `grader link`, which connects a package or a lab to the toolkit on this machine.
 
 use protocol::harmless;
 
@@ -6,22 +6,23 @@ use crate::cli::LinkArgs;
 use crate::exit::{PASSED, Result, Stop};
 use crate::lab;
 use crate::package::Package;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::scaffold::link;
 use crate::terminal::Screen;
 
-/// Makes the link from a package or a lab to the toolkit, and corrects paths of moved crates.
-pub(crate) fn link(args: &LinkArgs, base: &Base) -> Result<u8> {
-    if args.path.join(lab::FILE).is_file() {
+/// Creates the link from a package or a lab to the toolkit. For a package, also updates the paths
+/// in `Cargo.toml` of toolkit crates that have moved.
+pub(crate) fn link_to_toolkit(args: &LinkArgs, base: &BaseConfig) -> Result<u8> {
+    if args.path.join(lab::LAB_FILE).is_file() {
         let toolkit = base.toolkit_to_link()?;
-        link::make(&args.path, &toolkit)?;
+        link::create_or_replace(&args.path, &toolkit)?;
         let root = toolkit.root().display();
         Screen::Stdout.print(&format!("the lab uses the toolkit in {root}\n"))?;
         return Ok(PASSED);
     }
     let package = Package::read(&args.path).map_err(Stop::usage)?;
     let toolkit = base.toolkit_to_link()?;
-    link::make(&package.path, &toolkit)?;
+    link::create_or_replace(&package.path, &toolkit)?;
     let (name, root) = (package.name, toolkit.root().display());
     Screen::Stdout.print(&format!("`{name}` uses the toolkit in {root}\n"))?;
     for (old, new) in link::update_paths(&package.path)? {

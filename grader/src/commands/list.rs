@@ -1,4 +1,4 @@
-//! `grader list`.
+//! Implements `grader list`, which prints the available suites and tests.
 
 use anstyle::Style;
 use go_labs::plan::course::Course;
@@ -11,62 +11,72 @@ use crate::cli::{ListArgs, SubmissionArgs};
 use crate::exit::{Defect, PASSED, Result};
 use crate::files::current_folder;
 use crate::intake;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::limits::LimitRules;
-use crate::plan::marking::Marking;
+use crate::plan::marking::ScoringRules;
 use crate::plan::select::Selection;
 use crate::plan::submission::{self, Source};
-use crate::settings::{BuildSettings, FILE};
+use crate::settings::{BuildSettings, FILE_NAME};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, Screen};
 
-/// Shows the suites and their tests, with the limits that are in force.
-pub(crate) fn list(args: ListArgs, mut base: Base) -> Result<u8> {
-    let source = source(&args.submission, &base)?;
-    let marking = Marking::new(&base.settings)?;
-    if let Some(own) = source.as_ref().filter(|source| !marking.is_set && base.is_in(source)) {
-        base.add_own_tests(own)?;
+/// Prints the selected suites and their tests, with the limits that apply under the current
+/// settings.
+pub(crate) fn list_tests(args: ListArgs, mut base: BaseConfig) -> Result<u8> {
+    let source = find_submission(&args.submission, &base)?;
+    let marking = ScoringRules::new(&base.settings)?;
+    if let Some(own_source) = source
+        .as_ref()
+        .filter(|source| !marking.has_point_settings && base.is_started_inside(source))
+    {
+        base.add_own_tests(own_source)?;
     }
     let base = &base;
     let selection = Selection { names: args.names, ..Selection::new(args.suites, None)? };
     let interrupt = &Interrupt::listen()?;
     let mut limits = LimitRules::new(Limits::default(), &base.settings);
-    limits.limit_suites(base.settings.suite_time_limit);
-    let check = |all: &Catalogue| marking.check(all).and(limits.check(all));
+    limits.set_suite_time_limit(base.settings.suite_time_limit);
+    let check = |catalogue: &Catalogue| marking.check(catalogue).and(limits.check(catalogue));
     let catalogue = match &source {
         Some(source) => {
             let needs = Needs { suites: &|_| Vec::new(), isolation: Isolation::Full };
-            build::check_names(source, base, interrupt, |all| selection.check(all))?;
-            let harness = build::harness_with(source, needs, &selection, base, interrupt, |all| {
-                selection.is_within(all) && check(all).is_ok()
-            })?;
+            build::check_names(source, base, interrupt, |catalogue| selection.check(catalogue))?;
+            let harness =
+                build::minimal_harness(source, needs, &selection, base, interrupt, |catalogue| {
+                    selection.is_covered_by(catalogue) && check(catalogue).is_ok()
+                })?;
             for note in &harness.notes {
                 terminal::tell(&format!("note: {}\n", harmless::line(note)));
             }
             harness.catalogue
         }
-        None => of_course(&args.submission, base, interrupt)?,
+        None => course_catalogue(&args.submission, base, interrupt)?,
     };
     check(&catalogue)?;
-    let suites = selection.apply(&catalogue)?.into_iter().map(|suite| limits.in_force(suite));
+    let suites = selection.apply(&catalogue)?.into_iter().map(|suite| limits.apply_to_suite(suite));
     let catalogue = Catalogue { suites: suites.collect(), ..catalogue };
     let text = if args.json {
         serde_json::to_string_pretty(&catalogue).expect("a catalogue is always JSON") + "\n"
     } else {
-        for_people(&catalogue, source.is_some(), args.steps, &base.settings.build)
+        format_catalogue(&catalogue, source.is_some(), args.steps, &base.settings.build)
     };
     Screen::Stdout.print(&text)?;
     Ok(PASSED)
 }
 
-/// The submission; `None` if none is named, and the current folder is a course's or has none.
-fn source(args: &SubmissionArgs, base: &Base) -> Result<Option<Source>> {
+/// Finds the submission whose tests are listed.
+///
+/// Returns `None` if the user specified no submission, and the current folder contains only a
+/// course's settings or no submission at all.
+fn find_submission(args: &SubmissionArgs, base: &BaseConfig) -> Result<Option<Source>> {
     let folder = current_folder()?;
-    let is_named =
+    let is_specified =
         args.reference || args.submission.is_some() || base.settings.submission.is_some();
-    intake::source(args, base).map(Some).or_else(|stop| {
-        let is_missing = !is_named && stop.defect() == Some(Defect::NoPackage);
-        if is_missing && (folder.join(FILE).is_file() || submission::is_absent(&folder)) {
+    intake::resolve_source(args, base).map(Some).or_else(|stop| {
+        let is_missing = !is_specified && stop.defect() == Some(Defect::NoPackage);
+        if is_missing
+            && (folder.join(FILE_NAME).is_file() || submission::has_no_submission(&folder))
+        {
             if base.detail != Detail::Failures {
                 let note = "there is no submission in this folder; name one with -S DIR";
                 terminal::tell(&format!("note: {note}\n"));
@@ -77,11 +87,15 @@ fn source(args: &SubmissionArgs, base: &Base) -> Result<Option<Source>> {
     })
 }
 
-/// The suites by which the course grades any submission.
-fn of_course(args: &SubmissionArgs, base: &Base, interrupt: &Interrupt) -> Result<Catalogue> {
+/// Returns the catalogue of the course's suites without building a submission.
+fn course_catalogue(
+    args: &SubmissionArgs,
+    base: &BaseConfig,
+    interrupt: &Interrupt,
+) -> Result<Catalogue> {
     let go = &base.settings.go;
     if let Some(tests) = args.go.tests.as_ref().or(go.tests.as_ref()) {
-        return base.go(false, interrupt, true)?.suites(&Course::read(tests, go, None)?);
+        return base.go_builder(false, interrupt, true)?.suites(&Course::read(tests, go, None)?);
     }
     #[allow(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
     build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| builder.suites())
@@ -89,14 +103,15 @@ fn of_course(args: &SubmissionArgs, base: &Base, interrupt: &Interrupt) -> Resul
 
 const BOLD: Style = Style::new().bold();
 
-/// Columns before the tests of a suite, and before their steps.
-const TESTS: usize = 2;
-const STEPS: usize = 6;
+/// Indentation, in columns, of a test in the printed list.
+const TEST_INDENT: usize = 2;
+/// Indentation, in columns, of a test's step in the printed list.
+const STEP_INDENT: usize = 6;
 
-fn for_people(
+fn format_catalogue(
     catalogue: &Catalogue,
     has_source: bool,
-    steps: bool,
+    show_steps: bool,
     settings: &BuildSettings,
 ) -> String {
     let mut text = String::new();
@@ -104,44 +119,50 @@ fn for_people(
         let gap = if i > 0 { "\n" } else { "" };
         let missing = if suite.implemented || !has_source { "" } else { "; not in this package" };
         let limit =
-            suite.together.as_ref().map_or_else(String::new, |all| format!(", limit {all}"));
+            suite.together.as_ref().map_or_else(String::new, |limit| format!(", limit {limit}"));
         let SuiteInfo { id, title, course, budget_s, .. } = suite;
-        let about = format!("{title} ({course}; budget {budget_s} s{limit}{missing})");
+        let summary = format!("{title} ({course}; budget {budget_s} s{limit}{missing})");
         let columns = id.chars().count() + 2;
-        let heading = labelled(0, columns, id, &about, Screen::Stdout.options());
+        let heading = labelled(0, columns, id, &summary, Screen::Stdout.options());
         text += &heading.replacen(&**id, &format!("{gap}{BOLD}{id}{BOLD:#}"), 1);
-        text += &tests(suite, steps);
-        for limit in catalogue.limits.get(id).into_iter().flatten().filter(|_| steps) {
-            text += &named_limit(limit, suite, settings);
+        text += &format_tests(suite, show_steps);
+        for limit in catalogue.limits.get(id).into_iter().flatten().filter(|_| show_steps) {
+            text += &format_named_limit(limit, suite, settings);
         }
     }
     text
 }
 
-/// The line of `limit`: its value in `suite`, and its other values where the course sets any.
-fn named_limit(limit: &NamedLimit, suite: &SuiteInfo, settings: &BuildSettings) -> String {
-    let set = |id: &str| Some(settings.changes.get(id)?.limits.get(&limit.name)?.0);
-    let mut about = vec![limit.about.clone()];
-    about.extend(set(&suite.id).map(|_| format!("{} by default", limit.default)));
-    about
-        .extend(suite.tests.iter().filter_map(|it| Some(format!("{} in {}", set(&it.id)?, it.id))));
-    let name = format!("limit {} = {}", limit.name, set(&suite.id).unwrap_or(limit.default));
-    labelled(TESTS, 32, &name, &about.join("; "), Screen::Stdout.options())
+/// Formats the line for `limit`, with its value in `suite`. If the course overrides the limit, the
+/// line also shows the default value or the values for individual tests.
+fn format_named_limit(limit: &NamedLimit, suite: &SuiteInfo, settings: &BuildSettings) -> String {
+    let override_for = |id: &str| Some(settings.changes.get(id)?.limits.get(&limit.name)?.0);
+    let mut summary = vec![limit.about.clone()];
+    summary.extend(override_for(&suite.id).map(|_| format!("{} by default", limit.default)));
+    summary.extend(
+        suite
+            .tests
+            .iter()
+            .filter_map(|test| Some(format!("{} in {}", override_for(&test.id)?, test.id))),
+    );
+    let name =
+        format!("limit {} = {}", limit.name, override_for(&suite.id).unwrap_or(limit.default));
+    labelled(TEST_INDENT, 32, &name, &summary.join("; "), Screen::Stdout.options())
 }
 
-fn tests(suite: &SuiteInfo, steps: bool) -> String {
+fn format_tests(suite: &SuiteInfo, show_steps: bool) -> String {
     let options = Screen::Stdout.options();
-    let ids = suite.tests.iter().map(|test| test.id.chars().count());
-    let columns = ids.max().unwrap_or(0) + 2;
+    let id_widths = suite.tests.iter().map(|test| test.id.chars().count());
+    let columns = id_widths.max().unwrap_or(0) + 2;
     let mut text = String::new();
-    for TestInfo { id, course_name, description, steps: of_test, .. } in &suite.tests {
-        let about = match course_name.as_str() {
+    for TestInfo { id, course_name, description, steps: test_steps, .. } in &suite.tests {
+        let summary = match course_name.as_str() {
             "" => description.clone(),
             name => format!("{description} ({name})"),
         };
-        text += &labelled(TESTS, columns, id, &about, options);
-        for step in of_test.iter().filter(|_| steps) {
-            text += &labelled(STEPS, 0, "", step, options);
+        text += &labelled(TEST_INDENT, columns, id, &summary, options);
+        for step in test_steps.iter().filter(|_| show_steps) {
+            text += &labelled(STEP_INDENT, 0, "", step, options);
         }
     }
     text

@@ -1,4 +1,4 @@
-//! `grader merge`.
+//! Implements `grader merge`, which combines the results of several shards into one report.
 
 use reports::Shard;
 use reports::merge::{Merged, Parts};
@@ -8,16 +8,17 @@ use super::{report, run};
 use crate::cli::MergeArgs;
 use crate::exit::{Result, SETUP, Stop};
 use crate::outputs::Outputs;
-use crate::plan::Base;
-use crate::plan::marking::Marking;
+use crate::plan::BaseConfig;
+use crate::plan::marking::ScoringRules;
 use crate::terminal;
 
-/// Joins the parts of a session, and reports on it as if it had been made here.
-pub(crate) fn merge(args: MergeArgs, base: &Base) -> Result<u8> {
+/// Merges the result files of a session's shards, and writes the report as if the whole session had
+/// run on this machine.
+pub(crate) fn merge_shards(args: MergeArgs, base: &BaseConfig) -> Result<u8> {
     let outputs = Outputs::open(args.outputs, &base.settings)?;
-    let unusable = |error: PartError| Stop::new(SETUP, error.to_string());
-    let mut begun = args.parts.clone();
-    begun.retain(|part| {
+    let setup_error = |error: PartError| Stop::new(SETUP, error.to_string());
+    let mut non_empty_parts = args.parts.clone();
+    non_empty_parts.retain(|part| {
         let is_empty = part.metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
         if is_empty {
             terminal::warn(&format!(
@@ -27,31 +28,32 @@ pub(crate) fn merge(args: MergeArgs, base: &Base) -> Result<u8> {
         }
         !is_empty
     });
-    let parts = if begun.is_empty() { &args.parts } else { &begun };
+    let parts = if non_empty_parts.is_empty() { &args.parts } else { &non_empty_parts };
     let (first, others) = parts.split_first().expect("a part is required");
-    let parts = Parts::open(first, others).map_err(unusable)?;
+    let parts = Parts::open(first, others).map_err(setup_error)?;
     let is_named = parts.plan().is_named;
     let mut missing = parts.missing();
-    let Merged { report, unfinished } = parts.merge().map_err(unusable)?;
+    let Merged { report, unfinished } = parts.merge().map_err(setup_error)?;
     missing.extend(unfinished);
     missing.sort();
     if !missing.is_empty() && !args.accept_missing {
-        return Err(Stop::new(SETUP, lacking(&missing)));
+        return Err(Stop::new(SETUP, missing_shards_message(&missing)));
     }
-    let marking = Marking::new(&base.settings)?;
-    let report = report::marked(&report, &outputs, &marking)?;
+    let marking = ScoringRules::new(&base.settings)?;
+    let report = report::with_points(&report, &outputs, &marking)?;
     let text = outputs.screen().render(&outputs.for_screen(&report, &marking), base.detail);
-    let shown = outputs.screen().print(&text);
-    let written = outputs.write(&report, &marking);
+    let print_result = outputs.screen().print(&text);
+    let write_result = outputs.write(&report, &marking);
     if !base.settings.history.off {
-        run::keep(&report, base);
+        run::save_to_history(&report, base);
     }
-    written.and(shown)?;
-    Ok(run::code(&report, is_named))
+    write_result.and(print_result)?;
+    Ok(run::report_exit_code(&report, is_named))
 }
 
-/// Which shards have to be made, or made again.
-fn lacking(shards: &[Shard]) -> String {
+/// Returns the error message that lists the missing or unfinished `shards`, which the user must
+/// run.
+fn missing_shards_message(shards: &[Shard]) -> String {
     let names: Vec<String> = shards.iter().map(|shard| format!("--shard {shard}")).collect();
     format!(
         "some runs are missing; make them with {}, or accept that with --accept-missing",

@@ -1,4 +1,5 @@
-//! The commands. Each file reads as its data flow.
+//! Implements the subcommands of `grader`. The main function in each module calls the steps of its
+//! subcommand in order.
 
 mod audit;
 mod bench;
@@ -29,79 +30,86 @@ mod watch;
 use crate::cli::{Cli, Command, GoCommand, MergeArgs, RunArgs};
 use crate::exit::Result;
 use crate::machine;
-use crate::plan::Base;
-use crate::settings::Unnamed;
+use crate::plan::BaseConfig;
+use crate::settings::DiscoveredFiles;
 use crate::terminal;
 
-/// Does what was typed; the exit code.
-pub(crate) fn carry_out(mut cli: Cli) -> Result<u8> {
+/// Runs the subcommand that `cli` specifies, and returns the exit code of the process.
+pub(crate) fn run_command(mut cli: Cli) -> Result<u8> {
     terminal::set_colors(cli.global.color.unwrap_or_default());
     match &cli.command {
-        Command::Completions(args) => return shell::completions(args),
-        Command::Man(args) => return shell::man(args),
-        Command::Linearizable(args) => return linearizable::linearizable(args),
+        Command::Completions(args) => return shell::print_completions(args),
+        Command::Man(args) => return shell::write_man_pages(args),
+        Command::Linearizable(args) => return linearizable::check_history_file(args),
         _ => {}
     }
-    if does_work(&cli.command) {
+    if needs_machine_check(&cli.command) {
         machine::check()?;
     }
     if let Command::Replay(args) = &mut cli.command {
-        replay::leave_out_foreign_paths(args, &mut cli.global)?;
+        replay::remove_foreign_paths(args, &mut cli.global)?;
     }
-    let base = Base::new(&cli.global, unnamed_settings(&cli.command))?;
+    let base = BaseConfig::new(&cli.global, allowed_implicit_settings(&cli.command))?;
     if let (None, Some(color)) = (cli.global.color, base.settings.color) {
         terminal::set_colors(color);
     }
     match cli.command {
-        Command::Run(args) => run::run(args, base),
-        Command::Class(args) => class::class(args, base),
-        Command::List(args) => list::list(args, base),
-        Command::Check(args) => check::check(&args, &base),
-        Command::Explore(args) => explore::explore(args, &base),
-        Command::Replay(args) => replay::replay(args, base),
-        Command::Merge(args) => merge::merge(args, &base),
-        Command::Cluster(args) => cluster::cluster(args, &base),
-        Command::Compare(args) => compare::compare(args, &base),
-        Command::History(args) => history::history(args, &base),
-        Command::Show(args) => history::show(args, &base),
-        Command::Report(args) => report::report(args, &base),
-        Command::Bench(args) => bench::bench(args, &base),
-        Command::Audit(args) => audit::audit(args, &base),
-        Command::New(args) => new::new(args, &base),
-        Command::Setup(args) => setup::setup(args, &base),
-        Command::Link(args) => link::link(&args, &base),
-        Command::Watch(args) => watch::watch(&args, &base),
-        Command::Docs(args) => docs::docs(&args, &base),
-        Command::TestProgram(args) => test_program::test_program(&args, base),
-        Command::Toolkit(command) => toolkit::toolkit(&command, &base),
-        Command::Doctor(args) => doctor::doctor(&args, &base),
-        Command::Go(GoCommand::Install { version }) => go::install(&version),
-        Command::Go(GoCommand::Gradescope(args)) => go::gradescope(&args, &base),
+        Command::Run(args) => run::run_tests(args, base),
+        Command::Class(args) => class::grade_class(args, base),
+        Command::List(args) => list::list_tests(args, base),
+        Command::Check(args) => check::check_protocol(&args, &base),
+        Command::Explore(args) => explore::run_exploration(args, &base),
+        Command::Replay(args) => replay::replay_run(args, base),
+        Command::Merge(args) => merge::merge_shards(args, &base),
+        Command::Cluster(args) => cluster::write_cluster_jobs(args, &base),
+        Command::Compare(args) => compare::compare_reports(args, &base),
+        Command::History(args) => history::list_or_clear_sessions(args, &base),
+        Command::Show(args) => history::show_session(args, &base),
+        Command::Report(args) => report::show_report(args, &base),
+        Command::Bench(args) => bench::run_benchmarks(args, &base),
+        Command::Audit(args) => audit::run_audit(args, &base),
+        Command::New(args) => new::create_project(args, &base),
+        Command::Setup(args) => setup::set_up_project(args, &base),
+        Command::Link(args) => link::link_to_toolkit(&args, &base),
+        Command::Watch(args) => watch::watch_submission(&args, &base),
+        Command::Docs(args) => docs::build_docs(&args, &base),
+        Command::TestProgram(args) => test_program::build_test_program(&args, base),
+        Command::Toolkit(command) => toolkit::build_toolkit(&command, &base),
+        Command::Doctor(args) => doctor::diagnose_machine(&args, &base),
+        Command::Go(GoCommand::Install { version }) => go::install_go(&version),
+        Command::Go(GoCommand::Gradescope(args)) => go::write_gradescope_zip(&args, &base),
         Command::Completions(_) | Command::Man(_) | Command::Linearizable(_) => {
             unreachable!("they need no settings")
         }
     }
 }
 
-/// Whether the command builds and runs submissions. `run` looks at the machine itself, since others
-/// wait for its result.
-fn does_work(command: &Command) -> bool {
+/// Returns whether the machine's resource limits must be checked before `command`, because the
+/// command builds and runs submissions.
+///
+/// `grader run` is excluded. That command does the check itself, so that it can write an error to
+/// the output files that other programs wait for.
+fn needs_machine_check(command: &Command) -> bool {
     use Command::{Audit, Bench, Check, Class, Explore, List, Replay};
-    let is_one = matches!(command, Class(_) | List(_) | Explore(_) | Replay(_) | Bench(_));
-    is_one || matches!(command, Audit(_) | Check(_))
+    let runs_submissions =
+        matches!(command, Class(_) | List(_) | Explore(_) | Replay(_) | Bench(_));
+    runs_submissions || matches!(command, Audit(_) | Check(_))
 }
 
-/// The settings files that count although nobody named them. A service that runs on every push sets
-/// `CI`, and whoever pushes has written all that lies there.
-fn unnamed_settings(command: &Command) -> Unnamed {
+/// Returns which settings files `command` may use if they were found automatically and not
+/// specified by the user.
+///
+/// If the environment variable `CI` is set, no such file is used, except by `grader class`. In a CI
+/// job, the author of the submission controls every file in the repository.
+fn allowed_implicit_settings(command: &Command) -> DiscoveredFiles {
     match command {
-        Command::Class(_) => Unnamed::OfJudges,
-        _ if protocol::is_ci() => Unnamed::None,
+        Command::Class(_) => DiscoveredFiles::OutsideSubmissions,
+        _ if protocol::is_ci() => DiscoveredFiles::None,
         Command::Run(RunArgs { outputs, .. }) | Command::Merge(MergeArgs { outputs, .. })
-            if outputs.are_for_a_platform() =>
+            if outputs.is_for_platform() =>
         {
-            Unnamed::OfJudges
+            DiscoveredFiles::OutsideSubmissions
         }
-        _ => Unnamed::All,
+        _ => DiscoveredFiles::All,
     }
 }

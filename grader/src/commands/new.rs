@@ -1,8 +1,8 @@
-//! `grader new`.
+//! Implements `grader new`, which creates a starter package or a new lab.
 
 use std::path::Path;
 
-use super::setup::{graded_by, warn_of_autograders};
+use super::setup::{validated_grading_files, warn_of_autograders};
 use crate::build::compiler::TOOLCHAIN_FILE;
 use crate::build::packaged;
 use crate::build::prebuilt::BuildFor;
@@ -10,54 +10,55 @@ use crate::cli::NewArgs;
 use crate::exit::{PASSED, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::lab::{Lab, Labs};
-use crate::plan::Base;
-use crate::scaffold::draft::{Draft, File};
-use crate::scaffold::hidden::Hidden;
+use crate::plan::BaseConfig;
+use crate::scaffold::draft::{File, PackageSpec};
+use crate::scaffold::hidden::HiddenTests;
 use crate::scaffold::installer::Installer;
-use crate::scaffold::renewal::Record;
+use crate::scaffold::update::GeneratedFiles;
 use crate::scaffold::{ci, course, folder, link, lock, name};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Screen};
 use crate::{build, proof};
 
-/// Makes a submission to begin with.
-pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
+/// Creates a starter package for a lab. `grader new lab` creates a new lab instead.
+pub(crate) fn create_project(args: NewArgs, base: &BaseConfig) -> Result<u8> {
     let NewArgs { lab, path, name, language, ci: services, pin_rust } = args;
     if lab == "lab" {
         if name.is_some() || language.is_some() || !services.is_empty() || pin_rust {
             return Err(Stop::usage("a lab is named after its folder, and takes no other option"));
         }
-        return new_lab(&path, base);
+        return create_lab(&path, base);
     }
-    let labs = Labs::named(&lab)?;
-    let in_rust = labs.each().find(|lab| lab.kinds_in_any_language().next().is_none());
-    if let Some(Lab { name, .. }) = language.and(in_rust) {
+    let labs = Labs::from_name(&lab)?;
+    let rust_only_lab = labs.iter().find(|lab| lab.kinds_in_any_language().next().is_none());
+    if let Some(Lab { name, .. }) = language.and(rust_only_lab) {
         return Err(Stop::usage(format!(
             "the lab `{name}` needs Rust: it tests threads or processes, which an event loop \
              lacks; leave out --language"
         )));
     }
     let toolchain = pin_rust.then(toolchain_file).transpose()?;
-    folder::check(&path)?;
-    let name = name::of_package(name.as_deref(), &resolved(&path))?;
+    folder::check_available(&path)?;
+    let name = name::package_name(name.as_deref(), &resolve_path(&path))?;
     let toolkit = base.toolkit_to_link()?;
     let lock = toolkit.root().join("Cargo.lock");
     let lock = std::fs::read(&lock)
         .map_err(|error| Stop::new(SETUP, format!("cannot read {}: {error}", lock.display())))?;
 
     let has_workflow = services.iter().any(|service| !service.is_autograder());
-    let copies_tests = has_workflow || labs.each().any(|lab| lab.folder.is_some());
-    let hidden = if copies_tests { Hidden::find(base)? } else { Hidden::default() };
-    let has_tests = hidden.test_in(labs).is_none();
-    let draft = Draft { labs, name: &name, lock: &lock, language, has_tests };
+    let copies_tests = has_workflow || labs.iter().any(|lab| lab.folder.is_some());
+    let hidden = if copies_tests { HiddenTests::find(base)? } else { HiddenTests::default() };
+    let has_tests = hidden.hidden_test_in(labs).is_none();
+    let draft = PackageSpec { labs, name: &name, lock_file: &lock, language, has_tests };
     let mut files = match language {
-        Some(language) => draft.files_in(language, &examples(labs, base)?),
-        None => draft.files(),
+        Some(language) => draft.files_for_language(language, &example_lines(labs, base)?),
+        None => draft.rust_files(),
     };
     files.extend(toolchain);
-    let copies = course::for_students(labs, has_tests)?.into_iter();
+    let copies = course::lab_files_for_students(labs, has_tests)?.into_iter();
     if language.is_some() {
-        // The API is only there to be read. A file in Rust could be taken for a solution.
+        // Add `.txt` to the names of the API's files, which are included only for reading. A Rust
+        // source file could be mistaken for a solution.
         let api = copies.filter(|file| file.path.starts_with("api/src/"));
         files.extend(api.map(|file| File::new(file.path + ".txt", file.contents)));
     } else {
@@ -67,25 +68,26 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     let project = draft.project();
     let mut installer = Installer::new(&project, &base.settings)?;
     installer.hidden = hidden;
-    let for_machines = ci::files(&installer, &services, &graded_by(&project, &services, base)?)?;
-    files.push(Record::of(&for_machines, &base.settings, None).file());
-    files.extend(for_machines);
-    folder::make(&path, &files, |folder| {
+    let ci_files =
+        ci::files(&installer, &services, &validated_grading_files(&project, &services, base)?)?;
+    files.push(GeneratedFiles::from_files(&ci_files, &base.settings, None).to_file());
+    files.extend(ci_files);
+    folder::create(&path, &files, |folder| {
         if language.is_some() {
             return Ok(());
         }
-        link::add(folder, &toolkit)?;
+        link::create(folder, &toolkit)?;
         lock::prune(folder);
         Ok(())
     })?;
 
-    if let Some(test) = installer.hidden.test_in(labs).filter(|_| language.is_none()) {
+    if let Some(test) = installer.hidden.hidden_test_in(labs).filter(|_| language.is_none()) {
         terminal::warn(&format!(
             "the starter gets no tests, because the lab's suite/ has the hidden test `{test}`; to \
              hand out the others, move hidden tests to a crate of their own in `labs`"
         ));
     }
-    if let Some(note) = installer.hidden.note().filter(|_| has_workflow) {
+    if let Some(note) = installer.hidden.omission_note().filter(|_| has_workflow) {
         terminal::tell(&format!("note: {note}\n"));
     }
     warn_of_autograders(&path, &services, base);
@@ -93,7 +95,7 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     let path = reports::replay::line([path.into_os_string()]);
     let mut suite = draft.first_suite().to_owned();
     if let Some(file) =
-        base.settings.of_build().filter(|_| labs.each().any(|it| it.folder.is_some()))
+        base.settings.file_affecting_build().filter(|_| labs.iter().any(|lab| lab.folder.is_some()))
     {
         suite =
             reports::replay::line([suite.into(), "--config".into(), file.as_os_str().to_owned()]);
@@ -106,7 +108,8 @@ pub(crate) fn new(args: NewArgs, base: &Base) -> Result<u8> {
     Ok(PASSED)
 }
 
-/// The file with which rustup and the grader take the release archive's compiler.
+/// Returns the toolchain file that makes rustup and the grader use the same Rust version as the
+/// release archive.
 fn toolchain_file() -> Result<File> {
     let version = packaged::rust_version().ok_or_else(|| {
         Stop::usage("only the release archive's grader has a Rust to select; leave out --pin-rust")
@@ -119,22 +122,23 @@ fn toolchain_file() -> Result<File> {
     Ok(File::new(TOOLCHAIN_FILE, text))
 }
 
-/// The example lines of a course's lab. The starters of our own labs have methods for their lines.
-fn examples(labs: Labs, base: &Base) -> Result<Vec<String>> {
-    let Some(lab) = labs.each().find(|lab| lab.folder.is_some()) else { return Ok(Vec::new()) };
+/// Returns example JSON protocol lines for a lab that a course has defined. The list is empty for
+/// built-in labs, because their starters have methods for the protocol lines.
+fn example_lines(labs: Labs, base: &BaseConfig) -> Result<Vec<String>> {
+    let Some(lab) = labs.iter().find(|lab| lab.folder.is_some()) else { return Ok(Vec::new()) };
     let interrupt = &Interrupt::listen()?;
     build::with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-        build::servers::examples(lab, builder)
+        build::servers::example_messages(lab, builder)
     })
 }
 
-/// Makes a small, complete lab to begin with.
-fn new_lab(path: &Path, base: &Base) -> Result<u8> {
-    folder::check(path)?;
-    let name = resolved(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
+/// Creates a small but complete lab in `path`, as a template for a course author.
+fn create_lab(path: &Path, base: &BaseConfig) -> Result<u8> {
+    folder::check_available(path)?;
+    let name = resolve_path(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
     let files = course::new_lab(&name)?;
     let toolkit = base.toolkit_to_link()?;
-    folder::make(path, &files, |folder| link::add(folder, &toolkit))?;
+    folder::create(path, &files, |folder| link::create(folder, &toolkit))?;
     let path = reports::replay::line([path.as_os_str()]);
     Screen::Stdout.print(&format!(
         "created the lab `{name}`; start with its README.md, then try it:\n\n\
@@ -144,7 +148,7 @@ fn new_lab(path: &Path, base: &Base) -> Result<u8> {
     Ok(PASSED)
 }
 
-/// The path without `.` and `..`, as far as it is there.
-fn resolved(path: &Path) -> std::path::PathBuf {
+/// Returns the canonical form of `path`. If the path does not exist, only makes it absolute.
+fn resolve_path(path: &Path) -> std::path::PathBuf {
     path.canonicalize().unwrap_or_else(|_| absolute(path))
 }

@@ -1,4 +1,4 @@
-//! The one thing to do after a session, for a person who watches.
+//! Suggests one next step to the user after a session, such as rerunning the failed tests.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -10,60 +10,74 @@ use reports::replay;
 
 use crate::lab::{RAFT, RAFT_INTERNALS};
 
-/// Runs of each test that show most mistakes that show only now and then.
-const ENOUGH: u64 = 50;
+/// Number of runs per test that is enough to reveal most intermittent bugs.
+const RECOMMENDED_RUNS: u64 = 50;
 
-/// One line with the next step after `report`, whose tests had `count` runs each; `suites` are all
-/// that could have been run.
-pub(super) fn after(report: &Report, count: u64, suites: &[SuiteInfo]) -> String {
-    let is_unwritten = |failure: &FailureGroup| failure.kind == FailureKind::NotImplemented;
+/// Returns a line that suggests the next step after `report`, or an empty string if there is no
+/// suggestion. `count` is the number of runs per test. `suites` lists all available suites.
+pub(super) fn suggest(report: &Report, count: u64, suites: &[SuiteInfo]) -> String {
+    let is_unimplemented = |failure: &FailureGroup| failure.kind == FailureKind::NotImplemented;
     let failures = || report.tests().flat_map(|test| &test.failures);
-    if failures().all(is_unwritten) && report.totals.failed_runs > 0 {
-        // They stand in the order in which a lab is written.
-        let place = failures().find_map(|failure| failure.location.as_ref());
-        return place.map_or_else(String::new, |place| {
-            format!("next: write {place}, then run this command again\n")
+    if failures().all(is_unimplemented) && report.totals.failed_runs > 0 {
+        // Suggest the first unimplemented location, because the tests are in the order in which a
+        // student implements the lab.
+        let location = failures().find_map(|failure| failure.location.as_ref());
+        return location.map_or_else(String::new, |location| {
+            format!("next: write {location}, then run this command again\n")
         });
     }
-    let ran = report.suites.iter().map(|suite| (&*suite.id, misbehaves(suite))).collect();
-    let next = words(&report.totals, count, suites, &ran);
-    next.map_or_else(String::new, |words| format!("next: {words}\n"))
+    let suites_run =
+        report.suites.iter().map(|suite| (&*suite.id, has_incorrect_behavior(suite))).collect();
+    let next = choose_advice(&report.totals, count, suites, &suites_run);
+    next.map_or_else(String::new, |advice| format!("next: {advice}\n"))
 }
 
-/// The next step for a Raft in Go that has passed its course's tests and was not explored. Those
-/// tests miss so much that this line is for logs, too. `folder` is the one to name with `-S`.
-pub(super) fn in_go(report: &Report, catalogue: &Catalogue, folder: &Path) -> Option<String> {
+/// Suggests `grader explore` for a Raft in Go that has passed its course's tests and was not
+/// explored. `folder` is the submission's path for the `-S` flag.
+///
+/// The course's tests miss many bugs, so this suggestion is printed even if the output is not a
+/// terminal.
+pub(super) fn suggest_go_exploration(
+    report: &Report,
+    catalogue: &Catalogue,
+    folder: &Path,
+) -> Option<String> {
     catalogue.explorers.as_ref()?.first()?;
-    let explores = catalogue.suites.iter().find(|suite| suite.kind == SuiteKind::Explores)?;
-    let is_explored = report.suites.iter().any(|suite| suite.id == explores.id);
+    let explore_suite = catalogue.suites.iter().find(|suite| suite.kind == SuiteKind::Explores)?;
+    let is_explored = report.suites.iter().any(|suite| suite.id == explore_suite.id);
     let has_raft = report.tests().any(|test| !test.properties.is_empty());
-    let here = std::env::current_dir().unwrap_or_default();
-    let folder = folder.strip_prefix(here).unwrap_or(folder).as_os_str();
-    let named = ["-S".as_ref(), folder].into_iter().filter(|_| !folder.is_empty());
-    let command = replay::line(["grader", "explore"].map(OsStr::new).into_iter().chain(named));
+    let current_dir = std::env::current_dir().unwrap_or_default();
+    let folder = folder.strip_prefix(current_dir).unwrap_or(folder).as_os_str();
+    let folder_args = ["-S".as_ref(), folder].into_iter().filter(|_| !folder.is_empty());
+    let command =
+        replay::line(["grader", "explore"].map(OsStr::new).into_iter().chain(folder_args));
     (has_raft && !is_explored && report.totals.pass == report.totals.tests)
         .then(|| format!("next: `{command}` tries faults that these tests lack\n"))
 }
 
-/// Whether the servers did something wrong in any test, other than to panic or to hang.
-fn misbehaves(suite: &SuiteReport) -> bool {
+/// Returns whether any test of `suite` failed a check or violated safety or liveness. Panics and
+/// hangs do not count.
+fn has_incorrect_behavior(suite: &SuiteReport) -> bool {
     use FailureKind::{Check, Liveness, Safety};
     let mut failures = suite.tests.iter().flat_map(|test| &test.failures);
     failures.any(|failure| matches!(failure.kind, Check | Liveness | Safety))
 }
 
-/// The next step in words. `ran` has the suites that were run, and whether each [misbehaves].
-fn words(
+/// Chooses the text of the suggestion, or returns `None` if there is nothing to suggest.
+/// `suites_run` maps the ID of each suite that ran to the result of [`has_incorrect_behavior`].
+fn choose_advice(
     totals: &Totals,
     count: u64,
     suites: &[SuiteInfo],
-    ran: &BTreeMap<&str, bool>,
+    suites_run: &BTreeMap<&str, bool>,
 ) -> Option<String> {
-    // A lab in Go has no contract, and a line of its own.
-    let explores = |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.needs.is_some();
-    let can_explore = || suites.iter().any(|suite| explores(suite) && suite.implemented);
-    let words = if totals.failed_runs > 0 {
-        if let Some(id) = rules(suites, ran) {
+    // Require a contract (`needs`) to exclude Go labs, which get their suggestion from
+    // `suggest_go_exploration`.
+    let is_exploration =
+        |suite: &SuiteInfo| suite.kind == SuiteKind::Explores && suite.needs.is_some();
+    let can_explore = || suites.iter().any(|suite| is_exploration(suite) && suite.implemented);
+    let advice = if totals.failed_runs > 0 {
+        if let Some(id) = unit_suite_to_suggest(suites, suites_run) {
             return Some(format!(
                 "`grader run {id}` may name the function; it tests each one alone"
             ));
@@ -71,23 +85,26 @@ fn words(
         "after a change, `grader run --rerun-failed` repeats the tests that failed"
     } else if totals.pass == 0 || totals.not_implemented + totals.undetermined > 0 {
         return None;
-    } else if count < ENOUGH {
+    } else if count < RECOMMENDED_RUNS {
         "run the same with `--count 50`: a mistake may show only now and then"
     } else if can_explore() {
         "`grader explore --for 60s` tries faults that no test has"
     } else {
         return None;
     };
-    Some(words.to_owned())
+    Some(advice.to_owned())
 }
 
-/// The suite that tests the rules of Raft one by one, where a cluster misbehaved and it was not
-/// run.
-fn rules<'a>(suites: &'a [SuiteInfo], ran: &BTreeMap<&str, bool>) -> Option<&'a str> {
-    let of = |contract| suites.iter().filter(move |suite| suite.tests_kind(contract));
-    of(RAFT).find(|suite| ran.get(&*suite.id) == Some(&true))?;
-    let rules = of(RAFT_INTERNALS).find(|suite| suite.implemented)?;
-    (!ran.contains_key(&*rules.id)).then_some(&rules.id)
+/// Returns the ID of the suite that tests Raft's rules one at a time. Returns `None` unless a Raft
+/// cluster behaved incorrectly and that suite is implemented but was not run.
+fn unit_suite_to_suggest<'a>(
+    suites: &'a [SuiteInfo],
+    suites_run: &BTreeMap<&str, bool>,
+) -> Option<&'a str> {
+    let suites_for = |contract| suites.iter().filter(move |suite| suite.tests_kind(contract));
+    suites_for(RAFT).find(|suite| suites_run.get(&*suite.id) == Some(&true))?;
+    let unit_suite = suites_for(RAFT_INTERNALS).find(|suite| suite.implemented)?;
+    (!suites_run.contains_key(&*unit_suite.id)).then_some(&unit_suite.id)
 }
 
 #[cfg(test)]
@@ -119,9 +136,9 @@ mod tests {
             suite("p2unit", SuiteKind::Runs, RAFT_INTERNALS),
             suite("explore", SuiteKind::Explores, RAFT),
         ];
-        let next = |totals: Totals, count, ran: &[(&str, bool)]| {
-            let ran = ran.iter().copied().collect();
-            words(&totals, count, &suites, &ran).unwrap_or_default()
+        let next = |totals: Totals, count, suite_results: &[(&str, bool)]| {
+            let suites_run = suite_results.iter().copied().collect();
+            choose_advice(&totals, count, &suites, &suites_run).unwrap_or_default()
         };
         let passed = Totals { tests: 2, pass: 2, ..Totals::default() };
         let failed = Totals { failed_runs: 1, ..passed };
@@ -130,7 +147,7 @@ mod tests {
         assert!(next(failed, 50, &[("explore", true)]).contains("p2unit"));
         assert!(next(passed, 1, &[("part1", false)]).contains("--count 50"));
         assert!(next(passed, 50, &[("part1", false)]).contains("grader explore"));
-        assert_eq!(words(&passed, 50, &suites[..2], &BTreeMap::new()), None);
+        assert_eq!(choose_advice(&passed, 50, &suites[..2], &BTreeMap::new()), None);
         assert_eq!(next(Totals { not_implemented: 1, ..passed }, 1, &[]), "");
     }
 }

@@ -1,18 +1,18 @@
-//! `grader replay`.
+//! Implements `grader replay`, which repeats a single run with the same seed.
 
-mod account;
+mod code_origin;
 mod debug;
+mod env_switches;
 mod log;
-mod recorded;
-mod switches;
+mod recorded_failure;
+mod summary;
 mod views;
-mod whose_code;
 mod why;
 mod window;
 
 use protocol::mark::Mark;
 use protocol::{Clock, FailureKind, Request, SuiteInfo, SuiteKind, TestInfo};
-use runner::{Allowance, Ending, RunResult, run_once};
+use runner::{Allowance, Ending, Program, RunResult, run_once};
 use scenario::Scenario;
 
 use crate::build::{self, Harness, go};
@@ -22,133 +22,153 @@ use crate::exit::{self, NO_TESTS, Result, SETUP, Stop};
 use crate::files::current_folder;
 use crate::intake;
 use crate::lab::Labs;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::isolation;
-use crate::plan::select::{Selection, names_unbuilt_lab};
+use crate::plan::select::{Selection, mentions_unbuilt_lab};
 use crate::plan::submission::Source;
-use crate::plan::world::World;
-use crate::session::replay_line::{Origin, ReplayLine, ReplayTarget};
-use crate::session::{PlannedTest, about};
+use crate::plan::world::RunEnvironment;
+use crate::session::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
+use crate::session::{PlannedTest, metadata};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::suggest::hint;
 use crate::terminal::{self, Screen};
+pub(super) use code_origin::remove_foreign_paths;
 use debug::Debugger;
-use recorded::Recorded;
-use views::Views;
-pub(super) use whose_code::leave_out_foreign_paths;
-use why::Why;
+use recorded_failure::RecordedFailure;
+use views::TraceViews;
+use why::CauseAnalysis;
 
-/// Runs one run again and says whether the same happened.
-pub(crate) fn replay(args: ReplayArgs, mut base: Base) -> Result<u8> {
+/// Repeats one run, reports whether it had the same result as before, and returns the exit code.
+pub(crate) fn replay_run(args: ReplayArgs, mut base: BaseConfig) -> Result<u8> {
     let short_command = short_command(&args);
-    let is_source_typed = args.submission.is_given();
-    let (args, recorded) = with_recorded(args, &base)?;
+    let is_source_given = args.submission.is_given();
+    let (args, recorded) = resolve_args(args, &base)?;
     args.scenario.iter().try_for_each(crate::lab::check_roles)?;
-    base.date = args.date.unwrap_or_default();
-    let views = Views::open(&args)?;
-    // What a replay depends on stands in its command line, so of the settings file only what is
-    // said of building counts.
-    let world = World::new(&args.world, &Settings::default());
+    base.start_date = args.date.unwrap_or_default();
+    let views = TraceViews::open(&args)?;
+    // Use the default settings for the simulation, because a replay's command line contains
+    // everything that affects the run. Only the build options of the settings file apply.
+    let world = RunEnvironment::new(&args.world, &Settings::default());
     views.check_clock(world.clock)?;
-    let source = source(&args, &mut base)?;
-    let debugger = args.debug.then(|| Debugger::of(&source, &base)).transpose()?;
+    let source = find_submission(&args, &mut base)?;
+    let debugger = args.debug.then(|| Debugger::for_submission(&source, &base)).transpose()?;
 
-    if recorded.is_some() && !is_source_typed {
-        whose_code::announce(&source)?;
+    if recorded.is_some() && !is_source_given {
+        code_origin::print_source_folder(&source)?;
     }
     let interrupt = Interrupt::listen()?;
-    let harness = built(&source, &args, &world, &base, &interrupt)?;
+    let harness = build_harness(&source, &args, &world, &base, &interrupt)?;
     warn_of_missing_protections(&harness, world.clock);
     fix_addresses();
 
-    let mut planned = planned(&harness, &args, &world)?;
-    let mut program = harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program());
-    if args.scenario.is_some() && source.go().is_some() {
-        program = go::player(&harness, args.scenario.as_ref())?.program();
-        planned.allowance = go_labs::scenarios::allowance();
-    }
+    let mut planned = plan_test(&harness, &args, &world)?;
+    let mut program = select_program(&harness, &args, &source, &mut planned)?;
     views.check_clock(planned.clock)?;
-    debugger.iter().try_for_each(|_| Debugger::check(&planned, &source))?;
+    debugger.iter().try_for_each(|_| Debugger::check_debuggable(&planned, &source))?;
     let title = format!("{}, seed {}", planned.id, args.seed.unwrap_or(Seed(0)));
     let screen = views.screen();
-    screen.print(&heading(&title, planned.clock, recorded.as_ref()))?;
-    let request = Request { trace: views.file(), ..request(&planned, &args, &world)? };
-    let switches = switches::passed_to(&source);
+    screen.print(&format_heading(&title, planned.clock, recorded.as_ref()))?;
+    let request = Request { trace: views.trace_path(), ..create_request(&planned, &args, &world)? };
+    let switches = env_switches::forwarded_variables(&source);
     program.args.extend(switches.iter().map(Into::into));
     let views = match &program.observer {
         Some(observer) if !observer.wants(&request) => views.without_trace()?,
         _ => views,
     };
-    // The log has all that is printed, but not what `--vlevel` adds or an old harness prints.
+    // The `--log` view contains the submission's output, except for the extra output of `--vlevel`
+    // and the output of an old harness. In those cases, also print the output live.
     let prints_more = world.vlevel > 0 || matches!(source, Source::Harness(_));
-    let live_log = (prints_more && program.observer.is_none()) || !views.tells_the_story();
+    let live_log = (prints_more && program.observer.is_none()) || !views.is_log_on_screen();
     let allowance = Allowance { live_log: live_log && !args.why, ..planned.allowance };
     let allowance = allowance.with(harness.isolation.unwrap_or(protocol::Isolation::Full));
-    let first = Allowance { live_log: allowance.live_log && debugger.is_none(), ..allowance };
-    let mut result = run_once(&program, &request, &first, interrupt.cancel());
+    let first_allowance =
+        Allowance { live_log: allowance.live_log && debugger.is_none(), ..allowance };
+    let mut result = run_once(&program, &request, &first_allowance, interrupt.cancel());
     if result.ending == Ending::Cancelled {
         return Err(interrupt.stop());
     }
-    let run = debug::Run { program: &program, request: &request, allowance: &allowance };
+    let run = debug::RunSpec { program: &program, request: &request, allowance: &allowance };
     let mut changed_by_debugger = None;
     if let Some(debugger) = &debugger {
-        // The ordinary run shows whether this is still the run that failed, before a person spends
-        // time on it, and afterwards whether the debugger has changed it.
-        screen.print(&screen.wrapped(&account::preview(&result, args.was)))?;
+        // Show the result of the run without a debugger first, so that the user sees whether it
+        // still fails before spending time on it. Afterwards, the same result shows whether the
+        // debugger changed the run.
+        screen.print(&screen.wrapped(&summary::preview_outcome(&result, args.was)))?;
         base.for_debugger = true;
-        let rebuilt = built(&source, &args, &world, &base, &interrupt)?;
+        let rebuilt = build_harness(&source, &args, &world, &base, &interrupt)?;
         let debugged = debugger.run(run, &rebuilt, &interrupt)?;
-        changed_by_debugger = account::changed_by_debugger(&result, &debugged);
+        changed_by_debugger = summary::debugger_divergence_warning(&result, &debugged);
         result = debugged;
     }
-    let views = if program.observer.is_some() { views.unless_empty(&result)? } else { views };
+    let views =
+        if program.observer.is_some() { views.disable_if_trace_empty(&result)? } else { views };
 
-    let is_told = views.tells_the_story();
-    let origin = Origin::new(&source, &harness, &base);
-    let line = line(&origin, &planned, &args, &world, result.mark());
+    let is_log_shown = views.is_log_on_screen();
+    let origin = RunOrigin::new(&source, &harness, &base);
+    let line = replay_command(&origin, &planned, &args, &world, result.mark());
     let with_switches = |line: String| [&switches[..], &[line]].concat().join(" ");
     views.show(&title, &result, &with_switches(line.to_string()), |trace| {
         let full = reports::replay::within(&line.to_string(), &current_folder()?);
         let command = &with_switches(short_command.unwrap_or(full));
         let budget = args.time.map(|span| span.0);
-        Why { run, source: &source, command, budget, base: &base, interrupt: &interrupt, screen }
-            .answer(&result, trace)
+        let source = &source;
+        CauseAnalysis { run, source, command, budget, base: &base, interrupt: &interrupt, screen }
+            .analyze(&result, trace)
     })?;
-    let is_answered = args.why && result.failure().is_some_and(|end| !end.kind.says_nothing());
-    if !is_answered {
-        screen.print(&account::account(&result, is_told, screen))?;
+    let is_explained =
+        args.why && result.failure().is_some_and(|failure| !failure.kind.says_nothing());
+    if !is_explained {
+        screen.print(&summary::describe_run(&result, is_log_shown, screen))?;
     }
-    suggest_the_real_clock(&result);
+    suggest_real_clock(&result);
     if let Some(warning) = changed_by_debugger {
         terminal::warn(&warning);
-        return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { code(&result) });
+        return Ok(if recorded.is_some() { exit::NOT_REPRODUCED } else { exit_code(&result) });
     }
-    let was = args.was.unwrap_or_default();
-    let is_known = is_answered && was.is_same_run(line.mark) != Some(false);
-    let compare = || if is_known { Ok(()) } else { screen.print(&comparison(was, &line, screen)) };
-    let Some(Recorded { report, failure }) = &recorded else {
-        return compare().map(|()| code(&result));
+    let previous_mark = args.was.unwrap_or_default();
+    let skips_comparison = is_explained && previous_mark.is_same_run(line.mark) != Some(false);
+    let print_line = || screen.print(&format_comparison(previous_mark, &line, screen));
+    let print_comparison = || if skips_comparison { Ok(()) } else { print_line() };
+    let Some(RecordedFailure { report_name: report, failure }) = &recorded else {
+        return print_comparison().map(|()| exit_code(&result));
     };
     let switches = (!switches.is_empty()).then(|| switches.join(" "));
-    let switched = switches.map(|switches| format!("the report's run did not have {switches}"));
-    let changed = switched.as_deref().unwrap_or(changed(&source));
-    let (verdict, code) = account::compare(report, failure, &result, planned.clock, changed);
-    if !is_answered || code != exit::PASSED {
+    let env_note = switches.map(|switches| format!("the report's run did not have {switches}"));
+    let change_reason = env_note.as_deref().unwrap_or(possible_change_reason(&source));
+    let (verdict, code) =
+        summary::compare_with_report(report, failure, &result, planned.clock, change_reason);
+    if !is_explained || code != exit::PASSED {
         screen.print(&format!("{verdict}\n"))?;
     }
     if result.passed() {
-        compare()?;
+        print_comparison()?;
     }
-    if let Some(switched) = switched.filter(|_| code == exit::NOT_REPRODUCED) {
-        terminal::warn(&format!("{switched}, and that may be why"));
+    if let Some(env_note) = env_note.filter(|_| code == exit::NOT_REPRODUCED) {
+        terminal::warn(&format!("{env_note}, and that may be why"));
     }
     Ok(code)
 }
 
-/// Finds the submission. If the test is one of its author's own, that is added to `base`.
-fn source(args: &ReplayArgs, base: &mut Base) -> Result<Source> {
-    let source = intake::source(&args.submission, base)?;
+/// Returns the program that runs the `planned` test. A scenario for a lab in Go needs the scenario
+/// player, and `planned` then gets the player's resource limits.
+fn select_program(
+    harness: &Harness,
+    args: &ReplayArgs,
+    source: &Source,
+    planned: &mut PlannedTest,
+) -> Result<Program> {
+    if args.scenario.is_some() && source.go_package().is_some() {
+        planned.allowance = go_labs::scenarios::allowance();
+        return Ok(go::scenario_player(harness, args.scenario.as_ref())?.program());
+    }
+    Ok(harness.programs().remove(&planned.id).unwrap_or_else(|| harness.program()))
+}
+
+/// Finds the submission to replay. If the submission's author defined the requested test in the
+/// submission, adds that test to `base`.
+fn find_submission(args: &ReplayArgs, base: &mut BaseConfig) -> Result<Source> {
+    let source = intake::resolve_source(&args.submission, base)?;
     if args.date.is_some() && !source.has_date() {
         return Err(Stop::usage("--date is only for labs in Go"));
     }
@@ -159,79 +179,95 @@ fn source(args: &ReplayArgs, base: &mut Base) -> Result<Source> {
     Ok(source)
 }
 
-/// Builds the submission for the run that `args` names.
-fn built(
+/// Builds the submission and its harness for the test or scenario that `args` specifies.
+fn build_harness(
     source: &Source,
     args: &ReplayArgs,
-    world: &World,
-    base: &Base,
+    world: &RunEnvironment,
+    base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
     let test = args.test.as_deref().unwrap_or_default();
-    let wanted = |all: &protocol::Catalogue| -> Vec<String> {
+    let needed_suites = |catalogue: &protocol::Catalogue| -> Vec<String> {
         if args.scenario.is_some() {
-            return go::exploring(all);
+            return go::exploration_suite_ids(catalogue);
         }
-        find(all, test).into_iter().map(|(suite, _)| suite.id.clone()).collect()
+        find_test(catalogue, test).into_iter().map(|(suite, _)| suite.id.clone()).collect()
     };
-    isolation::check(world.isolation, source)?;
-    let needs = build::Needs { suites: &wanted, isolation: world.isolation };
+    isolation::validate(world.isolation, source)?;
+    let needs = build::Needs { suites: &needed_suites, isolation: world.isolation };
     if args.scenario.is_none() {
-        build::check_names(source, base, interrupt, |all| find(all, test).map(drop))?;
+        build::check_names(source, base, interrupt, |catalogue| {
+            find_test(catalogue, test).map(drop)
+        })?;
     }
-    let has_test = |all: &protocol::Catalogue| {
-        args.scenario.is_some() || !wanted(all).is_empty() || !names_unbuilt_lab(test, all)
+    let has_test = |catalogue: &protocol::Catalogue| {
+        args.scenario.is_some()
+            || !needed_suites(catalogue).is_empty()
+            || !mentions_unbuilt_lab(test, catalogue)
     };
-    build::harness_with(source, needs, &Selection::of(test), base, interrupt, has_test)
+    build::minimal_harness(source, needs, &Selection::from_name(test), base, interrupt, has_test)
         .map(Harness::checking_determinism)
 }
 
-/// Says what the run of `line` shows of the one that `was` marks, and how to be sure of a pass.
-fn comparison(was: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
-    let Some(compared) = was.compare(line.mark, line.clock) else { return String::new() };
-    let lab = match line.what {
+/// Describes how the replayed run differs from the earlier run that `previous_mark` identifies. If
+/// one passing run does not prove a fix, adds a command that tries more seeds.
+fn format_comparison(previous_mark: Mark, line: &ReplayLine<'_>, screen: Screen) -> String {
+    let Some(comparison) = previous_mark.compare(line.mark, line.clock) else {
+        return String::new();
+    };
+    let lab = match line.target {
         ReplayTarget::Scenario(Scenario { contract: Some(kind), .. }) => {
             Labs::explorable().find(|lab| lab.contracts.contains(kind)).map(|lab| lab.name)
         }
         _ => None,
     };
-    let search = compared.runs.map(|runs| format!("  {}\n", line.search(runs, lab)));
-    screen.wrapped(&compared.text) + &search.unwrap_or_default()
+    let search = comparison.runs.map(|runs| format!("  {}\n", line.search_command(runs, lab)));
+    screen.wrapped(&comparison.text) + &search.unwrap_or_default()
 }
 
-/// The command that finds this run again in the latest session, if no flag says more than that.
+/// Returns a short `grader replay` command that selects the same failure from the session history.
+/// Returns `None` if the user specified a report, or a flag other than `--why`, `--for`, `--html`
+/// and `--failure`.
 fn short_command(args: &ReplayArgs) -> Option<String> {
     let is_neutral = |flag: &str| matches!(flag, "--why" | "--for" | "--html" | "--failure");
-    let mut typed = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
-    let is_bare = typed.all(|word| !word.starts_with('-') || is_neutral(&word));
+    let mut words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+    let has_only_neutral_flags = words.all(|word| !word.starts_with('-') || is_neutral(&word));
     let failure = args.failure.map(|number| format!(" --failure {}", number.get()));
-    (is_bare && args.report.is_none())
+    (has_only_neutral_flags && args.report.is_none())
         .then(|| format!("grader replay{}", failure.unwrap_or_default()))
 }
 
-/// Without a seed, the run is a failure in a report: returns its flags, and what the report says.
-fn with_recorded(args: ReplayArgs, base: &Base) -> Result<(ReplayArgs, Option<Recorded>)> {
+/// Returns `args` unchanged if it has a seed. Otherwise, looks up a failure in a report, and
+/// returns the arguments that replay this failure together with the recorded failure.
+fn resolve_args(
+    args: ReplayArgs,
+    base: &BaseConfig,
+) -> Result<(ReplayArgs, Option<RecordedFailure>)> {
     match args.seed {
         Some(_) => Ok((args, None)),
-        None => recorded::find(&args, base).map(|(args, recorded)| (args, Some(recorded))),
+        None => recorded_failure::find_failure(&args, base)
+            .map(|(args, recorded)| (args, Some(recorded))),
     }
 }
 
-/// The line that says which run is made.
-fn heading(title: &str, clock: Clock, recorded: Option<&Recorded>) -> String {
-    let from = recorded.map_or_else(String::new, |recorded| format!(", from {}", recorded.report));
+/// Returns the line that is printed before the replay. It shows the test, the seed, the clock and,
+/// if applicable, the report.
+fn format_heading(title: &str, clock: Clock, recorded: Option<&RecordedFailure>) -> String {
+    let from =
+        recorded.map_or_else(String::new, |recorded| format!(", from {}", recorded.report_name));
     format!("{title}, {} clock{from}\n", clock.name())
 }
 
-/// Says how to get a verdict on what the simulated clock cannot judge.
-fn suggest_the_real_clock(result: &RunResult) {
+/// Suggests `--clock real` if the run cannot get a verdict on the simulated clock.
+fn suggest_real_clock(result: &RunResult) {
     if result.failure().is_some_and(|failure| failure.kind == FailureKind::NeedsRealClock) {
         terminal::warn("there is a verdict with --clock real");
     }
 }
 
-/// Why a run with the same seed may be another one.
-fn changed(source: &Source) -> &'static str {
+/// Returns the possible reasons why a replay with the same seed has a different trace hash.
+fn possible_change_reason(source: &Source) -> &'static str {
     if source.has_contracts() {
         "the submission or the toolkit has changed"
     } else {
@@ -239,38 +275,42 @@ fn changed(source: &Source) -> &'static str {
     }
 }
 
-/// The command that repeats this run.
-fn line<'a>(
-    origin: &'a Origin,
+/// Returns the command line that repeats the planned run.
+fn replay_command<'a>(
+    origin: &'a RunOrigin,
     planned: &'a PlannedTest,
     args: &'a ReplayArgs,
-    world: &World,
+    world: &RunEnvironment,
     mark: Mark,
 ) -> ReplayLine<'a> {
-    let what =
+    let target =
         args.scenario.as_ref().map_or(ReplayTarget::Test(&planned.id), ReplayTarget::Scenario);
     ReplayLine {
         origin,
-        what,
+        target,
         seed: args.seed.map_or(0, |Seed(seed)| seed),
         clock: planned.clock,
         policy: world.policy,
-        isolation: origin.explored.map(|isolation| planned.hosting(isolation, true)),
-        limits: planned.overrides,
+        isolation: origin
+            .exploration_isolation
+            .map(|isolation| planned.run_isolation(isolation, true)),
+        limits: planned.limit_overrides,
         mark,
     }
 }
 
-/// Gives the run the addresses that every run has, where the machine allows that.
+/// Disables address randomization, so that every run has the same memory addresses. Prints a
+/// warning if the machine does not allow this.
 fn fix_addresses() {
-    if let Err(why) = runner::addresses::fix() {
-        terminal::warn(&format!("{why}; a run may differ where a hash depends on addresses"));
+    if let Err(reason) = runner::addresses::fix() {
+        terminal::warn(&format!("{reason}; a run may differ where a hash depends on addresses"));
     }
 }
 
-/// Says which protections the machine lacks. Where they are switched off, somebody wants that.
+/// Warns about the sandbox protections that are unavailable on this machine. There is no warning if
+/// the user has turned the sandbox off.
 fn warn_of_missing_protections(harness: &Harness, clock: Clock) {
-    let sandbox = about::confinement(harness, clock);
+    let sandbox = metadata::harness_sandbox_info(harness, clock);
     let missing: Vec<&str> = sandbox.missing().map(|missing| missing.name.as_str()).collect();
     if harness.sandbox.mode() != confine::Mode::Off && !missing.is_empty() {
         let missing = missing.join(", no ");
@@ -278,8 +318,9 @@ fn warn_of_missing_protections(harness: &Harness, clock: Clock) {
     }
 }
 
-/// The test with this id, or with this name in its course.
-fn find<'a>(
+/// Finds a test and its suite in `catalogue`. `name` is the test's ID or the name that the test has
+/// in its original course.
+fn find_test<'a>(
     catalogue: &'a protocol::Catalogue,
     name: &str,
 ) -> Result<(&'a SuiteInfo, &'a TestInfo)> {
@@ -287,29 +328,32 @@ fn find<'a>(
         let suites = catalogue.suites.iter();
         suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
     };
-    // A test in Go is `3a/x` in its lab's folder, and `raft1-3a/x` in that of the whole course.
-    let is_within =
+    // Also accept an ID that differs only by the lab prefix. A Go test has the ID `3a/x` in its
+    // lab's folder, but `raft1-3a/x` in the folder of the whole course.
+    let is_prefixed_form =
         |long: &str, short: &str| long.split_once('-').is_some_and(|(_, rest)| rest == short);
-    let alike = tests().filter(|(suite, test)| {
+    let prefix_matches = tests().filter(|(suite, test)| {
         suite.needs.is_none()
             && name.contains('/')
-            && (is_within(&test.id, name) || is_within(name, &test.id))
+            && (is_prefixed_form(&test.id, name) || is_prefixed_form(name, &test.id))
     });
-    let only_alike = <[_; 1]>::try_from(alike.collect::<Vec<_>>()).ok().map(|[only]| only);
-    let exact = tests().find(|(_, test)| test.id == name || test.course_name == name);
-    exact.or(only_alike).ok_or_else(|| {
+    let unique_prefix_match =
+        <[_; 1]>::try_from(prefix_matches.collect::<Vec<_>>()).ok().map(|[entry]| entry);
+    let exact_match = tests().find(|(_, test)| test.id == name || test.course_name == name);
+    exact_match.or(unique_prefix_match).ok_or_else(|| {
         let names = tests().flat_map(|(_, test)| [test.id.as_str(), test.course_name.as_str()]);
         let hint = hint(name, names);
         Stop::new(NO_TESTS, format!("no test `{name}`{hint}; `grader list` shows all tests"))
     })
 }
 
-/// The scenario or the test that is wanted, with the limits in force.
-fn planned(harness: &Harness, args: &ReplayArgs, world: &World) -> Result<PlannedTest> {
+/// Returns the `PlannedTest` for the scenario or test that `args` specifies, with the limits that
+/// apply to it.
+fn plan_test(harness: &Harness, args: &ReplayArgs, world: &RunEnvironment) -> Result<PlannedTest> {
     if let Some(scenario) = &args.scenario {
-        return Ok(PlannedTest::of_scenario(scenario, world));
+        return Ok(PlannedTest::from_scenario(scenario, world));
     }
-    let (suite, test) = find(&harness.catalogue, args.test.as_deref().unwrap_or_default())?;
+    let (suite, test) = find_test(&harness.catalogue, args.test.as_deref().unwrap_or_default())?;
     if suite.kind != SuiteKind::Runs {
         let id = &test.id;
         return Err(Stop::usage(format!(
@@ -317,12 +361,17 @@ fn planned(harness: &Harness, args: &ReplayArgs, world: &World) -> Result<Planne
             suite.id
         )));
     }
-    let one = SuiteInfo { tests: vec![test.clone()], implemented: true, ..suite.clone() };
-    Ok(PlannedTest::of_suites(&[world.limits.in_force(one)], world).remove(0))
+    let single_test_suite =
+        SuiteInfo { tests: vec![test.clone()], implemented: true, ..suite.clone() };
+    Ok(PlannedTest::from_suites(&[world.limits.apply_to_suite(single_test_suite)], world).remove(0))
 }
 
-/// The request to the harness.
-fn request(planned: &PlannedTest, args: &ReplayArgs, world: &World) -> Result<Request> {
+/// Creates the request that tells the harness to run the `planned` test.
+fn create_request(
+    planned: &PlannedTest,
+    args: &ReplayArgs,
+    world: &RunEnvironment,
+) -> Result<Request> {
     let nonce = runner::secret::nonce()
         .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;
     Ok(Request {
@@ -330,13 +379,13 @@ fn request(planned: &PlannedTest, args: &ReplayArgs, world: &World) -> Result<Re
         policy: world.policy,
         vlevel: world.vlevel,
         scenario: args.scenario.as_ref().map(ToString::to_string),
-        limits: planned.overrides,
+        limits: planned.limit_overrides,
         ..Request::new(&planned.id, args.seed.map_or(0, |Seed(seed)| seed), nonce)
     })
 }
 
-/// The exit code of a replay without an expected result.
-fn code(result: &RunResult) -> u8 {
+/// Returns the exit code for a replay that is not compared with a recorded failure.
+fn exit_code(result: &RunResult) -> u8 {
     match result.failure() {
         None => exit::PASSED,
         Some(failure) if failure.kind.says_nothing() => exit::UNDETERMINED,

@@ -1,4 +1,4 @@
-//! `grader run`.
+//! Implements `grader run`, which builds one submission, runs its tests and reports the results.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -13,7 +13,7 @@ use runner::fork_server::ForkServers;
 use runner::shares::Shares;
 
 use super::next_step;
-use crate::build::backends::Tools;
+use crate::build::backends::BuildContext;
 use crate::build::{self, Harness, Needs};
 use crate::cli::values::Seed;
 use crate::cli::{NoTests, RunArgs};
@@ -23,58 +23,64 @@ use crate::grading::Grading;
 use crate::intake;
 use crate::machine;
 use crate::outputs::Outputs;
-use crate::plan::{Base, Plan};
+use crate::plan::{BaseConfig, RunPlan};
 use crate::proof::autograder;
 use crate::session::deadline::{self, Deadline};
-use crate::session::logs::Logs;
+use crate::session::logs::LogFolder;
 use crate::session::part::PartFile;
 use crate::session::progress::ProgressReporter;
-use crate::session::queue::Order;
-use crate::session::second_opinion::{Budget, RealClock};
+use crate::session::queue::RunOrder;
+use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
 use crate::session::{Session, probe, timelines};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity, Detail, ProgressMode, Screen};
 
-/// Rows of the [`heading`] in a narrow window, and of the gap below it.
+/// Number of terminal rows that the text of [`format_heading`] takes in a narrow window, including
+/// the blank line below it.
 const HEADING_ROWS: usize = 3;
 
-/// Builds, runs, reports. If no test can be run, the reason goes to the outputs.
-pub(crate) fn run(mut args: RunArgs, mut base: Base) -> Result<u8> {
+/// Builds the submission, runs its tests, writes the reports, and returns the exit code. If no test
+/// can be run, the reason is written to the output files.
+pub(crate) fn run_tests(mut args: RunArgs, mut base: BaseConfig) -> Result<u8> {
     let start = runner::stall::now();
     let outputs = Outputs::open(std::mem::take(&mut args.outputs), &base.settings)?;
     let no_tests = args.tests.no_tests.or(base.settings.no_tests).unwrap_or_default();
     let mut notes = Vec::new();
-    let source =
-        machine::check().and_then(|()| intake::noted_source(&args.submission, &base, &mut notes));
-    let plan = source.and_then(|source| Plan::new(args, source, &base, outputs.gives_points()));
+    let source = machine::check()
+        .and_then(|()| intake::resolve_source_with_notes(&args.submission, &base, &mut notes));
+    let plan = source.and_then(|source| RunPlan::new(args, source, &base, outputs.gives_points()));
     let plan = plan.and_then(|plan| {
-        let is_for_points = outputs.gives_points() || plan.marking.is_set || plan.part.is_some();
-        if !is_for_points && base.is_in(&plan.source) {
+        let is_for_points =
+            outputs.gives_points() || plan.scoring.has_point_settings || plan.part_file.is_some();
+        if !is_for_points && base.is_started_inside(&plan.source) {
             base.add_own_tests(&plan.source)?;
         } else {
             base.hint_at_own_tests(&plan.source, &plan.tests.selection);
         }
-        Ok(Plan { notes, ..plan })
+        Ok(RunPlan { notes, ..plan })
     });
     let base = &base;
-    if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part.is_some()) {
-        // No platform has started this, so none waits for a result.
-        let why = "points are given for all runs: give them with `grader merge`";
-        return Err(Stop::usage(why));
+    if outputs.gives_points() && plan.as_ref().is_ok_and(|plan| plan.part_file.is_some()) {
+        // Return without writing the error to the output files. A grading platform never runs a
+        // shard, so no platform is waiting for a result.
+        let message = "points are given for all runs: give them with `grader merge`";
+        return Err(Stop::usage(message));
     }
-    outputs.write_begin();
-    let graded = plan.and_then(|plan| Call { plan: &plan, base, outputs: &outputs }.grade(start));
-    graded.or_else(|stop| {
-        let stop = if outputs.gives_points() { for_students(stop) } else { stop };
-        if !outputs.are_final() {
+    outputs.write_placeholder();
+    let result =
+        plan.and_then(|plan| RunCommand { plan: &plan, base, outputs: &outputs }.grade(start));
+    result.or_else(|stop| {
+        let stop = if outputs.gives_points() { hide_course_details(stop) } else { stop };
+        if !outputs.has_final_report() {
             outputs.write_failure(&stop)?;
         }
-        excused(stop, no_tests)
+        apply_no_tests_action(stop, no_tests)
     })
 }
 
-/// Returns `stop` without the course's sources, since students may read a platform's log.
-fn for_students(stop: Stop) -> Stop {
+/// Removes the details from an error that the course caused. The details may quote the course's
+/// sources, and students may be able to read a grading platform's log.
+fn hide_course_details(stop: Stop) -> Stop {
     if stop.fault != Fault::Course || stop.details.is_empty() {
         return stop;
     }
@@ -83,119 +89,132 @@ fn for_students(stop: Stop) -> Stop {
     Stop { message, details: String::new(), ..stop }
 }
 
-/// One call of `grader run`.
-struct Call<'a> {
-    plan: &'a Plan,
-    base: &'a Base,
+/// The plan, configuration and outputs of one invocation of `grader run`.
+struct RunCommand<'a> {
+    plan: &'a RunPlan,
+    base: &'a BaseConfig,
     outputs: &'a Outputs,
 }
 
-impl Call<'_> {
-    /// Grades, in a session that began at `start`. An error says why no test was run, or what did
-    /// not reach its reader.
+impl RunCommand<'_> {
+    /// Builds and grades the submission, and returns the exit code. `start` is the start time of
+    /// the session.
+    ///
+    /// An error means that no test was run, or that a report could not be written.
     fn grade(&self, start: Instant) -> Result<u8> {
         let Self { plan, base, outputs } = *self;
         base.hint_at_course();
-        base.hint_at_settings(&plan.source);
+        base.warn_about_unused_settings(&plan.source);
         self.check_before_build()?;
-        let logs = Logs::prepare(plan.logs.as_deref().map(absolute), || match &plan.part {
-            Some(part) => part.with_extension("logs"),
-            None => fresh_log_folder(base),
-        })?;
+        let logs =
+            LogFolder::prepare(plan.logs.as_deref().map(absolute), || match &plan.part_file {
+                Some(part) => part.with_extension("logs"),
+                None => fresh_log_folder(base),
+            })?;
         let interrupt = Interrupt::listen()?;
 
-        // The runs of a shard are given points when they are merged.
-        let is_graded = outputs.gives_points() || plan.part.is_some();
-        let mut harness = self.build(is_graded, &interrupt)?;
+        // A shard counts as a graded run, because its runs get points when the shards are merged.
+        let is_graded = outputs.gives_points() || plan.part_file.is_some();
+        let mut harness = self.build_harness(is_graded, &interrupt)?;
         if plan.tests.world.is_trusted {
             harness.program.fork_servers = ForkServers::for_own_code();
         }
-        let is_for_points = is_graded || plan.marking.is_set;
+        let is_for_points = is_graded || plan.scoring.has_point_settings;
         if is_for_points || plan.tests.world.is_strict() {
             harness = harness.checking_determinism();
         }
         let mut grading = Grading::new(&plan.tests, &plan.source, &harness, base)?;
         if outputs.gives_points() {
-            grading.order = Order::TestByTest;
+            grading.order = RunOrder::TestByTest;
         }
         grading.is_for_points = is_for_points;
-        plan.marking.check(&harness.catalogue)?;
+        plan.scoring.check(&harness.catalogue)?;
         plan.tests.selection.warn_of_split_name(&harness.catalogue);
-        if let Some(package) = plan.source.package().filter(|_| grading.reads()) {
-            grading.style = Some(build::look(package, base, &interrupt)?);
+        if let Some(package) = plan.source.package().filter(|_| grading.has_source_checks()) {
+            grading.style = Some(build::check_style(package, base, &interrupt)?);
         }
         if plan.no_run {
             return Ok(exit::PASSED);
         }
-        let about = grading.about(&logs, base);
-        let part = match &plan.part {
+        let session_info = grading.session_info(&logs, base);
+        let part = match &plan.part_file {
             None => None,
-            Some(path) => match begin_part(path, &grading, &about)? {
+            Some(path) => match create_shard_file(path, &grading, &session_info)? {
                 None => return Ok(exit::PASSED),
                 part => part,
             },
         };
-        let write = |report: &Report| {
-            outputs.write_interim(&self.marked(report.clone()), &plan.marking);
+        let write_interim = |report: &Report| {
+            outputs.write_interim(&self.with_points(report.clone()), &plan.scoring);
         };
-        grading.interim = Some(&write);
+        grading.interim = Some(&write_interim);
         grading.part = part.as_ref();
-        grading.progress = self.progress();
+        grading.progress = self.progress_mode();
         let deadline =
             plan.session_time.map(|time| Deadline::new(time, start + harness.toolkit_time));
-        grading.deadline = if is_graded { deadline.map(Deadline::for_points) } else { deadline };
-        let report = self.report(grading, about, logs, &interrupt);
-        let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_over);
+        grading.deadline =
+            if is_graded { deadline.map(Deadline::extended_by_lost_time) } else { deadline };
+        let report = self.run_session(grading, session_info, logs, &interrupt);
+        let is_out_of_time = report.interrupted && deadline.is_some_and(Deadline::is_expired);
         let has_points = report.score.as_ref().is_some_and(|marks| marks.score.points > 0.0);
-        let is_doubtful = (is_out_of_time && !has_points) || build::trial::has_deaths(&report);
-        if is_graded && is_doubtful && interrupt.signal().is_none() {
-            // A deadline has cancelled the token of `interrupt`.
-            Tools::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
+        let may_be_machine_fault =
+            (is_out_of_time && !has_points) || build::trial::has_crash_or_exit(&report);
+        if is_graded && may_be_machine_fault && interrupt.signal().is_none() {
+            // Create a new `Interrupt` for the trial, because the deadline may have cancelled the
+            // token of `interrupt`.
+            BuildContext::new(base, &Interrupt::listen()?).trial(&plan.source, "")?;
         }
-        self.deliver(&report, part, &harness, &interrupt)?;
-        Ok(interrupt.signal().map_or_else(|| self.code(&report), exit::interrupted))
+        self.publish_report(&report, part, &harness, &interrupt)?;
+        Ok(interrupt.signal().map_or_else(|| self.exit_code(&report), exit::interrupted))
     }
 
-    /// Whether the screen must not name some tests.
+    /// Returns whether test names must be left out of the terminal output. This is the case if the
+    /// course has hidden tests and students can read the CI log.
     fn hides_tests(&self) -> bool {
         self.outputs.has_public_log() && !self.base.hidden.is_empty()
     }
 
-    /// How progress is shown. It names tests and their failures.
-    fn progress(&self) -> ProgressMode {
+    /// Returns the progress mode. Progress is turned off if there are tests to hide, because it
+    /// shows the names of tests and their failures.
+    fn progress_mode(&self) -> ProgressMode {
         if self.hides_tests() { ProgressMode::None } else { self.base.progress }
     }
 
     /// Builds the submission and its judge.
-    fn build(&self, is_graded: bool, interrupt: &Interrupt) -> Result<Harness> {
-        let Self { plan: Plan { source, tests, marking, .. }, base, .. } = *self;
-        let needs =
-            Needs { suites: &|all| tests.selection.ids(all), isolation: tests.world.isolation };
+    fn build_harness(&self, is_graded: bool, interrupt: &Interrupt) -> Result<Harness> {
+        let Self { plan: RunPlan { source, tests, scoring: marking, .. }, base, .. } = *self;
+        let needs = Needs {
+            suites: &|catalogue| tests.selection.suite_ids(catalogue),
+            isolation: tests.world.isolation,
+        };
         if is_graded {
             return build::harness_for_points(source, needs, base, interrupt)
-                .map_err(|stop| autograder::blame(stop, source, base, interrupt));
+                .map_err(|stop| autograder::attribute_build_error(stop, source, base, interrupt));
         }
-        build::check_names(source, base, interrupt, |all| tests.selection.check(all))?;
-        // The points that there are must not depend on what happens to be built.
-        if marking.is_set {
+        build::check_names(source, base, interrupt, |catalogue| tests.selection.check(catalogue))?;
+        // If the course configures points, build all suites. The total points must not depend on
+        // which suites happen to be built already.
+        if marking.has_point_settings {
             return build::harness_for(source, needs, base, interrupt);
         }
         let build = |needs| {
-            build::harness_with(source, needs, &tests.selection, base, interrupt, |all| {
-                tests.selection.is_within(all)
-                    && tests.world.limits.check(all).and(marking.check(all)).is_ok()
+            build::minimal_harness(source, needs, &tests.selection, base, interrupt, |catalogue| {
+                tests.selection.is_covered_by(catalogue)
+                    && tests.world.limits.check(catalogue).and(marking.check(catalogue)).is_ok()
             })
         };
-        let first = build(needs)?;
-        let is_put_off =
-            (needs.isolation, first.isolation) == (Isolation::Auto, Some(Isolation::Full));
-        if !is_put_off || self.plan.no_run || self.plan.session_time.is_some() {
-            return Ok(first);
+        let first_harness = build(needs)?;
+        let is_suite_build_deferred =
+            (needs.isolation, first_harness.isolation) == (Isolation::Auto, Some(Isolation::Full));
+        if !is_suite_build_deferred || self.plan.no_run || self.plan.session_time.is_some() {
+            return Ok(first_harness);
         }
-        let session = Grading::new(tests, source, &first, base)?.session();
-        let Some(saving) = probe::saving(&session, interrupt.cancel()) else { return Ok(first) };
-        if !build::suites_pay_after(saving, base, interrupt)? {
-            return Ok(first);
+        let session = Grading::new(tests, source, &first_harness, base)?.session();
+        let Some(saving) = probe::estimate_saving(&session, interrupt.cancel()) else {
+            return Ok(first_harness);
+        };
+        if !build::should_build_suites(saving, base, interrupt)? {
+            return Ok(first_harness);
         }
         if base.detail != Detail::Failures {
             terminal::tell(
@@ -207,79 +226,89 @@ impl Call<'_> {
         Ok(Harness { isolation: Some(Isolation::Auto), ..joined })
     }
 
-    /// Finds out before anything is built whether points can be given, and the part be written.
+    /// Checks, before the slow build, that the plan is valid for awarding points and that the
+    /// shard's result file is writable.
     fn check_before_build(&self) -> Result<()> {
         if self.outputs.gives_points() {
-            self.plan.marking.check_count(self.plan.tests.count)?;
-            self.plan.tests.check_whole()?;
+            self.plan.scoring.check_run_count(self.plan.tests.count)?;
+            self.plan.tests.reject_fail_fast()?;
         }
-        if self.outputs.gives_points() || self.plan.part.is_some() {
-            machine::check_jobs(self.plan.tests.jobs.simulated())?;
+        if self.outputs.gives_points() || self.plan.part_file.is_some() {
+            machine::check_jobs(self.plan.tests.jobs.max_parallel_simulated())?;
         }
-        if let Some(part) = &self.plan.part {
-            // What stands there stays until it is replaced.
+        if let Some(part) = &self.plan.part_file {
+            // Opening the file only checks that it is writable. Its existing content is not
+            // changed.
             Writer::open(part).map_err(exit::write_failed)?;
         }
         Ok(())
     }
 
-    /// The report with points, where they are wanted.
-    fn marked(&self, mut report: Report) -> Report {
-        if self.outputs.gives_points() || self.plan.marking.is_set {
-            self.outputs.mark(&mut report, &self.plan.marking);
+    /// Returns `report`, with points computed if an output format or the settings require them.
+    fn with_points(&self, mut report: Report) -> Report {
+        if self.outputs.gives_points() || self.plan.scoring.has_point_settings {
+            self.outputs.apply_score(&mut report, &self.plan.scoring);
         }
         report
     }
 
-    /// Makes the runs, keeps timelines of some that failed, and returns the report.
-    fn report(
+    /// Runs the tests, records timelines for some of the failed runs, and returns the report.
+    fn run_session(
         &self,
         grading: Grading<'_>,
-        about: reports::Session,
-        logs: Logs,
+        session_info: reports::Session,
+        logs: LogFolder,
         interrupt: &Interrupt,
     ) -> Report {
         let session = grading.session();
         if self.base.detail != Detail::Failures && !self.hides_tests() {
             let screen = self.outputs.screen();
-            let heading = heading(&session, &grading, &about);
-            // Whether the screen takes anything is seen at the end, when the results are safe.
+            let heading = format_heading(&session, &grading, &session_info);
+            // Ignore a print error here. A broken output stream is reported at the end, after the
+            // results have been saved.
             let _ = screen.print(&screen.wrapped(&heading));
         }
-        let shares = Shares::new(session.jobs.shares());
-        let mut reporter = ProgressReporter::new(self.progress());
+        let shares = Shares::new(session.jobs.total_shares());
+        let mut reporter = ProgressReporter::new(self.progress_mode());
         let (cancel, deadline) = (interrupt.cancel(), grading.deadline);
         let folder = logs.folder().to_owned();
-        let (holder, aftermath) = (shares.join(), interrupt.cancel_aftermath());
-        let mut report = grading.report(&session, about, logs, &holder, cancel, &mut reporter);
-        let time = self.plan.session_time.unwrap_or(crate::workers::SUBMISSION_TIME);
-        let budget =
-            if self.outputs.gives_points() { Budget::for_platform } else { Budget::for_review };
-        let budget = self.plan.confirms.then(|| budget(time));
+        let (holder, followup_cancel) = (shares.join(), interrupt.cancel_aftermath());
+        let mut report =
+            grading.run_and_report(&session, session_info, logs, &holder, cancel, &mut reporter);
+        let time = self.plan.session_time.unwrap_or(crate::workers::DEFAULT_SUBMISSION_TIME);
+        let budget = if self.outputs.gives_points() {
+            RealClockBudget::for_platform
+        } else {
+            RealClockBudget::for_review
+        };
+        let budget = self.plan.confirms_failures.then(|| budget(time));
         let real_clock =
-            RealClock { session: &session, holder: &holder, cancel: aftermath, budget };
-        deadline::keep(deadline, aftermath, || {
-            real_clock.settle(&mut report, self.base.settings.go.disputes, &mut reporter);
+            RealClockRunner { session: &session, holder: &holder, cancel: followup_cancel, budget };
+        deadline::run_with_deadline(deadline, followup_cancel, || {
+            real_clock.resolve_disputes(&mut report, self.base.settings.go.disputes, &mut reporter);
         });
-        let mut report = self.marked(report);
-        let loses = report.score.as_ref().is_some_and(|it| it.score.points < it.score.of);
-        // On a platform nobody can be asked, so the student is told which files counted.
-        if loses {
-            let untested = intake::strays::note_on_untested(&self.plan.source);
+        let mut report = self.with_points(report);
+        let has_lost_points =
+            report.score.as_ref().is_some_and(|marks| marks.score.points < marks.score.of);
+        // If points were lost, add notes that tell the student which files were graded. On a
+        // grading platform, the student cannot ask anybody about this.
+        if has_lost_points {
+            let untested = intake::tested_files::note_on_untested(&self.plan.source);
             for note in self.plan.notes.iter().chain(&untested) {
                 report.add_note(note, reports::remarks::Subject::Files);
             }
         }
         let mut activity = Activity::new("recording some runs for the report".to_owned());
         activity.waits("each is made once more");
-        deadline::keep(deadline, aftermath, || {
-            timelines::keep(&mut report, &session, &folder, aftermath);
+        deadline::run_with_deadline(deadline, followup_cancel, || {
+            timelines::save_timelines(&mut report, &session, &folder, followup_cancel);
         });
         report
     }
 
-    /// Shows the report and writes it wherever it is wanted.
-    fn deliver(
+    /// Writes the report to the output files and the history, and prints it with a suggested next
+    /// step. For a shard, finishes the shard's result file instead of writing to the history.
+    fn publish_report(
         &self,
         report: &Report,
         part: Option<PartFile>,
@@ -287,93 +316,107 @@ impl Call<'_> {
         interrupt: &Interrupt,
     ) -> Result<()> {
         let Self { plan, base, outputs } = *self;
-        let is_over = interrupt.signal().is_none();
+        let is_complete = interrupt.signal().is_none();
         let suites = &harness.catalogue.suites;
-        let in_go = plan
-            .source
-            .go()
-            .and_then(|lab| next_step::in_go(report, &harness.catalogue, &lab.folder));
-        let next = in_go.or_else(|| {
-            terminal::is_watched().then(|| next_step::after(report, plan.tests.count, suites))
+        let go_advice = plan.source.go_package().and_then(|lab| {
+            next_step::suggest_go_exploration(report, &harness.catalogue, &lab.folder)
         });
-        let next = next.filter(|_| is_over && base.detail != Detail::Failures);
-        let next = Screen::Stderr.wrapped(&next.unwrap_or_default());
-        let written = outputs.write(report, &plan.marking);
-        // A session without a run says nothing of any test, and would hide the one before.
-        let is_kept =
-            part.is_none() && plan.is_kept && report.totals.runs > 0 && keep(report, base);
-        let shown = self.show(&outputs.for_screen(report, &plan.marking), is_kept, &next);
-        if let (Some(part), Some(path)) = (part, &plan.part) {
-            // A part without an end tells `grader merge` that its runs are incomplete.
-            if is_over {
-                part.end(report)?;
+        let advice = go_advice.or_else(|| {
+            terminal::is_watched().then(|| next_step::suggest(report, plan.tests.count, suites))
+        });
+        let advice = advice.filter(|_| is_complete && base.detail != Detail::Failures);
+        let advice = Screen::Stderr.wrapped(&advice.unwrap_or_default());
+        let write_result = outputs.write(report, &plan.scoring);
+        // Do not store a session without runs in the history. It has no test results, and would
+        // hide the previous session.
+        let is_saved = part.is_none()
+            && plan.saves_history
+            && report.totals.runs > 0
+            && save_to_history(report, base);
+        let print_result =
+            self.print_report(&outputs.for_screen(report, &plan.scoring), is_saved, &advice);
+        if let (Some(part), Some(path)) = (part, &plan.part_file) {
+            // After an interrupt, leave out the end marker, so that `grader merge` sees that the
+            // shard is incomplete.
+            if is_complete {
+                part.finish(report)?;
             }
             let (shard, path) = (plan.tests.shard, path.display());
             terminal::tell(&format!("the runs of shard {shard} are in {path}\n"));
         }
-        written.and(shown)?;
-        // Only the full report lists them, and they decide the exit code.
+        write_result.and(print_result)?;
+        // Warn about requested tests that the package lacks. They affect the exit code, but the
+        // short report does not list them.
         let absent = report.totals.absent;
-        if base.detail == Detail::Failures && plan.tests.selection.is_named() && absent > 0 {
+        if base.detail == Detail::Failures
+            && plan.tests.selection.has_explicit_names()
+            && absent > 0
+        {
             terminal::warn(&format!("named, but not in this package: {}", plural(absent, "test")));
         }
-        terminal::tell(&next);
+        terminal::tell(&advice);
         Ok(())
     }
 
-    /// Prints the report so that the text `next` has room below it.
-    fn show(&self, report: &Report, is_kept: bool, next: &str) -> Result<()> {
+    /// Prints the report, and leaves enough terminal rows below it for the text `advice`.
+    /// `is_saved` is true if the session was stored in the history.
+    fn print_report(&self, report: &Report, is_saved: bool, advice: &str) -> Result<()> {
         let Self { plan, base, outputs } = *self;
         let screen = outputs.screen();
-        // A log may be read on another machine, which has neither this folder nor this history.
+        // Shorten commands with the current folder only on a terminal. A log file may be read on
+        // another machine, which has neither this folder nor the session history.
         let folder = current_folder().ok().filter(|_| screen.is_terminal());
-        let is_found_from = |folder: &Path| {
-            let latest =
-                base.history().ok().and_then(|store| store.of_folder(folder).into_iter().next());
+        let is_latest_in = |folder: &Path| {
+            let latest = base
+                .history()
+                .ok()
+                .and_then(|store| store.package_entries_or_all(folder).into_iter().next());
             latest
                 .is_some_and(|entry| entry.path == report.submission.path.as_ref().map(Into::into))
         };
         let mut layout = Layout::default();
         layout.fail_fast = plan.tests.fail_fast;
         layout.folder = folder.as_deref();
-        layout.is_latest = is_kept
+        layout.is_latest = is_saved
             && report.totals.failed_runs > 0
-            && base.has_usual_history()
-            && layout.folder.is_some_and(is_found_from);
+            && base.uses_default_history()
+            && layout.folder.is_some_and(is_latest_in);
         let gap = if base.detail == Detail::Failures { "" } else { "\n" };
-        let above = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
-        let text = screen.render_in(report, base.detail, layout, above + next.lines().count());
+        let heading_rows = if layout.fail_fast && !gap.is_empty() { HEADING_ROWS } else { 0 };
+        let text =
+            screen.render_in(report, base.detail, layout, heading_rows + advice.lines().count());
         screen.print(&format!("{gap}{text}"))
     }
 
-    /// The exit code of a session that nobody has stopped.
-    fn code(&self, report: &Report) -> u8 {
-        match self.plan.part {
-            // Whoever merges it judges it, with all other runs.
+    /// Returns the exit code for a session that was not interrupted by a signal.
+    fn exit_code(&self, report: &Report) -> u8 {
+        match self.plan.part_file {
+            // A shard's exit code ignores test failures, because `grader merge` decides the verdict
+            // from all runs.
             Some(_) if report.interrupted => exit::UNDETERMINED,
             Some(_) => exit::PASSED,
-            None => code(report, self.plan.tests.selection.is_named()),
+            None => report_exit_code(report, self.plan.tests.selection.has_explicit_names()),
         }
     }
 }
 
-/// Begins the file with the runs of a shard. Returns none, and says so, if the file has all runs
-/// already: it may be from an earlier try.
-fn begin_part(
+/// Creates the result file of a shard at `path`. If the file already contains all runs of the
+/// shard, for example from an earlier attempt, prints a note and returns `None`.
+fn create_shard_file(
     path: &Path,
     grading: &Grading<'_>,
-    about: &reports::Session,
+    session_info: &reports::Session,
 ) -> Result<Option<PartFile>> {
     let shard = grading.plan.shard;
-    let plan = grading.all_shards();
-    let is_there = path.metadata().is_ok_and(|file| file.len() > 0);
-    let opened = Part::open(path);
-    if let (true, Err(error)) = (is_there, &opened) {
+    let plan = grading.plan_for_all_shards();
+    let has_content = path.metadata().is_ok_and(|file| file.len() > 0);
+    let existing_part = Part::open(path);
+    if let (true, Err(error)) = (has_content, &existing_part) {
         return Err(Stop::usage(format!("{error}; delete it, or name another file with --part")));
     }
-    if let Ok((part, before)) = opened {
-        let is_same = |before| before == plan && part.session.seed == about.seed;
-        if part.shard != shard || !part.plan(&before).is_ok_and(is_same) {
+    if let Ok((part, stored_plan)) = existing_part {
+        let is_same = |stored_plan| stored_plan == plan && part.session.seed == session_info.seed;
+        if part.shard != shard || !part.plan(&stored_plan).is_ok_and(is_same) {
             let path = path.display();
             return Err(Stop::usage(format!(
                 "{path} has other runs than these; delete it, or name another file with --part"
@@ -387,24 +430,26 @@ fn begin_part(
             return Ok(None);
         }
     }
-    let head = Head { schema: part::SCHEMA.to_owned(), shard, session: about.clone() };
-    PartFile::begin(path, &head, &plan).map(Some)
+    let head = Head { schema: part::SCHEMA.to_owned(), shard, session: session_info.clone() };
+    PartFile::create(path, &head, &plan).map(Some)
 }
 
-/// Keeps the session for later. Returns whether that worked; an error is only a warning.
-pub(super) fn keep(report: &Report, base: &Base) -> bool {
-    let kept = base.history().map_err(|stop| stop.message).and_then(|store| {
-        let place = store.folder().display().to_string();
-        store.keep(report).map_err(|error| format!("{place}: {error}"))
+/// Stores the session's report in the history, and returns whether this succeeded. A failure only
+/// prints a warning.
+pub(super) fn save_to_history(report: &Report, base: &BaseConfig) -> bool {
+    let result = base.history().map_err(|stop| stop.message).and_then(|store| {
+        let folder = store.folder().display().to_string();
+        store.save(report).map_err(|error| format!("{folder}: {error}"))
     });
-    if let Err(why) = &kept {
-        terminal::warn(&format!("the session is not kept in the history: {why}"));
+    if let Err(reason) = &result {
+        terminal::warn(&format!("the session is not kept in the history: {reason}"));
     }
-    kept.is_ok()
+    result.is_ok()
 }
 
-/// Does what `action` says when no test matches. Any other error stays an error.
-fn excused(stop: Stop, action: NoTests) -> Result<u8> {
+/// Applies the `--no-tests` setting `action` to the error that no test was selected. Any other
+/// error is returned unchanged.
+fn apply_no_tests_action(stop: Stop, action: NoTests) -> Result<u8> {
     match action {
         NoTests::Pass if stop.code == NO_TESTS => Ok(exit::PASSED),
         NoTests::Warn if stop.code == NO_TESTS => {
@@ -415,40 +460,46 @@ fn excused(stop: Stop, action: NoTests) -> Result<u8> {
     }
 }
 
-/// The line that says what is about to be run. It names the seed, so that it is known whatever
-/// happens.
-fn heading(session: &Session, grading: &Grading<'_>, about: &reports::Session) -> String {
+/// Returns the line that is printed before the tests start. The line includes the seed, so that the
+/// user knows the seed even if the session does not finish.
+fn format_heading(
+    session: &Session,
+    grading: &Grading<'_>,
+    session_info: &reports::Session,
+) -> String {
     let suites = grading.suites.iter().filter(|suite| suite.implemented);
     let tests: usize = suites.map(|suite| suite.tests.len()).sum();
-    let clock = clocks(session.tests.iter().map(|test| test.clock), about.clock);
-    let isolation = about.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
-    let isolation = isolation.map(|it| format!(", isolation {it}")).unwrap_or_default();
+    let clock = clocks(session.tests.iter().map(|test| test.clock), session_info.clock);
+    let isolation = session_info.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
+    let isolation = isolation.map(|mode| format!(", isolation {mode}")).unwrap_or_default();
     let shard = match session.shard {
         Shard::ALL => String::new(),
-        shard => format!(", of which {} in shard {shard}", count(session.all_planned())),
+        shard => format!(", of which {} in shard {shard}", count(session.total_planned_runs())),
     };
     format!(
         "{}: {}, {} each{shard}, {} at a time, {clock} clock{isolation}, seed {}\n",
         grading.harness.catalogue.submission,
         plural(tests as u64, "test"),
         plural(session.count, "run"),
-        session.at_a_time(),
+        session.max_concurrent_runs(),
         Seed(session.seed),
     )
 }
 
-/// The exit code that a report deserves.
-pub(super) fn code(report: &Report, is_named: bool) -> u8 {
+/// Returns the exit code for `report`. `is_named` means that the user selected suites or tests by
+/// name, so a missing or unimplemented test is a failure.
+pub(super) fn report_exit_code(report: &Report, is_named: bool) -> u8 {
     let totals = &report.totals;
-    let too_slow = report.iterations.iter().any(|all| all.over > 0);
-    let standing = |verdict| report.tests().any(|it| it.verdict == verdict && !it.is_passed());
+    let is_too_slow = report.iterations.iter().any(|iterations| iterations.over > 0);
+    let has_verdict =
+        |verdict| report.tests().any(|test| test.verdict == verdict && !test.is_passed());
     let is_disputed = report.tests().any(TestReport::is_disputed);
-    if standing(TestVerdict::Fail)
-        || too_slow
+    if has_verdict(TestVerdict::Fail)
+        || is_too_slow
         || (is_named && totals.not_implemented + totals.absent > 0)
     {
         exit::TESTS_FAILED
-    } else if standing(TestVerdict::Flaky) {
+    } else if has_verdict(TestVerdict::Flaky) {
         exit::FLAKY
     } else if totals.undetermined > 0 || is_disputed || report.interrupted {
         exit::UNDETERMINED
@@ -457,10 +508,11 @@ pub(super) fn code(report: &Report, is_named: bool) -> u8 {
     }
 }
 
-/// A folder of this session's own, in the toolkit's target folder; where there is none, in the
-/// system's folder for temporary files.
-fn fresh_log_folder(base: &Base) -> PathBuf {
-    let folder = base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target());
+/// Returns a unique path for the log folder of this session. The path is in the toolkit's target
+/// folder, or in the system's temporary folder if the toolkit is unavailable.
+fn fresh_log_folder(base: &BaseConfig) -> PathBuf {
+    let folder =
+        base.toolkit().map_or_else(|_| std::env::temp_dir(), |toolkit| toolkit.target_dir());
     let now = jiff::Zoned::now().strftime("%Y-%m-%d-%H%M%S").to_string();
     folder.join("grader").join("logs").join(format!("{now}-{}", std::process::id()))
 }

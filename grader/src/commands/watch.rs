@@ -1,7 +1,7 @@
-//! `grader watch`.
+//! Implements `grader watch`, which reruns the tests whenever the submission changes.
 //!
-//! Each time it runs this program again, as `grader run`, so that nothing is left of the time
-//! before and the settings are read anew.
+//! Each round starts `grader run` as a new process. This way, no state remains from the previous
+//! round, and the settings are read again.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -18,59 +18,61 @@ use jiff::Zoned;
 use crate::cli::{self, RunArgs};
 use crate::exit::{self, BUILD_FAILED, FLAKY, NO_TESTS, Result, TESTS_FAILED, USAGE};
 use crate::machine;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// How often the files are looked at. A submission has few, so asking the system for notice would
-/// save nothing, and network folders give none.
-const EVERY: Duration = Duration::from_millis(150);
+/// Interval at which the submission's files are polled for changes. File system notifications would
+/// save nothing for so few files, and they do not work on network folders.
+const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
-/// Most files and folders that are looked at.
-const MOST_FILES: usize = 20_000;
+/// Maximum number of files that are polled for changes.
+const MAX_WATCHED_FILES: usize = 20_000;
 
-/// When each file of a submission was changed, and how long it is.
-type State = BTreeMap<PathBuf, (Option<SystemTime>, u64)>;
+/// The modification time and the size in bytes of each watched file.
+type FileSnapshot = BTreeMap<PathBuf, (Option<SystemTime>, u64)>;
 
-/// Runs the tests after each change. After a failure, the tests that failed come first: the others
-/// follow when those pass.
-pub(crate) fn watch(args: &RunArgs, base: &Base) -> Result<u8> {
-    let source = base.source(&args.submission)?;
+/// Runs the tests after each change to the submission. After a failure, the failed tests run first,
+/// and the other tests run only when those pass.
+pub(crate) fn watch_submission(args: &RunArgs, base: &BaseConfig) -> Result<u8> {
+    let source = base.find_source(&args.submission)?;
     let settings = base.settings.file.as_ref().map(|file| file.path.clone());
-    let words = run_words(env::args_os().collect());
-    let keeps = !args.no_history.unwrap_or(base.settings.history.off);
+    let words = replace_watch_with_run(env::args_os().collect());
+    let saves_history = !args.no_history.unwrap_or(base.settings.history.off);
     let interrupt = Interrupt::listen()?;
     let mut is_failing = false;
-    let look = || state(source.path(), settings.as_deref());
-    let mut before = look();
+    let take_snapshot = || snapshot_files(source.path(), settings.as_deref());
+    let mut previous = take_snapshot();
     let mut is_first = true;
     loop {
         if is_failing {
-            let mut again = words.clone();
-            again.push("--rerun-failed".into());
-            let end = run(&again)?;
-            // What does not build can be tried no more than once.
-            is_failing = has_failures(end) || end.code() == Some(i32::from(BUILD_FAILED));
+            let mut rerun_words = words.clone();
+            rerun_words.push("--rerun-failed".into());
+            let status = spawn_grader(&rerun_words)?;
+            // Treat a failed build as a failure, so that the full run below does not try the same
+            // build again.
+            is_failing = has_failures(status) || status.code() == Some(i32::from(BUILD_FAILED));
         }
         if !is_failing && interrupt.signal().is_none() {
-            let end = run(&words)?;
-            // No change to the submission mends what was typed.
-            if let Some(code) = end.code().filter(|_| is_first)
+            let status = spawn_grader(&words)?;
+            // Exit if the first run rejects the command line, because no change to the submission
+            // can fix that.
+            if let Some(code) = status.code().filter(|_| is_first)
                 && [USAGE, NO_TESTS].map(i32::from).contains(&code)
             {
                 return Ok(code as u8);
             }
-            is_failing = has_failures(end) && keeps && !args.rerun_failed;
+            is_failing = has_failures(status) && saves_history && !args.rerun_failed;
         }
         is_first = false;
         if let Some(signal) = interrupt.signal() {
             return Ok(exit::interrupted(signal));
         }
         terminal::tell("waiting for a change; Ctrl-C ends this\n");
-        let Some(changed) = change(&before, look, &interrupt) else {
+        let Some(snapshot) = wait_for_change(&previous, take_snapshot, &interrupt) else {
             return Ok(exit::interrupted(interrupt.signal().unwrap_or_default()));
         };
-        before = changed;
+        previous = snapshot;
         terminal::tell(&format!(
             "\n{}: something has changed\n",
             Zoned::now().strftime("%H:%M:%S")
@@ -78,57 +80,70 @@ pub(crate) fn watch(args: &RunArgs, base: &Base) -> Result<u8> {
     }
 }
 
-/// Waits until there is something else than `before` and it is the same at two looks: an editor
-/// empties a file before it writes it, and a checkout takes its time. `None` after a signal.
-fn change(before: &State, look: impl Fn() -> State, interrupt: &Interrupt) -> Option<State> {
-    let mut last = before.clone();
+/// Waits until the files differ from `previous`, and returns their new snapshot. Returns `None` if
+/// a signal arrives.
+///
+/// The files must be the same in two consecutive polls, because an editor empties a file before
+/// writing it, and a checkout takes time.
+fn wait_for_change(
+    previous: &FileSnapshot,
+    take_snapshot: impl Fn() -> FileSnapshot,
+    interrupt: &Interrupt,
+) -> Option<FileSnapshot> {
+    let mut last = previous.clone();
     loop {
-        let _ = interrupt.receiver().recv_timeout(EVERY);
+        let _ = interrupt.receiver().recv_timeout(POLL_INTERVAL);
         if interrupt.signal().is_some() {
             return None;
         }
-        let now = look();
-        if now == last && now != *before {
-            return Some(now);
+        let current = take_snapshot();
+        if current == last && current != *previous {
+            return Some(current);
         }
-        last = now;
+        last = current;
     }
 }
 
-/// The command line `words` with `run` in the place of `watch`.
-fn run_words(words: Vec<OsString>) -> Vec<OsString> {
+/// Returns the command line `words` with the subcommand `watch` replaced by `run`.
+fn replace_watch_with_run(words: Vec<OsString>) -> Vec<OsString> {
     let is_run = |words: &Vec<OsString>| {
         cli::parse(words).is_ok_and(|cli| matches!(cli.command, cli::Command::Run(_)))
     };
-    let replaced = (1..words.len()).filter(|at| words[*at] == "watch").map(|at| {
+    let candidates = (1..words.len()).filter(|index| words[*index] == "watch").map(|index| {
         let mut words = words.clone();
-        words[at] = "run".into();
+        words[index] = "run".into();
         words
     });
-    replaced.into_iter().find(is_run).expect("the line was read with `watch` in it")
+    candidates.into_iter().find(is_run).expect("the line was read with `watch` in it")
 }
 
-fn run(words: &[OsString]) -> Result<ExitStatus> {
+fn spawn_grader(words: &[OsString]) -> Result<ExitStatus> {
     let program = env::current_exe().unwrap_or_else(|_| words[0].clone().into());
-    // Replay lines have the name that was typed.
-    let ended = Command::new(program).arg0(&words[0]).args(&words[1..]).status();
-    ended.map_err(|error| machine::fault("cannot start the grader again", error))
+    // Pass on the program name that the user typed, because the printed replay commands use it.
+    let status = Command::new(program).arg0(&words[0]).args(&words[1..]).status();
+    status.map_err(|error| machine::fault("cannot start the grader again", error))
 }
 
-fn has_failures(end: ExitStatus) -> bool {
-    end.code().is_some_and(|code| code == i32::from(TESTS_FAILED) || code == i32::from(FLAKY))
+fn has_failures(status: ExitStatus) -> bool {
+    status.code().is_some_and(|code| code == i32::from(TESTS_FAILED) || code == i32::from(FLAKY))
 }
 
-/// The state of the files in `folder`, except hidden ones and what cargo builds, and of `settings`.
-fn state(folder: &Path, settings: Option<&Path>) -> State {
-    let counts = |entry: &walk::Entry| entry.name() != "target" && !entry.is_hidden();
-    let entries = Walk::new(folder, Links::Refused).entering(counts).flatten().filter(counts);
-    let named = settings.into_iter().chain([folder]).map(Path::to_owned);
+/// Returns a snapshot of the files in `folder` and of the file `settings`. Hidden files and cargo's
+/// `target` folder are skipped.
+fn snapshot_files(folder: &Path, settings: Option<&Path>) -> FileSnapshot {
+    let is_watched = |entry: &walk::Entry| entry.name() != "target" && !entry.is_hidden();
+    let entries =
+        Walk::new(folder, Links::Refused).entering(is_watched).flatten().filter(is_watched);
+    let explicit_paths = settings.into_iter().chain([folder]).map(Path::to_owned);
     let stamp = |path: PathBuf| {
-        let found = fs::symlink_metadata(&path).ok().filter(|found| !found.is_dir())?;
-        Some((path, (found.modified().ok(), found.len())))
+        let metadata = fs::symlink_metadata(&path).ok().filter(|metadata| !metadata.is_dir())?;
+        Some((path, (metadata.modified().ok(), metadata.len())))
     };
-    named.chain(entries.map(|entry| entry.path)).filter_map(stamp).take(MOST_FILES).collect()
+    explicit_paths
+        .chain(entries.map(|entry| entry.path))
+        .filter_map(stamp)
+        .take(MAX_WATCHED_FILES)
+        .collect()
 }
 
 #[cfg(test)]
@@ -141,7 +156,7 @@ mod tests {
 
     #[test]
     fn the_command_is_replaced_and_nothing_else() {
-        let replaced = |line| run_words(words(line));
+        let replaced = |line| replace_watch_with_run(words(line));
         assert_eq!(replaced("grader watch part1"), words("grader run part1"));
         let line = "grader --config watch watch --test watch";
         assert_eq!(replaced(line), words("grader --config watch run --test watch"));
@@ -156,12 +171,12 @@ mod tests {
             fs::write(path, text).expect("written");
         };
         write("src/lib.rs", "one");
-        let before = state(folder.path(), None);
+        let before = snapshot_files(folder.path(), None);
         assert_eq!(before.len(), 1);
         write("target/debug/x", "built");
         write(".git/index", "staged");
-        assert_eq!(state(folder.path(), None), before);
+        assert_eq!(snapshot_files(folder.path(), None), before);
         write("src/lib.rs", "longer");
-        assert_ne!(state(folder.path(), None), before);
+        assert_ne!(snapshot_files(folder.path(), None), before);
     }
 }

@@ -1,4 +1,5 @@
-//! A faulty solution, and whether it was caught as it should be.
+//! The audit result for a deliberately faulty solution (a bug), including whether the tests caught
+//! it as expected.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,59 +8,62 @@ use super::explored::Explored;
 use crate::model::{Report, TestReport};
 use crate::verdict::TestVerdict;
 
-/// Description of a bug, known beforehand.
+/// The metadata of a deliberately faulty solution (a bug), which is known before the audit runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AboutBug {
-    /// The lab: `raft`.
+    /// Name of the lab that the bug belongs to, such as `raft`.
     pub lab: String,
-    /// Name of the bug, which is that of its folder.
+    /// Name of the bug, which is also the name of its folder.
     pub name: String,
-    /// The mistake, in one line.
+    /// One-line description of the bug.
     pub title: String,
-    /// The rule that it breaks.
+    /// The correctness rule that the bug violates.
     pub breaks: String,
-    /// Ids of the suites that should catch it.
+    /// IDs of the suites that are expected to catch the bug.
     pub suites: Vec<String>,
-    /// Full ids of the tests that are meant to catch it.
+    /// Full IDs of the tests that are intended to catch the bug.
     pub tests: Vec<String>,
-    /// How students come to make it.
+    /// Explanation of how students typically introduce the bug.
     pub origin: String,
-    /// Whether an exploration is expected to find it.
+    /// Whether an exploration is expected to find the bug.
     pub explore: bool,
-    /// Whether it is no failure but a waste, so that runs that warn of something count as those
-    /// that see it.
+    /// Whether the bug only wastes resources and causes no failure. If so, a run that produces a
+    /// warning counts as catching the bug.
     #[serde(default)]
     pub warns: bool,
-    /// Anything else that a reader should know.
+    /// An optional free-form note about the bug.
     pub note: Option<String>,
 }
 
-/// Status of a bug: whether it was caught, and by what.
+/// The audit status of a bug, which records whether and how the bug was caught.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum BugStatus {
-    /// The bug's suites catch it with 99 % in as many iterations as there were, and so do the tests
-    /// meant for it.
+    /// The bug's suites catch it with a probability of 99 % within the audit's number of
+    /// iterations. The tests that are intended for the bug also do.
     Caught,
-    /// The bug's suites catch it as surely, but the tests meant for it do not.
+    /// The bug's suites catch it with a probability of 99 %, but the tests that are intended for
+    /// the bug do not.
     Elsewhere,
-    /// The bug's suites catch it now and then, and less surely than with 99 %.
+    /// The bug's suites sometimes catch it, but with a probability below 99 %.
     Seldom,
-    /// The bug's suites do not catch it.
+    /// The suites that should catch the bug never caught it.
     Missed,
-    /// The bug's suites do not catch it with 99 %, but an exploration, which was expected to find
-    /// it, did.
+    /// The bug's suites catch it with a probability below 99 %, but an exploration found the bug as
+    /// expected.
     Explored,
-    /// An exploration is expected to find it, and there was none.
+    /// An exploration is expected to find the bug, but no exploration was run.
     NotExplored,
-    /// Nothing can be said: it does not build, or its runs say nothing.
+    /// There is no result, because the faulty solution does not build or its runs produced no
+    /// verdict.
     Broken,
 }
 
 impl BugStatus {
-    /// Whether it is not as it should be.
+    /// Returns whether this status is a failure of the audit, because the bug was not caught as
+    /// expected.
     pub fn is_lapse(self) -> bool {
         !matches!(self, Self::Caught | Self::Explored | Self::NotExplored)
     }
@@ -79,55 +83,55 @@ impl std::fmt::Display for BugStatus {
     }
 }
 
-/// A suite against a bug.
+/// The result of running one suite against a faulty solution.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteDetection {
-    /// Id of the suite.
+    /// ID of the suite.
     pub suite: String,
-    /// Result of the suite's iterations; `None` where none is complete.
+    /// How reliably the suite's iterations caught the bug. `None` if no iteration was completed.
     pub detection: Option<Detection>,
 }
 
-/// A test against a bug.
+/// The result of running one test against a faulty solution.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestDetection {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// Result of the test's runs; `None` where none counts.
+    /// How reliably the test's runs caught the bug. `None` if no run produced a verdict.
     pub detection: Option<Detection>,
-    /// The most frequent of its failures, in one line; `None` where no run failed.
+    /// One-line message of the test's most frequent failure. `None` if no run failed.
     pub message: Option<String>,
 }
 
-/// A bug, and what the suites say of it.
+/// A deliberately faulty solution, with the results of running the suites against it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Bug {
-    /// Description of the bug, known beforehand.
+    /// The metadata of the bug, which is known before the audit runs.
     #[serde(flatten)]
     pub about: AboutBug,
-    /// Whether the bug was caught, and by what.
+    /// Whether and how the bug was caught.
     pub status: BugStatus,
-    /// Why nothing can be said, or what was cut short; `None` when all went well.
+    /// The reason why the result is missing or incomplete. `None` if there was no problem.
     pub reason: Option<String>,
-    /// Result of the bug's suites taken together.
+    /// The combined result of all suites that are expected to catch the bug.
     pub together: Option<Detection>,
-    /// Result of the tests meant for the bug, taken together.
+    /// The combined result of the tests that are intended to catch the bug.
     pub meant: Option<Detection>,
-    /// Results of the suites that were run, one by one.
+    /// The individual result of each suite that was run against the bug.
     pub by_suite: Vec<SuiteDetection>,
-    /// Results of their tests, one by one.
+    /// The individual result of each test that was run against the bug.
     pub by_test: Vec<TestDetection>,
-    /// Result of an exploration; `None` where there was none.
+    /// The result of searching for the bug by exploration. `None` if no exploration was run.
     pub explored: Option<Explored>,
-    /// Wall seconds that it took, building included.
+    /// Wall-clock time in seconds that auditing the bug took, including the build.
     pub wall_s: f64,
 }
 
 impl Bug {
-    /// One of which nothing can be said.
+    /// Creates the result for a bug that could not be audited for the given `reason`.
     pub fn broken(about: AboutBug, reason: String) -> Self {
         Self {
             about,
@@ -142,40 +146,41 @@ impl Bug {
         }
     }
 
-    /// One of which `report` says what `count` iterations of each suite showed.
+    /// Creates the result for a bug from `report`, which covers up to `count` iterations of each
+    /// suite.
     pub fn judged(about: AboutBug, report: &Report, count: u64) -> Self {
         let tests = || report.tests();
-        let of_its_suites = |test: &&TestReport| {
+        let in_bug_suites = |test: &&TestReport| {
             let suite = test.id.split('/').next().unwrap_or_default();
             about.suites.iter().any(|id| id == suite)
         };
-        let together = Detection::of(tests().filter(of_its_suites));
-        let meant = Detection::of(tests().filter(|test| about.tests.contains(&test.id)));
-        let implemented = |test: &&TestReport| test.verdict != TestVerdict::NotImplemented;
+        let together = Detection::of(tests().filter(in_bug_suites));
+        let intended = Detection::of(tests().filter(|test| about.tests.contains(&test.id)));
+        let is_implemented = |test: &&TestReport| test.verdict != TestVerdict::NotImplemented;
         let by_suite = report
             .suites
             .iter()
-            .filter(|suite| suite.tests.iter().any(|test| implemented(&test)))
+            .filter(|suite| suite.tests.iter().any(|test| is_implemented(&test)))
             .map(|suite| SuiteDetection {
                 suite: suite.id.clone(),
                 detection: Detection::of(&suite.tests),
             })
             .collect();
         let by_test = tests()
-            .filter(implemented)
+            .filter(is_implemented)
             .map(|test| TestDetection {
                 test: test.id.clone(),
                 detection: Detection::of([test]),
                 message: test.failures.first().map(|failure| failure.message.clone()),
             })
             .collect();
-        let status = status(&about, count, together, meant);
+        let status = status_from_suites(&about, count, together, intended);
         Self {
             about,
             status,
             reason: None,
             together,
-            meant,
+            meant: intended,
             by_suite,
             by_test,
             explored: None,
@@ -183,7 +188,7 @@ impl Bug {
         }
     }
 
-    /// The same after an exploration.
+    /// Adds the result of an exploration, and updates the status if it was `NotExplored`.
     #[must_use]
     pub fn explored(mut self, explored: Explored) -> Self {
         if self.status == BugStatus::NotExplored {
@@ -197,35 +202,39 @@ impl Bug {
         self
     }
 
-    /// Whether further iterations could hardly take back that it is [caught](BugStatus::Caught)
-    /// with 99 % in `count` of them.
+    /// Returns whether the bug is almost certain to remain [caught](BugStatus::Caught), so that no
+    /// further iterations are needed. "Caught" means a probability of 99 % within `count`
+    /// iterations.
     pub fn is_settled(&self, count: u64) -> bool {
-        let settled = |of: Option<Detection>| of.is_some_and(|one| one.is_settled_in(count));
-        let meant = self.about.tests.is_empty() || settled(self.meant);
-        settled(self.together) && meant
+        let settled =
+            |result: Option<Detection>| result.is_some_and(|stats| stats.is_settled_in(count));
+        let intended_settled = self.about.tests.is_empty() || settled(self.meant);
+        settled(self.together) && intended_settled
     }
 
-    /// Tests that catch it with 99 % in `count` iterations.
+    /// Returns the IDs of the tests that catch the bug with a probability of 99 % within `count`
+    /// iterations.
     pub fn caught_by(&self, count: u64) -> impl Iterator<Item = &str> {
-        let sure = move |test: &&TestDetection| {
+        let is_reliable = move |test: &&TestDetection| {
             test.detection.is_some_and(|detection| detection.is_sure_in(count))
         };
-        self.by_test.iter().filter(sure).map(|test| test.test.as_str())
+        self.by_test.iter().filter(is_reliable).map(|test| test.test.as_str())
     }
 }
 
-/// The status of a bug, judged by the suites alone.
-fn status(
+/// Computes the status of a bug from the results of the suites, without considering an exploration.
+fn status_from_suites(
     about: &AboutBug,
     count: u64,
     together: Option<Detection>,
-    meant: Option<Detection>,
+    intended: Option<Detection>,
 ) -> BugStatus {
-    let sure = |detection: Option<Detection>| detection.is_some_and(|one| one.is_sure_in(count));
+    let is_reliable =
+        |detection: Option<Detection>| detection.is_some_and(|stats| stats.is_sure_in(count));
     match together {
-        _ if sure(together) && sure(meant) => BugStatus::Caught,
-        _ if sure(together) && !about.tests.is_empty() => BugStatus::Elsewhere,
-        _ if sure(together) => BugStatus::Caught,
+        _ if is_reliable(together) && is_reliable(intended) => BugStatus::Caught,
+        _ if is_reliable(together) && !about.tests.is_empty() => BugStatus::Elsewhere,
+        _ if is_reliable(together) => BugStatus::Caught,
         _ if about.explore => BugStatus::NotExplored,
         Some(detection) if detection.caught > 0 => BugStatus::Seldom,
         Some(_) => BugStatus::Missed,

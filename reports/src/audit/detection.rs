@@ -1,8 +1,8 @@
-//! How surely and how soon some tests catch a bug.
+//! Measures how reliably and how quickly a set of tests catches a bug.
 //!
-//! An iteration is one run of each of the tests. It catches the bug when any of these runs fails.
-//! Only iterations count in which every one of the tests ran: of a test that was given up, because
-//! it hangs, there are few, and the interval says what so few are worth.
+//! An iteration is one run of each test in the set. It catches the bug if any of these runs fails.
+//! Only iterations in which every test ran are used. A test that was abandoned because it hangs
+//! leaves few such iterations, and the confidence interval is then wide.
 
 use std::collections::BTreeMap;
 
@@ -13,91 +13,95 @@ use crate::model::TestReport;
 use crate::units::rounded;
 use crate::verdict::TestVerdict;
 
-/// A bug counts as caught when the chance that all runs miss it is below 1 − this.
+/// The minimum probability with which the runs must catch a bug for the bug to count as caught.
 pub const SURE: f64 = 0.99;
 
-/// Result of the iterations of some tests: how surely and how soon they catch a bug.
+/// Statistics on how reliably and how quickly a set of tests catches a bug. An iteration is one run
+/// of each test in the set.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Detection {
-    /// Iterations in which every test ran.
+    /// Number of complete iterations, in which every test ran.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub iterations: u64,
-    /// Those of them in which some test failed.
+    /// Number of complete iterations in which at least one test failed.
     pub caught: u64,
-    /// The part of the iterations in which some test failed, with its 95 % interval.
+    /// Fraction of the iterations in which at least one test failed, with its 95 % confidence
+    /// interval.
     pub rate: Rate,
-    /// Iterations after which the bug is found with a probability of 99 %; `None` where no
-    /// iteration found it.
+    /// Number of iterations that are needed to catch the bug with a probability of 99 %. `None` if
+    /// no iteration caught the bug.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs_99: Option<u64>,
-    /// Wall seconds that an iteration takes on average, its runs one after the other.
+    /// Mean wall-clock time of an iteration in seconds, if its runs are executed sequentially.
     pub iteration_s: f64,
-    /// Wall seconds until the bug is found, on average; `None` where no iteration found it.
+    /// Expected wall-clock time in seconds until the bug is caught. `None` if no iteration caught
+    /// the bug.
     pub found_in_s: Option<f64>,
 }
 
-/// The runs of one iteration, summed up.
+/// The accumulated results of the runs of one iteration.
 #[derive(Clone, Copy, Default)]
-struct Iteration {
-    ran: usize,
+struct IterationTotals {
+    run_count: usize,
     failed: bool,
     wall_s: f64,
 }
 
 impl Detection {
-    /// The result of the runs of `tests`, without those tests that the submission does not
-    /// implement. `None` where no iteration is complete.
+    /// Computes the detection statistics from the runs of `tests`. Tests that the submission does
+    /// not implement are ignored. Returns `None` if no iteration is complete.
     pub fn of<'a>(tests: impl IntoIterator<Item = &'a TestReport>) -> Option<Self> {
         let tests: Vec<_> =
             tests.into_iter().filter(|test| test.verdict != TestVerdict::NotImplemented).collect();
-        let mut iterations: BTreeMap<u64, Iteration> = BTreeMap::new();
+        let mut iterations: BTreeMap<u64, IterationTotals> = BTreeMap::new();
         for run in tests.iter().flat_map(|test| &test.sampled_runs) {
-            let known = iterations.entry(run.iteration).or_default();
-            known.ran += 1;
-            known.failed |= !run.passed;
-            known.wall_s += run.wall_s;
+            let totals = iterations.entry(run.iteration).or_default();
+            totals.run_count += 1;
+            totals.failed |= !run.passed;
+            totals.wall_s += run.wall_s;
         }
         let complete: Vec<_> =
-            iterations.into_values().filter(|known| known.ran == tests.len()).collect();
+            iterations.into_values().filter(|totals| totals.run_count == tests.len()).collect();
         let count = complete.len() as u64;
-        let caught = complete.iter().filter(|known| known.failed).count() as u64;
+        let caught = complete.iter().filter(|totals| totals.failed).count() as u64;
         let rate = Rate::of(caught, count)?;
-        let iteration_s = complete.iter().map(|known| known.wall_s).sum::<f64>() / count as f64;
-        let share = caught as f64 / count as f64;
+        let iteration_s = complete.iter().map(|totals| totals.wall_s).sum::<f64>() / count as f64;
+        let fraction = caught as f64 / count as f64;
         Some(Self {
             iterations: count,
             caught,
             rate,
-            runs_99: runs_until(SURE, share),
+            runs_99: runs_needed(SURE, fraction),
             iteration_s: rounded(iteration_s, 6),
-            found_in_s: (caught > 0).then(|| rounded(iteration_s / share, 6)),
+            found_in_s: (caught > 0).then(|| rounded(iteration_s / fraction, 6)),
         })
     }
 
-    /// Whether `count` iterations find the bug with a probability of 99 %, its rate being what was
-    /// measured.
+    /// Returns whether `count` iterations catch the bug with a probability of 99 %, assuming the
+    /// measured failure rate.
     pub fn is_sure_in(&self, count: u64) -> bool {
         self.runs_99.is_some_and(|runs| runs <= count)
     }
 
-    /// Whether further iterations could hardly take back that `count` of them find the bug with a
-    /// probability of 99 %: the lower end of the interval is high enough for that.
+    /// Returns whether `count` iterations catch the bug with a probability of 99 %, even at the
+    /// lower bound of the failure rate's confidence interval. Further iterations are then unlikely
+    /// to change the conclusion.
     pub fn is_settled_in(&self, count: u64) -> bool {
-        runs_until(SURE, self.rate.low).is_some_and(|runs| runs <= count)
+        runs_needed(SURE, self.rate.low).is_some_and(|runs| runs <= count)
     }
 }
 
-/// Fewest independent runs of which at least one catches with probability `sure`, each doing so
-/// with probability `rate`; `None` where none ever does.
-fn runs_until(sure: f64, rate: f64) -> Option<u64> {
+/// Returns the minimum number of independent runs that catch a bug at least once with probability
+/// `confidence`. Each run catches the bug with probability `rate`. Returns `None` if `rate` is 0.
+fn runs_needed(confidence: f64, rate: f64) -> Option<u64> {
     if rate <= 0.0 {
         return None;
     }
-    if rate >= sure {
+    if rate >= confidence {
         return Some(1);
     }
-    Some(((1.0 - sure).ln() / (-rate).ln_1p()).ceil() as u64)
+    Some(((1.0 - confidence).ln() / (-rate).ln_1p()).ceil() as u64)
 }
 
 #[cfg(test)]
@@ -108,20 +112,20 @@ mod tests {
 
     #[test]
     fn rare_failures_take_many_runs() {
-        assert_eq!(runs_until(SURE, 0.0), None);
-        assert_eq!(runs_until(SURE, 1.0), Some(1));
-        assert_eq!(runs_until(SURE, 0.5), Some(7));
-        assert_eq!(runs_until(SURE, 0.1), Some(44));
-        assert_eq!(runs_until(SURE, 0.01), Some(459));
+        assert_eq!(runs_needed(SURE, 0.0), None);
+        assert_eq!(runs_needed(SURE, 1.0), Some(1));
+        assert_eq!(runs_needed(SURE, 0.5), Some(7));
+        assert_eq!(runs_needed(SURE, 0.1), Some(44));
+        assert_eq!(runs_needed(SURE, 0.01), Some(459));
     }
 
     fn detection(caught: u64, iterations: u64) -> Detection {
-        let share = caught as f64 / iterations as f64;
+        let fraction = caught as f64 / iterations as f64;
         Detection {
             iterations,
             caught,
             rate: Rate::of(caught, iterations).expect("some"),
-            runs_99: runs_until(SURE, share),
+            runs_99: runs_needed(SURE, fraction),
             iteration_s: 1.0,
             found_in_s: None,
         }
@@ -131,10 +135,11 @@ mod tests {
     fn a_few_iterations_settle_what_is_seen_often() {
         assert!(detection(2, 2).is_settled_in(50));
         assert!(detection(3, 4).is_settled_in(50));
-        // Sure at this rate, which so few iterations do not bear out.
+        // The measured rate is high enough, but two iterations are too few to confirm it.
         assert!(detection(1, 2).is_sure_in(50) && !detection(1, 2).is_settled_in(50));
         assert!(!detection(0, 50).is_settled_in(50));
-        // Where only three are to find it, three say little.
+        // Catching the bug within three iterations needs a high rate, which three observed
+        // iterations cannot confirm.
         assert!(!detection(3, 3).is_settled_in(3));
     }
 
@@ -150,7 +155,7 @@ mod tests {
 
         #[test]
         fn they_suffice_and_one_less_does_not(rate in 1e-6_f64..0.989) {
-            let runs = runs_until(SURE, rate).expect("some");
+            let runs = runs_needed(SURE, rate).expect("some");
             let missed = |runs: u64| ((-rate).ln_1p() * runs as f64).exp();
             prop_assert!(missed(runs) <= 0.01 * (1.0 + 1e-9));
             prop_assert!(missed(runs - 1) > 0.01 * (1.0 - 1e-9));

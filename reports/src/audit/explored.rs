@@ -1,39 +1,41 @@
-//! Results of exploring for bugs.
+//! The results of searching for the bugs of an audit by exploration (randomly generated scenarios).
 
 use serde::{Deserialize, Serialize};
 
 use super::bug::Bug;
 use crate::units::{duration, plural};
 
-/// Result of exploring for a bug.
+/// The result of searching for a bug by exploration (randomly generated scenarios).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Explored {
-    /// Runs that ended.
+    /// Number of finished runs.
     pub runs: u64,
-    /// Wall seconds from the first run to the last.
+    /// Wall-clock time in seconds from the first run to the last run.
     pub wall_s: f64,
-    /// Number of the earliest run that failed, from 0; `None` where none did.
+    /// Zero-based index of the earliest failed run. `None` if no run failed.
     pub found: Option<u64>,
-    /// How it failed, in one line.
+    /// One-line failure message of the earliest failed run.
     pub message: Option<String>,
 }
 
-/// How well exploring does with several bugs: `Exploring found 65 of 67 bugs, half of them within
-/// 0.8 s; the last, raft/x, took 41 s. It did not find raft/y.` Nothing where at most one was
-/// explored, which is told with that bug.
+/// Summarizes how well exploration found `bugs`. Returns `None` if fewer than two bugs were
+/// explored, because a single result is shown with its bug.
+///
+/// Example: "Exploring found 65 of 67 bugs, half of them within 0.8 s; the last, raft/x, took 41 s.
+/// It did not find raft/y."
 pub(crate) fn summary(bugs: &[Bug]) -> Option<String> {
     let explored = bugs.iter().filter_map(|bug| Some((bug, bug.explored.as_ref()?)));
     let (mut found, missed): (Vec<_>, Vec<_>) =
         explored.partition(|(_, explored)| explored.found.is_some());
-    let all = found.len() + missed.len();
-    if all < 2 {
+    let total = found.len() + missed.len();
+    if total < 2 {
         return None;
     }
     found.sort_by(|(_, a), (_, b)| a.wall_s.total_cmp(&b.wall_s));
     let name = |bug: &Bug| format!("{}/{}", bug.about.lab, bug.about.name);
-    let many = format!("Exploring found {} of {}", found.len(), plural(all as u64, "bug"));
-    let when = found.last().map_or_else(String::new, |(last, slowest)| {
+    let counts = format!("Exploring found {} of {}", found.len(), plural(total as u64, "bug"));
+    let timing = found.last().map_or_else(String::new, |(last, slowest)| {
         let median = duration(found[found.len().div_ceil(2) - 1].1.wall_s);
         let slowest = duration(slowest.wall_s);
         format!(", half of them within {median}; the last, {}, took {slowest}", name(last))
@@ -43,7 +45,7 @@ pub(crate) fn summary(bugs: &[Bug]) -> Option<String> {
         [] => String::new(),
         missed => format!(" It did not find {}.", missed.join(", ")),
     };
-    Some(format!("{many}{when}.{missed}"))
+    Some(format!("{counts}{timing}.{missed}"))
 }
 
 #[cfg(test)]

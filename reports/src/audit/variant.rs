@@ -1,107 +1,112 @@
-//! A correct solution, and whether it was left alone.
+//! The audit result for an alternative correct solution (a variant), including whether it passed
+//! all tests.
 
 use serde::{Deserialize, Serialize};
 
 use crate::model::Report;
 use crate::verdict::TestVerdict;
 
-/// Description of a variant, known beforehand.
+/// The metadata of an alternative correct solution (a variant), which is known before the audit
+/// runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct AboutVariant {
-    /// The lab: `raft`.
+    /// Name of the lab that the variant belongs to, such as `raft`.
     pub lab: String,
-    /// Name of the variant, which is that of its folder.
+    /// Name of the variant, which is also the name of its folder.
     pub name: String,
-    /// The variant, in one line.
+    /// One-line description of the variant.
     pub title: String,
-    /// Difference from the reference.
+    /// Description of how the variant differs from the reference solution.
     pub differs: String,
-    /// Suites and tests that are not meant for it.
+    /// The suites and tests that do not apply to the variant.
     pub skipped: Vec<LeftOut>,
-    /// Anything else that a reader should know.
+    /// An optional free-form note about the variant.
     pub note: Option<String>,
 }
 
-/// A suite or a test that is not meant for a variant.
+/// A suite or a test that is skipped because it does not apply to a variant (an alternative correct
+/// solution).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LeftOut {
-    /// The id of a suite, or the full id of a test.
+    /// The ID of the skipped suite, or the full ID of the skipped test.
     pub what: String,
-    /// The reason.
+    /// The reason why the suite or test is skipped.
     pub why: String,
 }
 
-/// Status of a variant: whether the suites left it alone.
+/// The audit status of a variant (an alternative correct solution), which records whether it passed
+/// all tests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum VariantStatus {
-    /// No run failed.
+    /// The correct solution passed all runs, as expected.
     LeftAlone,
-    /// Some run failed: the suite is wrong.
+    /// A run failed although the solution is correct, which means that the suite is wrong.
     FalseAlarm,
-    /// Nothing can be said: it does not build, or nothing was run, or not all of it.
+    /// There is no result, because the variant does not build or not all planned runs were
+    /// executed.
     Broken,
 }
 
-/// A test that failed a correct solution.
+/// A false alarm, which is a test that failed on a correct solution.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Alarm {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// Runs of the test.
+    /// Number of runs of the test.
     pub runs: u64,
-    /// Those of them that failed.
+    /// Number of the test's runs that failed.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub failed: u64,
-    /// The most frequent of its failures, in one line.
+    /// One-line message of the test's most frequent failure.
     pub message: String,
-    /// Seed of the earliest run that failed in this way.
+    /// Seed of the earliest run that had the test's most frequent failure.
     pub seed: Option<crate::Seed>,
 }
 
-/// A variant, and what the suites say of it.
+/// An alternative correct solution, with the results of running the suites against it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Variant {
-    /// Description of the variant, known beforehand.
+    /// The metadata of the variant, which is known before the audit runs.
     #[serde(flatten)]
     pub about: AboutVariant,
-    /// Whether the suites left the variant alone.
+    /// Whether the variant passed all tests.
     pub status: VariantStatus,
-    /// Why nothing can be said; `None` when all went well.
+    /// The reason why the variant could not be audited. `None` if there was no problem.
     pub reason: Option<String>,
-    /// Runs of all tests, without those that are not meant for it.
+    /// Total number of runs of the tests that apply to the variant.
     pub runs: u64,
-    /// Runs in which the toolkit itself failed.
+    /// Number of runs in which the toolkit itself failed.
     pub errors: u64,
-    /// The tests that failed it.
+    /// The tests that failed on this correct solution.
     pub alarms: Vec<Alarm>,
-    /// Wall seconds that it took, building included.
+    /// Wall-clock time in seconds that auditing the variant took, including the build.
     pub wall_s: f64,
 }
 
 impl Variant {
-    /// One of which nothing can be said.
+    /// Creates the result for a variant that could not be audited for the given `reason`.
     pub fn broken(about: AboutVariant, reason: String) -> Self {
         let status = VariantStatus::Broken;
         let reason = Some(reason);
         Self { about, status, reason, runs: 0, errors: 0, alarms: Vec::new(), wall_s: 0.0 }
     }
 
-    /// One of which `report` says what the suites showed.
+    /// Creates the result for a variant from the `report` of its test runs.
     pub fn judged(about: AboutVariant, report: &Report) -> Self {
         let mut variant = Self::broken(about, "none of its lab's tests was run".to_owned());
-        let is_for_it = |test: &&crate::model::TestReport| {
+        let is_applicable = |test: &&crate::model::TestReport| {
             let suite = test.id.split('/').next().unwrap_or_default();
             let skipped = &variant.about.skipped;
-            !skipped.iter().any(|one| one.what == test.id || one.what == suite)
+            !skipped.iter().any(|entry| entry.what == test.id || entry.what == suite)
                 && test.verdict != TestVerdict::NotImplemented
         };
-        let tests: Vec<_> = report.tests().filter(is_for_it).collect();
+        let tests: Vec<_> = report.tests().filter(is_applicable).collect();
         variant.runs = tests.iter().map(|test| test.runs).sum();
         variant.errors = tests.iter().map(|test| test.errors).sum();
         variant.alarms = tests
@@ -122,8 +127,8 @@ impl Variant {
         (variant.status, variant.reason) = match (variant.alarms.is_empty(), unfinished) {
             (false, _) => (VariantStatus::FalseAlarm, None),
             (true, Some(test)) => {
-                let why = format!("only {} of {} runs of {}", test.runs, test.planned, test.id);
-                (VariantStatus::Broken, Some(why))
+                let reason = format!("only {} of {} runs of {}", test.runs, test.planned, test.id);
+                (VariantStatus::Broken, Some(reason))
             }
             (true, None) if variant.runs > 0 => (VariantStatus::LeftAlone, None),
             (true, None) => (VariantStatus::Broken, variant.reason),

@@ -1,38 +1,39 @@
-//! The bugs that each test catches, and those that no other test catches.
+//! Determines which bugs each test catches, and which bugs no other test catches.
 
 use serde::{Deserialize, Serialize};
 
 use super::bug::Bug;
 
-/// A test, and the bugs that it catches with 99 % in as many iterations as there were.
+/// The bugs that one test catches with a probability of 99 % within the audit's number of
+/// iterations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestCatches {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// Bugs that it catches.
+    /// Number of bugs that the test catches.
     pub caught: u64,
-    /// Names of those that no other test catches.
+    /// Names of the bugs that only this test catches.
     pub alone: Vec<String>,
 }
 
-/// The worth of each test, that is, which of `bugs` it catches, in the order in which the tests
-/// were run. `count` gives the number of iterations that there were for the bugs of a lab.
+/// Returns, for each test, which of `bugs` the test catches. The tests are in the order in which
+/// they were run. `count` maps the name of a lab to the number of iterations for its bugs.
 pub fn worths(bugs: &[Bug], count: impl Fn(&str) -> u64) -> Vec<TestCatches> {
-    let mut worths: Vec<TestCatches> = Vec::new();
+    let mut catches: Vec<TestCatches> = Vec::new();
     for test in bugs.iter().flat_map(|bug| &bug.by_test) {
-        if !worths.iter().any(|known| known.test == test.test) {
-            worths.push(TestCatches { test: test.test.clone(), caught: 0, alone: Vec::new() });
+        if !catches.iter().any(|entry| entry.test == test.test) {
+            catches.push(TestCatches { test: test.test.clone(), caught: 0, alone: Vec::new() });
         }
     }
     for bug in bugs {
         let tests: Vec<&str> = bug.caught_by(count(&bug.about.lab)).collect();
-        for worth in worths.iter_mut().filter(|worth| tests.contains(&worth.test.as_str())) {
-            worth.caught += 1;
+        for entry in catches.iter_mut().filter(|entry| tests.contains(&entry.test.as_str())) {
+            entry.caught += 1;
             if tests.len() == 1 {
-                worth.alone.push(bug.about.name.clone());
+                entry.alone.push(bug.about.name.clone());
             }
         }
     }
-    worths
+    catches
 }

@@ -1,10 +1,11 @@
-//! Two gradings of a class: whose points have changed, and in which tests.
+//! Compares two gradings of a class, to find the submissions whose points changed and the tests
+//! that changed.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::terminal::name;
+use super::terminal::name_cell;
 use super::{Class, Row, Status};
 use crate::compare::{Change, Comparison};
 use crate::model::{Report, Seed, Tool};
@@ -15,79 +16,84 @@ use crate::terminal::text::{TextStyle, plain};
 use crate::terminal::{Options, Page};
 use crate::units::{count, percent, plural, rounded};
 
-/// The schema of such a comparison.
+/// Name and version of the JSON schema of a class comparison.
 pub const SCHEMA: &str = "lab-class-comparison/1";
 
-/// Two gradings, compared.
+/// The comparison of two gradings of the same class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Classes {
-    /// [`SCHEMA`].
+    /// Name and version of the JSON schema. The value is [`SCHEMA`].
     pub schema: String,
-    /// The earlier grading.
+    /// The tool and the settings of the earlier grading.
     pub before: Session,
-    /// The later one.
+    /// The tool and the settings of the later grading.
     pub after: Session,
-    /// The chance that is accepted of calling noise a change in some test of the class.
+    /// The significance level for the whole class. It is the accepted probability that random
+    /// variation in any test is reported as a change.
     #[cfg_attr(test, schemars(extend("exclusiveMinimum" = 0, "exclusiveMaximum" = 1)))]
     pub alpha: f64,
-    /// All submissions of both, in the order of the later one; those that are gone come last.
+    /// The submissions of both gradings, in the order of the later grading. Submissions that exist
+    /// only in the earlier grading come last.
     pub submissions: Vec<Compared>,
 }
 
-/// Tool and settings with which a class was graded.
+/// The tool and the settings with which a class was graded.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Session {
-    /// The tool that graded it.
+    /// Name and version of the program that graded the class.
     pub tool: Tool,
-    /// The base seed.
+    /// The base seed that was used for all submissions.
     pub seed: Seed,
-    /// Runs of each test.
+    /// Number of runs of each test.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub count: u64,
 }
 
-/// A submission in both gradings.
+/// The results of one submission in the earlier and the later grading.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Compared {
-    /// Id of the submission.
+    /// ID of the submission.
     pub id: String,
-    /// Owner of the submission.
+    /// Name of the submission's owner, if it is known.
     pub name: Option<String>,
-    /// Before; none where it is new.
+    /// The grade in the earlier grading. `None` if the submission exists only in the later grading.
     pub before: Option<Grade>,
-    /// After; none where it is gone.
+    /// The grade in the later grading. `None` if the submission exists only in the earlier grading.
     pub after: Option<Grade>,
-    /// Tests that are not as they were.
+    /// The tests whose results differ between the two gradings.
     pub tests: Vec<ChangedTest>,
 }
 
-/// How a submission stood.
+/// The status and the score of a submission in one grading.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Grade {
-    /// How far its grading came.
+    /// The grading status of the submission.
     pub status: Status,
-    /// Points of the submission.
+    /// The score of the submission.
     pub score: Score,
 }
 
-/// A test that is not as it was.
+/// A test whose result differs between the two gradings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ChangedTest {
-    /// Full id of the test.
+    /// Full ID of the test.
     pub test: String,
-    /// How the test changed.
+    /// The way in which the test's result changed.
     #[cfg_attr(test, schemars(extend("not" = { "const": "same" })))]
     pub change: Change,
 }
 
 impl Classes {
-    /// Compares two gradings, accepting to call noise a change with a chance of `alpha` (0 to 1) in
-    /// the whole class. `reports` reads both reports on a submission, if they are there.
+    /// Compares two gradings of a class.
+    ///
+    /// `alpha` (0 to 1) is the accepted probability that random variation anywhere in the class is
+    /// reported as a change. `reports` loads the earlier and the later report of a submission, or
+    /// returns `None` if they are unavailable.
     pub fn of(
         before: &Class,
         after: &Class,
@@ -98,18 +104,19 @@ impl Classes {
             class.submissions.iter().map(|row| (row.id.clone(), row.clone())).collect()
         };
         let (earlier, later) = (by_id(before), by_id(after));
-        let both = later.keys().filter(|id| earlier.contains_key(*id)).count();
-        let alpha_of_one = alpha / both.max(1) as f64;
-        let gone = before.submissions.iter().filter(|row| !later.contains_key(&row.id));
-        let submissions = after.submissions.iter().chain(gone).map(|row| {
-            let (was, is) = (earlier.get(&row.id), later.get(&row.id));
-            let reports = was.zip(is).and_then(|(was, is)| reports(was, is));
+        let common_count = later.keys().filter(|id| earlier.contains_key(*id)).count();
+        let row_alpha = alpha / common_count.max(1) as f64;
+        let removed = before.submissions.iter().filter(|row| !later.contains_key(&row.id));
+        let submissions = after.submissions.iter().chain(removed).map(|row| {
+            let (old, new) = (earlier.get(&row.id), later.get(&row.id));
+            let reports = old.zip(new).and_then(|(old, new)| reports(old, new));
             Compared {
                 id: row.id.clone(),
                 name: row.name.clone(),
-                before: was.map(Grade::from),
-                after: is.map(Grade::from),
-                tests: reports.map_or_else(Vec::new, |(was, is)| changed(&was, &is, alpha_of_one)),
+                before: old.map(Grade::from),
+                after: new.map(Grade::from),
+                tests: reports
+                    .map_or_else(Vec::new, |(old, new)| changed_tests(&old, &new, row_alpha)),
             }
         });
         Self {
@@ -121,71 +128,73 @@ impl Classes {
         }
     }
 
-    /// Whether a test of some submission got worse, beyond noise, or one that had points has none
-    /// of its tests run any more.
+    /// Returns whether any test of any submission got significantly worse, or a submission lost
+    /// points because its tests were not run in the later grading.
     pub fn regressed(&self) -> bool {
-        let mut tests = self.submissions.iter().flat_map(|one| &one.tests);
+        let mut tests = self.submissions.iter().flat_map(|submission| &submission.tests);
         tests.any(|test| matches!(test.change, Change::Worse | Change::Flakier))
-            || self.submissions.iter().any(Compared::is_lost)
+            || self.submissions.iter().any(Compared::is_no_longer_run)
     }
 
-    /// As JSON, ending in a newline.
+    /// Serializes the comparison as JSON with a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("a comparison is always JSON") + "\n"
     }
 
-    /// As text, ending in a newline.
+    /// Renders the comparison as text with a trailing newline.
     pub fn to_text(&self, options: Options) -> String {
         let mut page = Page::new(options);
         for (label, session) in [("before", &self.before), ("after", &self.after)] {
             let Session { tool, seed, count } = session;
             let runs = plural(*count, "run");
-            let words = format!("{runs} of each test, seed {seed}, {tool}");
-            page.labelled(0, 8, (label, TextStyle::Dim), &words);
+            let text = format!("{runs} of each test, seed {seed}, {tool}");
+            page.labelled(0, 8, (label, TextStyle::Dim), &text);
         }
         let changed: Vec<&Compared> =
-            self.submissions.iter().filter(|one| !one.is_same()).collect();
+            self.submissions.iter().filter(|submission| !submission.is_same()).collect();
         if !changed.is_empty() {
-            page.blank();
-            page.table(2, &table(&changed));
+            page.blank_line();
+            page.table(2, &changes_table(&changed));
         }
-        page.blank();
-        page.wrapped(0, &self.closing());
+        page.blank_line();
+        page.wrapped(0, &self.summary_line());
         let alpha = percent(self.alpha);
-        let words =
+        let text =
             format!("If nothing has changed, at most {alpha} of comparisons report a change.");
-        page.styled(TextStyle::Dim, &words);
+        page.styled(TextStyle::Dim, &text);
         page.into_text()
     }
 
-    /// How many have more points, fewer, or as many as before.
-    fn closing(&self) -> String {
-        let gains = || self.submissions.iter().filter_map(Compared::gain);
-        let with = |is: fn(f64) -> bool| count(gains().filter(|&gain| is(gain)).count() as u64);
+    /// Returns a line that counts the submissions whose points rose, fell or stayed the same.
+    fn summary_line(&self) -> String {
+        let gains = || self.submissions.iter().filter_map(Compared::point_change);
+        let count_if =
+            |matches: fn(f64) -> bool| count(gains().filter(|&gain| matches(gain)).count() as u64);
         format!(
             "{}: more points for {}, fewer for {}, the same for {}",
             plural(self.submissions.len() as u64, "submission"),
-            with(|gain| gain > 0.0),
-            with(|gain| gain < 0.0),
-            with(|gain| gain == 0.0),
+            count_if(|gain| gain > 0.0),
+            count_if(|gain| gain < 0.0),
+            count_if(|gain| gain == 0.0),
         )
     }
 }
 
 impl Compared {
-    /// Whether it had points and is not even run now.
-    fn is_lost(&self) -> bool {
-        let not_run = |is: Grade| !is.status.has_report();
-        self.after.is_some_and(not_run) && self.gain().is_some_and(|gain| gain < 0.0)
+    /// Returns whether the submission lost points, and its tests were not run in the later grading.
+    fn is_no_longer_run(&self) -> bool {
+        let not_run = |grade: Grade| !grade.status.has_report();
+        self.after.is_some_and(not_run) && self.point_change().is_some_and(|gain| gain < 0.0)
     }
 
     fn is_same(&self) -> bool {
         self.before == self.after && self.tests.is_empty()
     }
 
-    /// Points that it has more than before; none where it was not in both.
-    fn gain(&self) -> Option<f64> {
-        self.before.zip(self.after).map(|(was, is)| is.score.points - was.score.points)
+    /// Returns the later points minus the earlier points, or `None` if the submission is missing
+    /// from either grading.
+    fn point_change(&self) -> Option<f64> {
+        self.before.zip(self.after).map(|(old, new)| new.score.points - old.score.points)
     }
 }
 
@@ -201,15 +210,15 @@ impl From<&Row> for Grade {
     }
 }
 
-/// The tests of a submission that are not as they were.
-fn changed(before: &Report, after: &Report, alpha: f64) -> Vec<ChangedTest> {
+/// Returns the tests whose results differ between two reports of a submission.
+fn changed_tests(before: &Report, after: &Report, alpha: f64) -> Vec<ChangedTest> {
     let compared = Comparison::of(before, after, alpha).tests.into_iter();
     let changed = compared.filter(|test| test.change != Change::Same);
     changed.map(|test| ChangedTest { test: test.test, change: test.change }).collect()
 }
 
-/// Words for the changes of tests, in the order in which the text lists them.
-const CHANGES: [(Change, &str); 8] = [
+/// The label of each kind of test change, in the order in which the text output lists the changes.
+const CHANGE_LABELS: [(Change, &str); 8] = [
     (Change::Worse, "worse"),
     (Change::Flakier, "flakier"),
     (Change::Better, "better"),
@@ -220,7 +229,7 @@ const CHANGES: [(Change, &str); 8] = [
     (Change::Unknown, "unknown"),
 ];
 
-fn table(changed: &[&Compared]) -> Table {
+fn changes_table(changed: &[&Compared]) -> Table {
     let columns = [
         ("submission", Align::Left),
         ("before", Align::Right),
@@ -228,8 +237,8 @@ fn table(changed: &[&Compared]) -> Table {
         ("change", Align::Right),
     ];
     let mut table = Table::new(columns);
-    for one in changed {
-        let change = match one.gain() {
+    for submission in changed {
+        let change = match submission.point_change() {
             Some(gain) if gain > 0.0 => {
                 Cell::new(format!("+{}", rounded(gain, 2)), TextStyle::Good)
             }
@@ -239,21 +248,26 @@ fn table(changed: &[&Compared]) -> Table {
             Some(_) => "0".into(),
             None => "–".into(),
         };
-        let name = name(&mut table, &one.id, one.name.as_deref());
-        table.row(vec![name, points(one.before), points(one.after), change]);
-        for (change, words) in CHANGES {
-            let tests = one.tests.iter().filter(|test| test.change == change);
+        let name = name_cell(&mut table, &submission.id, submission.name.as_deref());
+        table.push_row(vec![
+            name,
+            grade_cell(submission.before),
+            grade_cell(submission.after),
+            change,
+        ]);
+        for (change, label) in CHANGE_LABELS {
+            let tests = submission.tests.iter().filter(|test| test.change == change);
             let tests: Vec<&str> = tests.map(|test| test.test.as_str()).collect();
             if let Some(tests) = listed(&tests) {
-                table.span(Cell::new(plain(&format!("  {words}: {tests}")), TextStyle::Dim));
+                table.push_span(Cell::new(plain(&format!("  {label}: {tests}")), TextStyle::Dim));
             }
         }
     }
     table
 }
 
-/// `24 of 33`
-fn points(grade: Option<Grade>) -> Cell {
+/// Formats a grade as a table cell, such as `24 of 33`.
+fn grade_cell(grade: Option<Grade>) -> Cell {
     let Some(Grade { status, score }) = grade else { return "–".into() };
     let points = format!("{} of {}", score.points, score.of);
     if status == Status::Graded { points.into() } else { format!("{status}, {points}").into() }

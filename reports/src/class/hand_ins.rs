@@ -1,4 +1,5 @@
-//! The explanation of one grade: every hand-in of a row, and the grace days that it uses.
+//! Explains one grade by listing every upload of the student or team, and the grace days that were
+//! used.
 
 use std::fmt::Write;
 
@@ -9,53 +10,57 @@ use crate::terminal::Options;
 use crate::terminal::text::{plain, wrap};
 use crate::units::plural;
 
-/// One upload, commit or repair of a student or team.
+/// One version of a student's or team's work, which is an upload, a commit or a repair by the
+/// course staff.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct ListedHandIn {
-    /// Its kind and its name, such as `commit 1bf5eaf29e on lab3`.
+    /// The kind and the name of the upload, such as `commit 1bf5eaf29e on lab3`.
     pub what: String,
-    /// When it came, in the class's time zone, if that is known.
+    /// The time of the upload in the class's time zone, if the time is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
-    /// Days that it was late, where anything is due and its time is known.
+    /// Number of days by which the upload was late. `None` if there is no deadline or the upload
+    /// time is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub days_late: Option<u64>,
-    /// The points that its tests gave; none if it was not run.
+    /// The points that the tests awarded to this upload. `None` if the upload was not tested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earned: Option<f64>,
-    /// Those points after the penalty for its time.
+    /// The points of this upload after the late penalty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub points: Option<f64>,
-    /// Whether it is the one that counts.
+    /// Whether this upload determines the grade.
     pub counts: bool,
-    /// Why it counts or not, as a clause.
+    /// The reason why this upload does or does not determine the grade, phrased as a clause.
     pub why: String,
-    /// The report on it, relative to the folder of the class's reports.
+    /// Path of the report for this upload, relative to the class's reports folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
 }
 
-/// A student's free late days.
+/// A student's grace days, which are late days without a penalty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct GraceDays {
-    /// The days that this lab uses.
+    /// Number of grace days that the student used in this lab.
     pub used: u64,
-    /// The days that are left for later labs.
+    /// Number of grace days that remain for later labs.
     pub left: u64,
 }
 
 impl ListedHandIn {
-    /// A hand-in that does not count, and of which nothing else is known.
-    pub fn new(what: &str, why: &str) -> Self {
-        Self { what: what.to_owned(), why: why.to_owned(), ..Self::default() }
+    /// Creates an entry for an upload that does not determine the grade. `label` names the upload,
+    /// and `reason` explains why it is not used. All other fields are empty.
+    pub fn new(label: &str, reason: &str) -> Self {
+        Self { what: label.to_owned(), why: reason.to_owned(), ..Self::default() }
     }
 
-    /// "2026-03-02 08:15 EST, 1 day late".
-    pub(crate) fn when(&self) -> String {
+    /// Describes the time and the lateness of the upload, such as "2026-03-02 08:15 EST, 1 day
+    /// late".
+    pub(crate) fn describe_time(&self) -> String {
         let late = self.days_late.map(|days| match days {
             0 => "on time".to_owned(),
             days => format!("{} late", plural(days, "day")),
@@ -64,8 +69,8 @@ impl ListedHandIn {
         if parts.is_empty() { "time unknown".to_owned() } else { parts.join(", ") }
     }
 
-    /// "45 points (50 before the penalty)".
-    pub(crate) fn worth(&self) -> String {
+    /// Describes the points of the upload, such as "45 points (50 before the penalty)".
+    pub(crate) fn describe_points(&self) -> String {
         match self.points.zip(self.earned) {
             Some((points, earned)) if points < earned => {
                 format!("{points} points ({earned} before the penalty)")
@@ -75,14 +80,16 @@ impl ListedHandIn {
         }
     }
 
-    /// "counts: it gives the most points".
-    pub(crate) fn verdict(&self) -> String {
+    /// Describes whether and why the upload determines the grade, such as "counts: it gives the
+    /// most points".
+    pub(crate) fn describe_decision(&self) -> String {
         format!("{}: {}", if self.counts { "counts" } else { "does not count" }, self.why)
     }
 }
 
 impl GraceDays {
-    /// The days of a student who has `used` some in this lab, and has others `left`.
+    /// Creates the record of a student who `used` this many grace days in this lab and has `left`
+    /// days remaining.
     pub fn new(used: u64, left: u64) -> Self {
         Self { used, left }
     }
@@ -94,12 +101,12 @@ impl std::fmt::Display for GraceDays {
     }
 }
 
-/// The grade of `row` with each of its hand-ins, as text that ends in a newline.
+/// Renders the grade of `row` and each of its uploads as text with a trailing newline.
 pub fn render(row: &Row, options: Options) -> String {
     let mut text = String::new();
     let mut add = |indent: usize, line: &str| {
         for line in wrap(&plain(line), options.width.max(40) - indent) {
-            // Writing to a string cannot fail.
+            // The result is ignored, because writing to a `String` cannot fail.
             let _ = writeln!(text, "{:indent$}{line}", "");
         }
     };
@@ -116,8 +123,8 @@ pub fn render(row: &Row, options: Options) -> String {
     row.questions.iter().for_each(|question| add(2, &format!("open question: {}", question.text)));
     for hand_in in &row.hand_ins {
         add(0, &format!("{} {}", if hand_in.counts { "*" } else { "-" }, hand_in.what));
-        add(4, &format!("{}; {}", hand_in.when(), hand_in.worth()));
-        add(4, &hand_in.verdict());
+        add(4, &format!("{}; {}", hand_in.describe_time(), hand_in.describe_points()));
+        add(4, &hand_in.describe_decision());
     }
     text
 }

@@ -1,22 +1,23 @@
-//! The facts that a class's download and its list add to the grades.
+//! The information that a class summary takes from the course platform's download and from the
+//! student list.
 
 use std::fmt;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// A platform to which students hand in.
+/// A course platform to which students upload their work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Platform {
-    /// Canvas.
+    /// The Canvas learning management system.
     Canvas,
-    /// Gradescope.
+    /// The Gradescope grading platform.
     Gradescope,
-    /// Moodle.
+    /// The Moodle learning management system.
     Moodle,
-    /// A platform whose file names a pattern describes.
+    /// Any other platform. Its file names are parsed with a configured pattern.
     Other,
 }
 
@@ -26,81 +27,88 @@ impl fmt::Display for Platform {
     }
 }
 
-/// How a submission was handed in, as far as the download says it.
+/// Information about how a submission was uploaded, as far as the platform's download provides it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct HandedIn {
-    /// The platform.
+    /// The course platform that the submission was uploaded to.
     pub platform: Option<Platform>,
-    /// The student's number there: Canvas's user, Moodle's participant, Gradescope's student id.
+    /// The student's ID on the platform. This is the user ID on Canvas, the participant ID on
+    /// Moodle, or the student ID on Gradescope.
     pub user: Option<String>,
-    /// The student's address.
+    /// The student's email address.
     pub email: Option<String>,
     /// The time of the upload or the commit.
     pub time: Option<Timestamp>,
-    /// Whether the platform marks it as late, where it gives no time.
+    /// Whether the platform marks the upload as late. It is used if the platform provides no upload
+    /// time.
     pub is_late: Option<bool>,
-    /// The commit.
+    /// The Git commit that was submitted.
     pub commit: Option<String>,
-    /// The branch that the instructor chose, in place of the one that is checked out.
+    /// The Git branch that the instructor selected instead of the checked-out branch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub branch: Option<String>,
-    /// The time of a late commit that was graded and then removed from the history.
+    /// The time of a late commit that was graded and later removed from the Git history.
     pub not_before: Option<Timestamp>,
-    /// The files that the course has changed, added or removed in a repair that counts.
+    /// The files that the course staff changed, added or removed, if a repaired version of the
+    /// upload is graded.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub repaired: Vec<String>,
-    /// Sentences on what was chosen and what was left out.
+    /// Notes that explain which of the student's work was selected and which was ignored.
     pub notes: Vec<String>,
-    /// The upload's place in a download from Canvas or Moodle.
+    /// The identifiers of the upload in a download from Canvas or Moodle.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Box<Origin>>,
 }
 
-/// The facts in the name of an upload by which its platform takes feedback on it.
+/// The identifiers in the file name of an upload. The platform needs them to match feedback to the
+/// upload.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Origin {
-    /// The name of the student or the group; empty under Canvas's anonymous grading.
+    /// Name of the student or the group. Empty if Canvas uses anonymous grading.
     pub owner: String,
-    /// The id beside that name. For a group, Canvas has a member's and Moodle the group's own.
+    /// The platform's ID of the student or the group. For a group, Canvas uses the ID of a member
+    /// and Moodle uses the ID of the group.
     pub owner_id: String,
-    /// Canvas's id of one of the files; 0 on Moodle.
+    /// The Canvas ID of one of the uploaded files. It is 0 on Moodle.
     pub file_id: u64,
-    /// The name that the student gave that file.
+    /// The name that the student gave to the file that `file_id` identifies.
     pub file_name: String,
-    /// Whether the download has that file under other ids, too.
+    /// Whether the download also contains the same file under other IDs.
     pub is_shared: bool,
 }
 
 impl HandedIn {
-    /// Whether nothing is known.
+    /// Returns whether no information about the upload is available.
     pub fn is_unknown(&self) -> bool {
         *self == Self::default()
     }
 }
 
-/// The list of a class, as it was given.
+/// The student list of a class, as the instructor provided it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct List {
-    /// Its headings.
+    /// The column headings of the student list.
     pub headings: Vec<String>,
-    /// Canvas's line "Points Possible"; empty if there is none.
+    /// The cells of the "Points Possible" line in a list from Canvas. Empty if the list has no such
+    /// line.
     pub points_possible: Vec<String>,
-    /// A line for each student.
+    /// One line for each student in the list.
     pub lines: Vec<Line>,
 }
 
-/// One student of a [`List`].
+/// The line of one student in a student [`List`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Line {
-    /// The id of the student's row, or the part before the `/` in the ids of several.
+    /// ID of the student's row in the class summary. If the student has several rows, this is the
+    /// part of their IDs before the `/`.
     pub id: String,
-    /// A cell for each heading.
+    /// The cells of the line, one for each heading of the list.
     pub cells: Vec<String>,
 }

@@ -1,87 +1,95 @@
-//! Questions to the instructor, which hold a row back until they are answered.
+//! Questions for the instructor. A submission stays under review until its questions are answered.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Class, Row, Status};
 
-/// A doubt about a grade, with the answers that settle it.
+/// A question for the instructor about an uncertain grade, with its possible answers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Question {
-    /// A hash of the facts that raised it, so that an answer does not outlive them.
+    /// ID of the question, which is a hash of the facts that raised it. A saved answer therefore
+    /// stops applying when those facts change.
     pub id: String,
-    /// The kind of doubt.
+    /// The category of the question.
     pub topic: Topic,
-    /// The question, in one sentence.
+    /// The text of the question, in one sentence.
     pub text: String,
-    /// The likely answers.
+    /// The most likely answers to the question.
     pub answers: Vec<Answer>,
-    /// The files and folders that it is about, besides those of its rows and its answers.
+    /// Additional files and folders that the question concerns. The paths in the affected rows and
+    /// in the answers are not repeated here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
-    /// Whether it falls away if the runs that are still to come show that no answer matters.
+    /// Whether the question will be dropped if the remaining runs show that the answer does not
+    /// affect the grade.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_tentative: bool,
 }
 
-/// The kind of doubt that a [`Question`] is about.
+/// The category of a [`Question`] for the instructor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Topic {
-    /// Whose work an upload is.
+    /// It is unclear which student an upload belongs to.
     Student,
-    /// Which files are a student's work, or what is in those that cannot be read.
+    /// It is unclear which files are the student's work, or what an unreadable file contains.
     Upload,
-    /// Which commit counts.
+    /// It is unclear which commit should be graded.
     Commit,
-    /// When the work was handed in, or was due.
+    /// It is unclear when the work was uploaded or when it was due.
     Time,
-    /// Tests that gave no verdict, because the course's code or the machine failed.
+    /// Some tests produced no verdict, because the course's code or the machine failed.
     Undetermined,
-    /// Tests that fail on the simulated clock, and are not known to fail on the real one.
+    /// Some tests fail on the simulated clock, but the failure is not confirmed on the real clock.
     Disputed,
-    /// Something that could be work and was not tested. It holds only a row that loses points.
+    /// The upload contains something that may be the student's work but was not tested. This
+    /// question applies only if the submission lost points.
     Untested,
-    /// Most of the class loses all points for one reason, which is no failing test.
+    /// Most of the class lost all points for the same reason, and that reason is not a failing
+    /// test.
     Class,
-    /// A grade that the platform has, and that an export would change.
+    /// An export would change a grade that already exists on the platform.
     Gradebook,
-    /// How late the work is. It holds only a row whose tests give points.
+    /// It is unclear how late the work is. This question applies only if the submission's tests
+    /// awarded points.
     Late,
-    /// Points that were set by hand for other files than today's.
+    /// The points were set manually for files that differ from the current upload.
     Exception,
 }
 
-/// One way to settle a [`Question`].
+/// One possible answer to a [`Question`] for the instructor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Answer {
-    /// The word behind the `=` of `--answer`.
+    /// The value that selects this answer. It follows the `=` in the option `--answer`.
     pub choice: String,
-    /// Its effect, in a few words.
+    /// A short description of the effect of this answer.
     pub meaning: String,
-    /// The command that gives this answer; only a summary has it.
+    /// The shell command that submits this answer. It is set only in a class summary.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[cfg_attr(test, schemars(!default, !skip_serializing_if))]
     pub line: String,
-    /// The folder of the work that it lets count, where that work was graded.
+    /// The folder of the work that this answer selects for the grade, if that work was graded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// The report on that work, relative to the folder of the class's reports.
+    /// Path of the report for the work that this answer selects, relative to the class's reports
+    /// folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
 }
 
 impl Question {
-    /// Whether it is only about untested files, which matter to few rows once those are graded.
+    /// Returns whether this is a tentative question about untested files. After grading, such a
+    /// question remains for only a few submissions.
     pub fn is_remote(&self) -> bool {
         self.is_tentative && self.topic == Topic::Untested
     }
 }
 
 impl Row {
-    /// Puts the row under review if there are `questions`. Its score is provisional then.
+    /// Puts the row under review if `questions` is not empty. The row's score is then provisional.
     #[must_use]
     pub fn with_questions(self, questions: Vec<Question>) -> Self {
         if questions.is_empty() {
@@ -90,30 +98,31 @@ impl Row {
         Self { status: Status::Review, provisional: Some(self.status), questions, ..self }
     }
 
-    /// How far its grading came, whether it is under review or not.
+    /// Returns the grading status of the submission. For a row under review, returns the
+    /// provisional status instead of `Review`.
     pub fn progress(&self) -> Status {
         self.provisional.unwrap_or(self.status)
     }
 }
 
 impl Class {
-    /// Each open question once, with the rows that it holds back.
+    /// Returns each distinct open question, with the rows that it keeps under review.
     pub fn questions(&self) -> Vec<(&Question, Vec<&Row>)> {
-        let mut all: Vec<(&Question, Vec<&Row>)> = Vec::new();
-        let mut places = std::collections::BTreeMap::new();
+        let mut questions: Vec<(&Question, Vec<&Row>)> = Vec::new();
+        let mut indices = std::collections::BTreeMap::new();
         for row in &self.submissions {
             for question in &row.questions {
-                let at = *places.entry(&question.id).or_insert_with(|| {
-                    all.push((question, Vec::new()));
-                    all.len() - 1
+                let index = *indices.entry(&question.id).or_insert_with(|| {
+                    questions.push((question, Vec::new()));
+                    questions.len() - 1
                 });
-                all[at].1.push(row);
+                questions[index].1.push(row);
             }
         }
-        all
+        questions
     }
 
-    /// The rows, with those under review first.
+    /// Returns all rows, with the rows under review first.
     pub(crate) fn rows_by_urgency(&self) -> Vec<&Row> {
         let mut rows: Vec<&Row> = self.submissions.iter().collect();
         rows.sort_by_key(|row| row.status != Status::Review);

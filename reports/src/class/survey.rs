@@ -1,5 +1,5 @@
-//! The reports on a class, taken together: the tests that most submissions do not pass, and the
-//! ways in which most fail.
+//! Aggregates the reports of a class, to find the tests that most submissions fail and the most
+//! common failures.
 
 use std::collections::BTreeMap;
 
@@ -10,46 +10,50 @@ use crate::groups::shape;
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::verdict::TestVerdict;
 
-/// Something that submissions of a class have in common.
+/// The failed tests and the failures that the submissions of a class have in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
-    /// The tests that some submission did not pass in every run; what most have comes first.
+    /// The tests in which at least one submission failed a run, ordered by descending number of
+    /// affected submissions.
     pub tests: Vec<Common>,
-    /// The distinct failures: a property that was violated, or something that was expected,
-    /// whatever came instead. What most have comes first.
+    /// The distinct failures, ordered by descending number of affected submissions. Failures are
+    /// grouped by the violated property or by the expected result, regardless of the actual result.
     pub failures: Vec<Common>,
-    /// Submissions with a report that could not be read.
+    /// Number of submissions whose report could not be read.
     pub unread: u64,
 }
 
-/// Something that submissions have in common.
+/// A failed test or a failure, with the submissions that it affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Common {
-    /// Full id of the test, or the kind of failure.
+    /// The full ID of the test, or the kind of the failure.
     pub what: String,
-    /// The test's subject, or the message of one of the failures: of several, what they share.
+    /// The description of the test, or the message of the failure. If the messages differ between
+    /// submissions, only their common part is included.
     pub note: String,
-    /// The submissions that have it, in the order of the class.
+    /// The affected submissions, in the order of the class summary.
     pub affected: Vec<Affected>,
 }
 
-/// A submission that has it.
+/// A submission that is affected by a common failed test or failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Affected {
-    /// Index of its row in [`Class::submissions`].
+    /// Index of the submission's row in [`Class::submissions`].
     pub row: usize,
-    /// Full id of the test, the first one if there are several.
+    /// Full ID of the affected test. If several tests are affected, this is the first of them.
     pub test: String,
-    /// Runs that failed so.
+    /// Number of the submission's runs that failed in this test or with this failure.
     pub failed: u64,
 }
 
-/// The part in which two failures of different submissions are the same. Their places in the source
-/// say nothing, and a property says more than its message.
-type Key = (FailureKind, Option<Box<str>>, String);
+/// The key that groups the failures of different submissions, which consists of the kind, the
+/// property and the normalized message. Source locations are omitted, because they are not
+/// comparable. The message is empty if a property is set.
+type FailureKey = (FailureKind, Option<Box<str>>, String);
 
 impl Survey {
-    /// Reads the reports on a class, one after the other: `report` gives that of a submission.
+    /// Builds the survey by reading the reports of `class` one at a time. `report` loads the report
+    /// of a submission, or returns `None` if it cannot be read.
     pub fn of(class: &Class, report: impl Fn(&Row) -> Option<Report>) -> Self {
         let (mut tests, mut failures) = (BTreeMap::new(), BTreeMap::new());
         let mut unread = 0;
@@ -62,20 +66,28 @@ impl Survey {
                 continue;
             };
             for test in report.tests().filter(|test| is_failed(test)) {
-                let one = Affected { row, test: test.id.clone(), failed: test.failed };
-                add(&mut tests, test.id.clone(), (&test.id, &test.description), one);
-                for failure in test.failures.iter().filter(|of| !of.kind.says_nothing()) {
-                    let one = Affected { row, test: test.id.clone(), failed: failure.runs };
-                    let common =
-                        add(&mut failures, key(failure), (&failure.title(), &failure.message), one);
+                let entry = Affected { row, test: test.id.clone(), failed: test.failed };
+                add_affected(&mut tests, test.id.clone(), (&test.id, &test.description), entry);
+                for failure in test.failures.iter().filter(|group| !group.kind.says_nothing()) {
+                    let entry = Affected { row, test: test.id.clone(), failed: failure.runs };
+                    let common = add_affected(
+                        &mut failures,
+                        failure_key(failure),
+                        (&failure.title(), &failure.message),
+                        entry,
+                    );
                     if failure.property.is_none() && shape(&common.note) != shape(&failure.message)
                     {
-                        common.note.truncate(expected(&common.note).len());
+                        common.note.truncate(expected_part(&common.note).len());
                     }
                 }
             }
         }
-        Self { tests: most_first(tests), failures: most_first(failures), unread }
+        Self {
+            tests: sort_by_most_affected(tests),
+            failures: sort_by_most_affected(failures),
+            unread,
+        }
     }
 }
 
@@ -83,42 +95,44 @@ fn is_failed(test: &TestReport) -> bool {
     matches!(test.verdict, TestVerdict::Fail | TestVerdict::Flaky)
 }
 
-fn key(failure: &FailureGroup) -> Key {
+fn failure_key(failure: &FailureGroup) -> FailureKey {
     let message = match failure.property {
         Some(_) => String::new(),
-        None if failure.kind == FailureKind::Check => shape(expected(&failure.message)),
+        None if failure.kind == FailureKind::Check => shape(expected_part(&failure.message)),
         None => shape(&failure.message),
     };
     (failure.kind, failure.property.clone(), message)
 }
 
-/// The part of a failed check's message that says what was expected. What came instead, and the
-/// likely cause, are behind a semicolon and differ from one submission to the next.
-fn expected(message: &str) -> &str {
+/// Returns the part of a failed check's message before the first semicolon, which describes the
+/// expected result. The rest contains the actual result and the likely cause, which differ between
+/// submissions.
+fn expected_part(message: &str) -> &str {
     message.split_once(';').map_or(message, |(expected, _)| expected)
 }
 
-/// Adds a submission to those with the same key. The first one says what it is.
-fn add<'a, K: Ord>(
-    known: &'a mut BTreeMap<K, Common>,
+/// Adds the affected submission `entry` to the group with `key`, and returns the group. A new group
+/// is created with the given `label` and `note`.
+fn add_affected<'a, K: Ord>(
+    groups: &'a mut BTreeMap<K, Common>,
     key: K,
-    (what, note): (&str, &str),
-    one: Affected,
+    (label, note): (&str, &str),
+    entry: Affected,
 ) -> &'a mut Common {
-    let common = known.entry(key).or_insert_with(|| Common {
-        what: what.to_owned(),
+    let common = groups.entry(key).or_insert_with(|| Common {
+        what: label.to_owned(),
         note: note.to_owned(),
         affected: Vec::new(),
     });
-    match common.affected.last_mut().filter(|last| last.row == one.row) {
-        Some(last) => last.failed += one.failed,
-        None => common.affected.push(one),
+    match common.affected.last_mut().filter(|last| last.row == entry.row) {
+        Some(last) => last.failed += entry.failed,
+        None => common.affected.push(entry),
     }
     common
 }
 
-fn most_first<K>(known: BTreeMap<K, Common>) -> Vec<Common> {
-    let mut all: Vec<Common> = known.into_values().collect();
-    all.sort_by_key(|common| std::cmp::Reverse(common.affected.len()));
-    all
+fn sort_by_most_affected<K>(groups: BTreeMap<K, Common>) -> Vec<Common> {
+    let mut sorted: Vec<Common> = groups.into_values().collect();
+    sorted.sort_by_key(|common| std::cmp::Reverse(common.affected.len()));
+    sorted
 }

@@ -1,4 +1,4 @@
-//! A class as text: a line for each submission, and the totals.
+//! Renders a class summary as text, with one line for each submission, followed by the totals.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -11,16 +11,18 @@ use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 use crate::units::plural;
 
-/// Lines of a reason that are shown; a submission's report has all of it.
-const REASON_LINES: usize = 2;
+/// Maximum number of lines that are shown of the reason for a submission's status. The submission's
+/// report contains the full text.
+const MAX_REASON_LINES: usize = 2;
 
-/// A name that is wider has a line of its own, and does not widen the table for everybody.
-const NAME_WIDTH: usize = 40;
+/// Maximum width of a name in the table's first column. A wider name gets a separate line, so that
+/// it does not widen the whole table.
+const MAX_NAME_WIDTH: usize = 40;
 
-/// The end of the heading above questions.
-const FOR_YOU: &str = "for you; paste one line below each:";
+/// The end of the heading that is printed above the questions for the instructor.
+const QUESTIONS_HEADING: &str = "for you; paste one line below each:";
 
-/// The summary as text, ending in a newline.
+/// Renders the class summary as text with a trailing newline.
 pub fn render(class: &Class, options: Options) -> String {
     let painter = Painter { color: options.color };
     let mut table = Table::new([
@@ -34,61 +36,70 @@ pub fn render(class: &Class, options: Options) -> String {
         ("", Align::Left),
     ]);
     for row in class.rows_by_urgency() {
-        let mut cells = cells(row);
-        cells.insert(0, name(&mut table, &row.id, row.name.as_deref()));
-        table.row(cells);
+        let mut cells = result_cells(row);
+        cells.insert(0, name_cell(&mut table, &row.id, row.name.as_deref()));
+        table.push_row(cells);
         if let Some(reason) = &row.reason {
             let width = options.width.max(40) - 6;
             let lines = wrap(&plain(reason), width);
-            let cut = if lines.len() > REASON_LINES { " …" } else { "" };
-            for (at, line) in lines.iter().take(REASON_LINES).enumerate() {
-                let end = if at + 1 == REASON_LINES { cut } else { "" };
-                table.span(Cell::new(format!("  {line}{end}"), TextStyle::Dim));
+            let ellipsis = if lines.len() > MAX_REASON_LINES { " …" } else { "" };
+            for (index, line) in lines.iter().take(MAX_REASON_LINES).enumerate() {
+                let end = if index + 1 == MAX_REASON_LINES { ellipsis } else { "" };
+                table.push_span(Cell::new(format!("  {line}{end}"), TextStyle::Dim));
             }
         }
     }
-    let mut text = listed(class.questions(), FOR_YOU, options);
+    let mut text = render_questions(class.questions(), QUESTIONS_HEADING, options);
     for line in table.lines(painter) {
-        // Writing to a string cannot fail.
+        // The result is ignored, because writing to a `String` cannot fail.
         let _ = writeln!(text, "  {line}");
     }
     text.push('\n');
-    for line in closing(class).lines().flat_map(|line| wrap(line, options.width.max(40))) {
+    for line in totals_text(class).lines().flat_map(|line| wrap(line, options.width.max(40))) {
         let _ = writeln!(text, "{line}");
     }
     text
 }
 
-/// The questions of a class that is not graded yet, with those that may fall away set apart.
+/// Renders the open questions of a class that has not been graded yet. Questions that grading may
+/// make unnecessary are listed separately.
 pub fn questions(class: &Class, options: Options) -> String {
-    let all = class.questions().into_iter();
-    let (remote, all): (Vec<_>, Vec<_>) = all.partition(|it| it.0.is_remote());
-    let (tentative, certain) = all.into_iter().partition(|it| it.0.is_tentative);
-    let mut text = listed(certain, FOR_YOU, options);
-    text += &listed(tentative, "may fall away when the work is graded, and can wait:", options);
+    let questions = class.questions().into_iter();
+    let (remote, rest): (Vec<_>, Vec<_>) = questions.partition(|entry| entry.0.is_remote());
+    let (tentative, certain) = rest.into_iter().partition(|entry| entry.0.is_tentative);
+    let mut text = render_questions(certain, QUESTIONS_HEADING, options);
+    text += &render_questions(
+        tentative,
+        "may fall away when the work is graded, and can wait:",
+        options,
+    );
     if !remote.is_empty() {
         let note = format!(
             "These have files that are not tested, which raise a question only if they can give \
              more points: {}",
-            names(remote.into_iter().flat_map(|(_, rows)| rows).collect())
+            join_row_labels(remote.into_iter().flat_map(|(_, rows)| rows).collect())
         );
         let _ = writeln!(text, "{}\n", wrap(&plain(&note), options.width.max(40)).join("\n"));
     }
     text
 }
 
-/// The questions, each with the lines that answer it, and an empty line behind it. Those lines are
-/// never wrapped, so that they can be pasted.
-fn listed(all: Vec<(&Question, Vec<&Row>)>, heading: &str, options: Options) -> String {
-    if all.is_empty() {
+/// Renders `questions` under a heading, each with the commands that answer it and a blank line. The
+/// commands are never wrapped, so that they can be pasted into a shell.
+fn render_questions(
+    questions: Vec<(&Question, Vec<&Row>)>,
+    heading: &str,
+    options: Options,
+) -> String {
+    if questions.is_empty() {
         return String::new();
     }
     let painter = Painter { color: options.color };
-    let heading = format!("{} {heading}", plural(all.len() as u64, "question"));
+    let heading = format!("{} {heading}", plural(questions.len() as u64, "question"));
     let mut text = format!("{}\n\n", painter.paint(TextStyle::Doubtful, &heading));
-    for (question, rows) in all {
-        let asked = plain(&format!("{}: {}", names(rows), question.text));
-        for line in wrap(&asked, options.width.max(40) - 2) {
+    for (question, rows) in questions {
+        let prompt = plain(&format!("{}: {}", join_row_labels(rows), question.text));
+        for line in wrap(&prompt, options.width.max(40) - 2) {
             let _ = writeln!(text, "  {line}");
         }
         for answer in &question.answers {
@@ -100,32 +111,34 @@ fn listed(all: Vec<(&Question, Vec<&Row>)>, heading: &str, options: Options) -> 
     text
 }
 
-fn names(mut rows: Vec<&Row>) -> String {
+fn join_row_labels(mut rows: Vec<&Row>) -> String {
     rows.dedup_by_key(|row| &row.id);
-    rows.iter().map(|row| whose(&row.id, row.name.as_deref())).collect::<Vec<_>>().join(", ")
+    rows.iter().map(|row| row_label(&row.id, row.name.as_deref())).collect::<Vec<_>>().join(", ")
 }
 
-fn whose(id: &str, name: Option<&str>) -> String {
+fn row_label(id: &str, name: Option<&str>) -> String {
     name.filter(|name| *name != id).map_or_else(|| id.to_owned(), |name| format!("{id} ({name})"))
 }
 
-/// The first cell of a submission's row.
-pub(super) fn name(table: &mut Table, id: &str, whose: Option<&str>) -> Cell {
-    let whose = whose.map_or_else(String::new, |whose| format!(" ({whose})"));
-    let name = plain(&format!("{id}{whose}"));
-    if name.width() <= NAME_WIDTH {
+/// Returns the first cell of a submission's row, which contains its ID and its owner. If that text
+/// is too wide, it is added to `table` as a separate line and the cell is empty.
+pub(super) fn name_cell(table: &mut Table, id: &str, owner: Option<&str>) -> Cell {
+    let suffix = owner.map_or_else(String::new, |owner| format!(" ({owner})"));
+    let name = plain(&format!("{id}{suffix}"));
+    if name.width() <= MAX_NAME_WIDTH {
         return name.into();
     }
-    table.span(name);
+    table.push_span(name);
     "".into()
 }
 
-/// The others.
-fn cells(row: &Row) -> Vec<Cell> {
+/// Returns the cells of a submission's row that follow the name, which are the points, the test
+/// counts and the status.
+fn result_cells(row: &Row) -> Vec<Cell> {
     let tests = row.tests;
     let count = |count: u64, style| match count {
         0 => Cell::new("0", TextStyle::Dim),
-        many => Cell::new(many.to_string(), style),
+        n => Cell::new(n.to_string(), style),
     };
     let status = match row.status {
         Status::Graded => Cell::from(""),
@@ -143,51 +156,57 @@ fn cells(row: &Row) -> Vec<Cell> {
     ]
 }
 
-/// The totals over all rows.
-fn closing(class: &Class) -> String {
+/// Returns the lines below the table, which show the totals over all submissions.
+fn totals_text(class: &Class) -> String {
     let rows = &class.submissions;
-    let mut text = statuses(rows);
+    let mut text = status_summary(rows);
     if class.waiting > 0 {
         let _ = write!(text, "; {} still to be graded", class.waiting);
     }
     let _ = writeln!(text, "; seed {}", class.seed);
-    if let Some(held) = held_statuses(rows) {
+    if let Some(held) = review_status_summary(rows) {
         let _ = writeln!(text, "of those under review: {held}");
     }
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
-    if let Some([least, median, most]) = scores(rows) {
+    if let Some([min, median, max]) = score_spread(rows) {
         let runs = plural(runs, "run");
-        let _ = writeln!(text, "scores {least}/{median}/{most} (min/median/max), {runs} in all");
+        let _ = writeln!(text, "scores {min}/{median}/{max} (min/median/max), {runs} in all");
     }
-    for line in confinements(rows) {
+    for line in sandbox_warnings(rows) {
         let _ = writeln!(text, "{line}");
     }
     text
 }
 
-/// A line for each way in which submissions were confined less than wholly.
-pub(crate) fn confinements(rows: &[Row]) -> Vec<String> {
+/// Returns one line for each incomplete sandbox configuration, with the number of submissions that
+/// ran under it.
+pub(crate) fn sandbox_warnings(rows: &[Row]) -> Vec<String> {
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
-    for words in rows.iter().filter_map(|row| row.confinement.as_deref()) {
-        *counts.entry(words).or_default() += 1;
+    for text in rows.iter().filter_map(|row| row.confinement.as_deref()) {
+        *counts.entry(text).or_default() += 1;
     }
-    let line = |(words, count)| format!("{} {}", plural(count, "submission"), plain(words));
+    let line = |(text, count)| format!("{} {}", plural(count, "submission"), plain(text));
     counts.into_iter().map(line).collect()
 }
 
-/// `12 submissions: 10 graded, 2 do not build`
-pub(crate) fn statuses(rows: &[Row]) -> String {
-    let all = plural(rows.len() as u64, "submission");
-    format!("{all}: {}", tally(&rows.iter().map(|row| row.status).collect::<Vec<_>>()))
+/// Formats the number of submissions with each status, such as `12 submissions: 10 graded, 2 do not
+/// build`.
+pub(crate) fn status_summary(rows: &[Row]) -> String {
+    let total = plural(rows.len() as u64, "submission");
+    format!(
+        "{total}: {}",
+        format_status_counts(&rows.iter().map(|row| row.status).collect::<Vec<_>>())
+    )
 }
 
-/// How far the rows under review came, unless all were graded: `1 graded, 2 do not build`.
-pub(crate) fn held_statuses(rows: &[Row]) -> Option<String> {
+/// Counts the provisional statuses of the submissions under review, such as
+/// `1 graded, 2 do not build`. Returns `None` if all these submissions were graded.
+pub(crate) fn review_status_summary(rows: &[Row]) -> Option<String> {
     let held: Vec<Status> = rows.iter().filter_map(|row| row.provisional).collect();
-    held.iter().any(|status| *status != Status::Graded).then(|| tally(&held))
+    held.iter().any(|status| *status != Status::Graded).then(|| format_status_counts(&held))
 }
 
-fn tally(statuses: &[Status]) -> String {
+fn format_status_counts(statuses: &[Status]) -> String {
     let kinds = [
         Status::OutOfTime,
         Status::DoesNotBuild,
@@ -195,20 +214,20 @@ fn tally(statuses: &[Status]) -> String {
         Status::NoTests,
         Status::Review,
     ];
-    let with = |status| statuses.iter().filter(|one| **one == status).count();
-    let mut text = format!("{} graded", with(Status::Graded));
-    for status in kinds.into_iter().filter(|&status| with(status) > 0) {
-        match (status, with(status)) {
-            (Status::DoesNotBuild, many @ 2..) => drop(write!(text, ", {many} do not build")),
-            (Status::Review, many) => drop(write!(text, ", {many} under review")),
-            (_, many) => drop(write!(text, ", {many} {status}")),
+    let count = |status| statuses.iter().filter(|other| **other == status).count();
+    let mut text = format!("{} graded", count(Status::Graded));
+    for status in kinds.into_iter().filter(|&status| count(status) > 0) {
+        match (status, count(status)) {
+            (Status::DoesNotBuild, n @ 2..) => drop(write!(text, ", {n} do not build")),
+            (Status::Review, n) => drop(write!(text, ", {n} under review")),
+            (_, n) => drop(write!(text, ", {n} {status}")),
         }
     }
     text
 }
 
-/// The least, the middle and the greatest of the points; `None` without a submission.
-pub(crate) fn scores(rows: &[Row]) -> Option<[f64; 3]> {
+/// Returns the minimum, median and maximum points of `rows`, or `None` if `rows` is empty.
+pub(crate) fn score_spread(rows: &[Row]) -> Option<[f64; 3]> {
     let mut points: Vec<f64> = rows.iter().map(|row| row.score.points).collect();
     points.sort_by(f64::total_cmp);
     let [low, high] = [points.len().checked_sub(1)? / 2, points.len() / 2];

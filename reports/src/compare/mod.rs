@@ -1,16 +1,16 @@
-//! Two reports: what got better or worse, and whether that is more than noise.
+//! Compares two reports to find statistically significant regressions and improvements.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | this one | what a comparison says, and how a test is judged |
+//! | this module | the `Comparison` type, and the rules that classify each test |
 //! | `statistics` | Fisher's exact test, the Mann-Whitney test, Holm's correction for many tests |
-//! | `terminal` | the comparison as text for a person |
+//! | `terminal` | renders a comparison as text |
 //!
-//! A failure rate has changed where Fisher's exact test (two-sided) says that two rates which are
-//! the same would differ so much in fewer than `alpha` of all comparisons; a cost has changed where
-//! the test of Mann and Whitney says so of the runs that passed *and* the median differs by a tenth
-//! or more. Each of the two families is corrected for the number of tests in it after Holm. What
-//! differs and is not proven to is called undecided, never a regression.
+//! A failure rate has changed if Fisher's exact test (two-sided) is significant at level `alpha`. A
+//! cost has changed if the Mann-Whitney test on the passing runs is significant *and* the median
+//! differs by at least 10 %. Holm's correction for multiple tests is applied separately to the
+//! failure rates and to the costs. A change of verdict that is not significant is reported as
+//! undecided, never as a regression.
 
 mod statistics;
 mod terminal;
@@ -27,185 +27,190 @@ use statistics::{fisher, holm, mann_whitney};
 
 pub use terminal::render;
 
-/// The schema of a comparison.
+/// Name and version of the JSON schema of a [`Comparison`].
 pub const SCHEMA: &str = "lab-comparison/1";
 
-/// The part of a median by which it must differ to count.
-const NOTABLE: f64 = 0.1;
+/// Minimum relative change of a median cost that is reported.
+const MIN_RELATIVE_CHANGE: f64 = 0.1;
 
-/// Fewest runs on each side from which a change of costs is judged.
-const FEWEST: usize = 8;
+/// Minimum number of passing runs that each report needs for a cost to be compared.
+const MIN_RUNS_FOR_COSTS: usize = 8;
 
-/// Two reports, compared.
+/// The result of comparing an older report with a newer report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Comparison {
-    /// [`SCHEMA`].
+    /// Name and version of the JSON schema, as in [`SCHEMA`].
     pub schema: String,
-    /// The earlier report.
+    /// The origin of the older of the two compared reports.
     pub before: Side,
-    /// The later one.
+    /// The origin of the newer of the two compared reports.
     pub after: Side,
-    /// The chance of calling noise a change that is accepted in each of the two families.
+    /// The significance level: the accepted probability of reporting random noise as a change. The
+    /// level applies separately to failure rates and to costs.
     #[cfg_attr(test, schemars(extend("exclusiveMinimum" = 0, "exclusiveMaximum" = 1)))]
     pub alpha: f64,
     /// Notes on differences between the two sessions, such as why costs are not compared.
     pub notes: Vec<String>,
-    /// All tests of both, in the order of the later one; those that are gone come last.
+    /// The comparison of each test, in the order of the newer report. Tests that appear only in the
+    /// older report come last.
     pub tests: Vec<Compared>,
-    /// The time limits of suites as a whole that both have; an iteration over the limit counts as a
-    /// failed run.
+    /// The comparison of each time limit that covers a group of suites and appears in both reports.
+    /// An iteration that exceeds the limit is counted as a failed run.
     #[serde(default)]
     pub limits: Vec<Compared>,
 }
 
-/// Origin of a report: the submission, and when and how it was graded.
+/// The origin of one of the compared reports: which submission was graded, when, and how.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Side {
     /// Name of the submission.
     pub submission: String,
-    /// The base seed.
+    /// The base seed, from which the seeds of the report's runs are derived.
     pub seed: Seed,
-    /// When the first run started.
+    /// The time at which the report's first run started.
     pub started: String,
     /// The tool that wrote the report.
     pub tool: Tool,
 }
 
-/// A test, or a time limit, in both reports.
+/// The comparison of one test, or of one time limit, between the two reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Compared {
-    /// Full id of the test; or the name of the suites whose time is limited as a whole.
+    /// Full ID of the test. For a time limit, this is the name of the group of suites that the
+    /// limit covers.
     pub test: String,
-    /// How the test changed.
+    /// How the test's result changed between the two reports.
     pub change: Change,
-    /// Before; none where it is new.
+    /// The test's result in the older report, or `None` if that report does not contain the test.
     pub before: Option<Counts>,
-    /// After; none where it is gone.
+    /// The test's result in the newer report, or `None` if that report does not contain the test.
     pub after: Option<Counts>,
-    /// Chance of a difference in failures like this or greater between equal rates; none where
-    /// there is nothing to compare.
+    /// The p-value of the change in the failure rate: the probability of a difference at least this
+    /// large if the true rates are equal. `None` if the rates cannot be compared.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub p_value: Option<f64>,
-    /// Costs that have changed.
+    /// The test's costs (time, RPCs, bytes) that changed significantly.
     pub costs: Vec<CostChange>,
-    /// Distinct failures that were not there before, in words.
+    /// Descriptions of the distinct failures that appear only in the newer report.
     pub new_failures: Vec<String>,
 }
 
-/// How a test came out.
+/// The verdict and run counts of a test in one report.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Counts {
-    /// Verdict on the test.
+    /// The test's verdict.
     pub verdict: TestVerdict,
-    /// Runs that passed or failed.
+    /// Number of runs that either passed or failed.
     pub runs: u64,
-    /// Those that failed.
+    /// Number of runs that failed.
     pub failed: u64,
 }
 
-/// How a test changed.
+/// How a test's result changed between the older and the newer report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
-    /// It fails in every run, and did not, or is no longer implemented.
+    /// The test regressed. In the newer report, it fails in every run or is not implemented.
     Worse,
-    /// It fails more often.
+    /// The test fails significantly more often, but not in every run.
     Flakier,
-    /// It fails less often.
+    /// The test fails significantly less often, but still fails in some runs.
     Steadier,
-    /// It passes in every run, and did not.
+    /// The test passes in every run of the newer report, but had failures in the older report.
     Better,
-    /// The verdicts differ, and that may be noise.
+    /// The two verdicts differ, but the difference is not statistically significant.
     Undecided,
-    /// As before, as far as can be told.
+    /// No significant change in the test's result was found.
     Same,
-    /// It was not there before, or not implemented.
+    /// The test is missing or not implemented in the older report.
     New,
-    /// It is not there any more.
+    /// The test is missing from the newer report.
     Gone,
-    /// One of the two says nothing about it.
+    /// The test's verdict is undetermined in at least one of the two reports.
     Unknown,
 }
 
-/// A cost that has changed.
+/// A change in one cost of a test, such as the number of RPCs per run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CostChange {
-    /// The figure that has changed.
+    /// The cost metric that changed.
     pub figure: Figure,
-    /// Median before; seconds on the clock in use, or a count.
+    /// The median cost in the older report, in seconds of simulated time or as a count.
     pub before: f64,
-    /// Median after.
+    /// The median cost in the newer report, in the same unit as `before`.
     pub after: f64,
-    /// Chance of a difference like this or greater between runs that cost the same.
+    /// The p-value of the change: the probability of a difference at least this large if the true
+    /// costs are equal.
     #[cfg_attr(test, schemars(range(max = 1)))]
     pub p_value: f64,
 }
 
-/// A cost of a run that does not depend on the machine.
+/// A metric for the cost of a run. These metrics do not depend on the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Figure {
-    /// Seconds on the simulated clock.
+    /// Duration of the run, in seconds of simulated time.
     VirtualTime,
-    /// RPCs sent.
+    /// Number of RPCs sent.
     Rpcs,
-    /// Bytes of requests and delivered replies.
+    /// Total size of the requests and delivered replies, in bytes.
     Bytes,
 }
 
 impl CostChange {
-    /// Whether it costs more than before.
+    /// Returns `true` if the cost increased.
     pub fn is_more(&self) -> bool {
         self.after > self.before
     }
 }
 
 impl Compared {
-    /// Whether it got worse, beyond noise.
+    /// Returns `true` if the test's result or any of its costs got significantly worse.
     pub fn regressed(&self) -> bool {
         matches!(self.change, Change::Worse | Change::Flakier)
             || self.costs.iter().any(CostChange::is_more)
     }
 
-    /// Whether nothing about it has changed, as far as can be told.
+    /// Returns `true` if neither the test's result nor its costs changed significantly.
     pub fn is_same(&self) -> bool {
         self.change == Change::Same && self.costs.is_empty()
     }
 }
 
 impl Comparison {
-    /// Compares two reports, accepting to call noise a change with a chance of `alpha` (0 to 1).
+    /// Compares two reports at the significance level `alpha`, which is between 0 and 1. `alpha` is
+    /// the accepted probability of reporting random noise as a change.
     pub fn of(before: &Report, after: &Report, alpha: f64) -> Self {
-        let notes = differences(before, after);
-        let earlier: BTreeMap<&str, (&SuiteReport, &TestReport)> = tests(before).collect();
+        let notes = session_differences(before, after);
+        let old_tests: BTreeMap<&str, (&SuiteReport, &TestReport)> = tests_by_id(before).collect();
         let mut compared = Vec::new();
-        for (id, (suite, test)) in tests(after) {
-            compared.push(match earlier.get(id) {
-                Some((_, was)) => pair(was, test, suite),
-                None => alone(test, Change::New),
+        for (id, (suite, test)) in tests_by_id(after) {
+            compared.push(match old_tests.get(id) {
+                Some((_, old_test)) => compare_test(old_test, test, suite),
+                None => unmatched_test(test, Change::New),
             });
         }
-        let now: BTreeMap<&str, _> = tests(after).collect();
-        let gone = tests(before).filter(|(id, _)| !now.contains_key(id));
-        compared.extend(gone.map(|(_, (_, test))| alone(test, Change::Gone)));
+        let new_tests: BTreeMap<&str, _> = tests_by_id(after).collect();
+        let removed_tests = tests_by_id(before).filter(|(id, _)| !new_tests.contains_key(id));
+        compared.extend(removed_tests.map(|(_, (_, test))| unmatched_test(test, Change::Gone)));
         let number_of_tests = compared.len();
-        compared.extend(limits(before, after));
-        judge_rates(&mut compared, alpha);
+        compared.extend(compare_time_limits(before, after));
+        classify_rate_changes(&mut compared, alpha);
         let limits = compared.split_off(number_of_tests);
-        if costs_compare(before, after) {
-            judge_costs(&mut compared, &earlier, &now, alpha);
+        if are_costs_comparable(before, after) {
+            add_cost_changes(&mut compared, &old_tests, &new_tests, alpha);
         }
         Self {
             schema: SCHEMA.to_owned(),
-            before: side(before),
-            after: side(after),
+            before: report_origin(before),
+            after: report_origin(after),
             alpha,
             notes,
             tests: compared,
@@ -213,23 +218,23 @@ impl Comparison {
         }
     }
 
-    /// Whether anything got worse, beyond noise.
+    /// Returns `true` if any test or time limit got significantly worse.
     pub fn regressed(&self) -> bool {
         self.tests.iter().chain(&self.limits).any(Compared::regressed)
     }
 
-    /// As JSON, ending in a newline.
+    /// Serializes the comparison as JSON, with a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("a comparison is always JSON") + "\n"
     }
 }
 
-fn tests(report: &Report) -> impl Iterator<Item = (&str, (&SuiteReport, &TestReport))> {
+fn tests_by_id(report: &Report) -> impl Iterator<Item = (&str, (&SuiteReport, &TestReport))> {
     let suites = report.suites.iter();
     suites.flat_map(|suite| suite.tests.iter().map(move |test| (test.id.as_str(), (suite, test))))
 }
 
-fn side(report: &Report) -> Side {
+fn report_origin(report: &Report) -> Side {
     Side {
         submission: report.submission.name.clone(),
         seed: report.seed,
@@ -238,20 +243,24 @@ fn side(report: &Report) -> Side {
     }
 }
 
-/// Differences between the two sessions, besides the submission.
-fn differences(before: &Report, after: &Report) -> Vec<String> {
+/// Returns notes on how the two sessions differ, apart from the submission.
+fn session_differences(before: &Report, after: &Report) -> Vec<String> {
     let mut notes = Vec::new();
     if before.clock != after.clock {
-        let (was, is) = (before.clock, after.clock);
-        notes.push(format!("the clock was {was} and is {is}, so costs are not compared"));
+        let (old_clock, new_clock) = (before.clock, after.clock);
+        notes.push(format!(
+            "the clock was {old_clock} and is {new_clock}, so costs are not compared"
+        ));
     } else if before.clock == Clock::Real {
         notes.push("on the real clock costs depend on the machine and are not compared".to_owned());
     } else if before.policy != after.policy {
         notes.push("the scheduling policies differ, so costs are not compared".to_owned());
     }
-    let (was, is) = (before.tool.long_version(), after.tool.long_version());
-    if was != is {
-        notes.push(format!("the grader was {was} and is {is}: its tests may differ, too"));
+    let (old_version, new_version) = (before.tool.long_version(), after.tool.long_version());
+    if old_version != new_version {
+        notes.push(format!(
+            "the grader was {old_version} and is {new_version}: its tests may differ, too"
+        ));
     }
     for (report, which) in [(before, "earlier"), (after, "later")] {
         if report.interrupted {
@@ -261,73 +270,74 @@ fn differences(before: &Report, after: &Report) -> Vec<String> {
     notes
 }
 
-fn costs_compare(before: &Report, after: &Report) -> bool {
+fn are_costs_comparable(before: &Report, after: &Report) -> bool {
     before.clock == Clock::Sim && after.clock == Clock::Sim && before.policy == after.policy
 }
 
-fn counts(test: &TestReport) -> Counts {
+fn run_counts(test: &TestReport) -> Counts {
     Counts { verdict: test.verdict, runs: test.runs, failed: test.failed }
 }
 
-fn alone(test: &TestReport, change: Change) -> Compared {
+fn unmatched_test(test: &TestReport, change: Change) -> Compared {
     let is_new = change == Change::New;
     Compared {
         test: test.id.clone(),
         change,
-        before: (!is_new).then(|| counts(test)),
-        after: is_new.then(|| counts(test)),
+        before: (!is_new).then(|| run_counts(test)),
+        after: is_new.then(|| run_counts(test)),
         p_value: None,
         costs: Vec::new(),
         new_failures: Vec::new(),
     }
 }
 
-/// A test in both, as far as it can be judged by itself.
-fn pair(was: &TestReport, is: &TestReport, suite: &SuiteReport) -> Compared {
+/// Compares a test that appears in both reports. The result is provisional, because
+/// `classify_rate_changes` later checks significance across all tests.
+fn compare_test(old_test: &TestReport, new_test: &TestReport, suite: &SuiteReport) -> Compared {
     use TestVerdict::{Fail, NotImplemented, Pass, Undetermined};
-    let change = match (was.verdict, is.verdict) {
+    let change = match (old_test.verdict, new_test.verdict) {
         (Undetermined, _) | (_, Undetermined) => Change::Unknown,
         (NotImplemented, NotImplemented) => Change::Same,
         (NotImplemented, _) => Change::New,
         (_, NotImplemented) => Change::Worse,
-        // A look at the sources is no matter of chance.
+        // A source code check is deterministic, so a changed verdict needs no significance test.
         (Pass, Fail) if !suite.has_runs() => Change::Worse,
         (Fail, Pass) if !suite.has_runs() => Change::Better,
-        (was, is) if was == is => Change::Same,
+        (old, new) if old == new => Change::Same,
         _ => Change::Undecided,
     };
     let comparable = suite.has_runs() && !matches!(change, Change::Unknown | Change::New);
     let p_value = comparable
-        .then(|| fisher((was.failed, was.runs), (is.failed, is.runs)))
-        .filter(|_| is.verdict != NotImplemented && was.verdict != NotImplemented);
+        .then(|| fisher((old_test.failed, old_test.runs), (new_test.failed, new_test.runs)))
+        .filter(|_| new_test.verdict != NotImplemented && old_test.verdict != NotImplemented);
     Compared {
-        test: is.id.clone(),
+        test: new_test.id.clone(),
         change,
-        before: Some(counts(was)),
-        after: Some(counts(is)),
+        before: Some(run_counts(old_test)),
+        after: Some(run_counts(new_test)),
         p_value,
         costs: Vec::new(),
-        new_failures: new_failures(was, is),
+        new_failures: new_failures(old_test, new_test),
     }
 }
 
-/// Suites that have a time limit as a whole, in both.
-fn limits(before: &Report, after: &Report) -> Vec<Compared> {
-    let counted = |all: &IterationReport| {
-        let runs = all.ended.max(all.over);
-        let counts = verdict::Counts { runs, failed: all.over, ..verdict::Counts::default() };
-        Counts { verdict: TestVerdict::of(counts), runs, failed: all.over }
+/// Compares the time limits that cover a group of suites and appear in both reports.
+fn compare_time_limits(before: &Report, after: &Report) -> Vec<Compared> {
+    let to_counts = |group: &IterationReport| {
+        let runs = group.ended.max(group.over);
+        let counts = verdict::Counts { runs, failed: group.over, ..verdict::Counts::default() };
+        Counts { verdict: TestVerdict::of(counts), runs, failed: group.over }
     };
-    let compared = after.iterations.iter().filter_map(|all| {
-        let was = before.iterations.iter().find(|was| was.name == all.name)?;
-        let (was, is) = (counted(was), counted(all));
-        let change = if was.verdict == is.verdict { Change::Same } else { Change::Undecided };
+    let compared = after.iterations.iter().filter_map(|group| {
+        let old_group = before.iterations.iter().find(|candidate| candidate.name == group.name)?;
+        let (old, new) = (to_counts(old_group), to_counts(group));
+        let change = if old.verdict == new.verdict { Change::Same } else { Change::Undecided };
         Some(Compared {
-            test: all.name.clone(),
+            test: group.name.clone(),
             change,
-            before: Some(was),
-            after: Some(is),
-            p_value: Some(fisher((was.failed, was.runs), (is.failed, is.runs))),
+            before: Some(old),
+            after: Some(new),
+            p_value: Some(fisher((old.failed, old.runs), (new.failed, new.runs))),
             costs: Vec::new(),
             new_failures: Vec::new(),
         })
@@ -335,21 +345,21 @@ fn limits(before: &Report, after: &Report) -> Vec<Compared> {
     compared.collect()
 }
 
-/// Failures that were not there before.
-fn new_failures(was: &TestReport, is: &TestReport) -> Vec<String> {
-    let known: Vec<Key> = was.failures.iter().map(key).collect();
-    let new = is.failures.iter().filter(|failure| !known.contains(&key(failure)));
+/// Describes each failure that occurs in `new_test` but not in `old_test`.
+fn new_failures(old_test: &TestReport, new_test: &TestReport) -> Vec<String> {
+    let old_keys: Vec<Key> = old_test.failures.iter().map(failure_key).collect();
+    let new = new_test.failures.iter().filter(|failure| !old_keys.contains(&failure_key(failure)));
     new.map(|failure| format!("{}: {}", failure.title(), cut(&failure.message))).collect()
 }
 
-fn key(failure: &FailureGroup) -> Key {
+fn failure_key(failure: &FailureGroup) -> Key {
     let FailureGroup { kind, property, message, location, .. } = failure.clone();
     Key::of(&Failure { kind, message, property, step: None, location, details: Vec::new() })
 }
 
-/// Says of each test whether its failure rate has changed beyond noise.
-fn judge_rates(compared: &mut [Compared], alpha: f64) {
-    // Where nothing ever failed there is nothing to reject.
+/// Updates the `change` field of each test whose failure rate changed significantly.
+fn classify_rate_changes(compared: &mut [Compared], alpha: f64) {
+    // Skip tests that failed in neither report, because their failure rate cannot have changed.
     let tested: Vec<usize> = (0..compared.len())
         .filter(|&i| {
             let failed = |side: Option<Counts>| side.is_some_and(|counts| counts.failed > 0);
@@ -358,9 +368,9 @@ fn judge_rates(compared: &mut [Compared], alpha: f64) {
         })
         .collect();
     let p_values: Vec<f64> = tested.iter().filter_map(|&i| compared[i].p_value).collect();
-    for (&i, is_proven) in tested.iter().zip(holm(&p_values, alpha)) {
+    for (&i, is_significant) in tested.iter().zip(holm(&p_values, alpha)) {
         let test = &mut compared[i];
-        if let (Some(before), Some(after), true) = (test.before, test.after, is_proven) {
+        if let (Some(before), Some(after), true) = (test.before, test.after, is_significant) {
             let rate = |counts: Counts| counts.failed as f64 / counts.runs as f64;
             test.change = match (rate(after) > rate(before), after.verdict) {
                 (true, TestVerdict::Fail) => Change::Worse,
@@ -372,46 +382,58 @@ fn judge_rates(compared: &mut [Compared], alpha: f64) {
     }
 }
 
-type Found<'a> = BTreeMap<&'a str, (&'a SuiteReport, &'a TestReport)>;
+type TestsById<'a> = BTreeMap<&'a str, (&'a SuiteReport, &'a TestReport)>;
 
-/// Says of each test which of its costs have changed beyond noise.
-fn judge_costs(compared: &mut [Compared], was: &Found<'_>, is: &Found<'_>, alpha: f64) {
+/// Adds to each compared test the costs that changed significantly.
+fn add_cost_changes(
+    compared: &mut [Compared],
+    old_tests: &TestsById<'_>,
+    new_tests: &TestsById<'_>,
+    alpha: f64,
+) {
     let mut candidates: Vec<(usize, CostChange)> = Vec::new();
     for (i, test) in compared.iter().enumerate() {
         let (Some((suite, before)), Some((_, after))) =
-            (was.get(test.test.as_str()), is.get(test.test.as_str()))
+            (old_tests.get(test.test.as_str()), new_tests.get(test.test.as_str()))
         else {
             continue;
         };
         if suite.clock.is_none() {
-            candidates.extend(costs(before, after).into_iter().map(|cost| (i, cost)));
+            candidates.extend(compare_costs(before, after).into_iter().map(|cost| (i, cost)));
         }
     }
     let p_values: Vec<f64> = candidates.iter().map(|(_, cost)| cost.p_value).collect();
-    let proven = holm(&p_values, alpha);
-    for ((i, cost), is_proven) in candidates.into_iter().zip(proven) {
-        let differs = (cost.after - cost.before).abs() >= NOTABLE * cost.before.abs();
-        if is_proven && differs {
+    let significance = holm(&p_values, alpha);
+    for ((i, cost), is_significant) in candidates.into_iter().zip(significance) {
+        let differs = (cost.after - cost.before).abs() >= MIN_RELATIVE_CHANGE * cost.before.abs();
+        if is_significant && differs {
             compared[i].costs.push(cost);
         }
     }
 }
 
-fn costs(before: &TestReport, after: &TestReport) -> Vec<CostChange> {
+fn compare_costs(before: &TestReport, after: &TestReport) -> Vec<CostChange> {
     let figures = [Figure::VirtualTime, Figure::Rpcs, Figure::Bytes];
     let cost = |figure| {
-        let (was, is) = (figures_of(before, figure), figures_of(after, figure));
-        if was.len() < FEWEST || is.len() < FEWEST {
+        let (old_values, new_values) =
+            (passing_run_costs(before, figure), passing_run_costs(after, figure));
+        if old_values.len() < MIN_RUNS_FOR_COSTS || new_values.len() < MIN_RUNS_FOR_COSTS {
             return None;
         }
-        let p_value = mann_whitney(&was, &is);
-        Some(CostChange { figure, before: middle(was), after: middle(is), p_value })
+        let p_value = mann_whitney(&old_values, &new_values);
+        Some(CostChange {
+            figure,
+            before: lower_median(old_values),
+            after: lower_median(new_values),
+            p_value,
+        })
     };
     figures.into_iter().filter_map(cost).collect()
 }
 
-/// A figure of the runs that passed: one that fails may end early.
-fn figures_of(test: &TestReport, figure: Figure) -> Vec<f64> {
+/// Returns the value of the cost metric `figure` for each sampled run that passed. Failed runs are
+/// skipped, because they may have stopped early.
+fn passing_run_costs(test: &TestReport, figure: Figure) -> Vec<f64> {
     let passed = test.sampled_runs.iter().filter(|run| run.passed);
     let figures = passed.filter_map(|run| match figure {
         Figure::VirtualTime => run.virtual_s,
@@ -421,9 +443,9 @@ fn figures_of(test: &TestReport, figure: Figure) -> Vec<f64> {
     figures.collect()
 }
 
-/// The middle one; of an even number the lower of the two.
-fn middle(mut figures: Vec<f64>) -> f64 {
-    let at = (figures.len() - 1) / 2;
-    let (_, middle, _) = figures.select_nth_unstable_by(at, f64::total_cmp);
+/// Returns the median. For an even number of values, returns the lower of the two middle values.
+fn lower_median(mut figures: Vec<f64>) -> f64 {
+    let index = (figures.len() - 1) / 2;
+    let (_, middle, _) = figures.select_nth_unstable_by(index, f64::total_cmp);
     *middle
 }

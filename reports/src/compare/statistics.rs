@@ -1,47 +1,49 @@
-//! Whether two samples differ by more than chance.
+//! Statistical significance tests for comparing two samples.
 
 use statrs::distribution::{ContinuousCDF, Discrete, Hypergeometric, Normal};
 
-/// Fisher's exact test, two-sided: the chance that two equal rates give counts which are as
-/// unlikely as these or more, when `failed` of `runs` are known on each side.
+/// Returns the p-value of Fisher's exact test (two-sided) for two samples, each given as
+/// `(failed, runs)`. This is the probability of counts at least as unlikely as these if both
+/// samples have the same failure rate.
 ///
-/// `fishers_exact` of statrs 0.19 overflows with many runs: for 200 and 100 failures of 1000 each,
-/// it gives 0.48 instead of 4e-10. So the chances are taken from their logarithms here.
+/// `fishers_exact` in statrs 0.19 overflows with many runs. For 200 and 100 failures in 1000 runs
+/// each, it returns 0.48 instead of 4e-10. This function therefore computes the probabilities from
+/// their logarithms.
 ///
 /// # Panics
 ///
-/// When more failed than ran.
+/// Panics if a sample has more failures than runs.
 pub(super) fn fisher((failed_a, runs_a): (u64, u64), (failed_b, runs_b): (u64, u64)) -> f64 {
-    /// Sums of logarithms are not exact; what is equal up to this counts as equal.
-    const SLACK: f64 = 1e-7;
+    /// Relative tolerance for comparing probabilities, because sums of logarithms are not exact.
+    const TOLERANCE: f64 = 1e-7;
     assert!(failed_a <= runs_a && failed_b <= runs_b, "more failed than ran");
     let failed = failed_a + failed_b;
     let failures = Hypergeometric::new(runs_a + runs_b, runs_a, failed).expect("parts of all runs");
-    let chance = |failed_a| failures.ln_pmf(failed_a).exp();
-    let seen = chance(failed_a) * (1.0 + SLACK);
+    let probability = |failed_a| failures.ln_pmf(failed_a).exp();
+    let observed = probability(failed_a) * (1.0 + TOLERANCE);
     let possible = failed.saturating_sub(runs_b)..=failed.min(runs_a);
-    possible.map(chance).filter(|chance| *chance <= seen).sum::<f64>().min(1.0)
+    possible.map(probability).filter(|p| *p <= observed).sum::<f64>().min(1.0)
 }
 
-/// The test of Mann and Whitney, two-sided, in its normal approximation with correction for ties
-/// and continuity: the chance that two samples of the same distribution are as far apart as these
-/// or farther.
+/// Returns the p-value of the Mann-Whitney test (two-sided). This is the probability that two
+/// samples from the same distribution differ at least as much as `a` and `b`. Uses the normal
+/// approximation, with corrections for ties and continuity.
 ///
-/// `mannwhitneyu` of statrs 0.19 compares every pair of values, which makes it many times slower
+/// `mannwhitneyu` in statrs 0.19 compares every pair of values, which makes it many times slower
 /// for 1000 runs. It also needs the feature `std`, which adds ten crates to `Cargo.lock`.
 pub(super) fn mann_whitney(a: &[f64], b: &[f64]) -> f64 {
     let (count_a, count_b) = (a.len() as f64, b.len() as f64);
-    let mut all: Vec<(f64, bool)> =
+    let mut pooled: Vec<(f64, bool)> =
         a.iter().map(|x| (*x, true)).chain(b.iter().map(|x| (*x, false))).collect();
-    all.sort_by(|(x, _), (y, _)| x.total_cmp(y));
+    pooled.sort_by(|(x, _), (y, _)| x.total_cmp(y));
     let (mut rank_sum, mut ties) = (0.0, 0.0);
-    let mut before = 0;
-    for group in all.chunk_by(|(x, _), (y, _)| x.total_cmp(y).is_eq()) {
-        let many = group.len() as f64;
-        let rank = before as f64 + f64::midpoint(many, 1.0);
+    let mut ranked_count = 0;
+    for group in pooled.chunk_by(|(x, _), (y, _)| x.total_cmp(y).is_eq()) {
+        let group_size = group.len() as f64;
+        let rank = ranked_count as f64 + f64::midpoint(group_size, 1.0);
         rank_sum += rank * group.iter().filter(|(_, is_a)| *is_a).count() as f64;
-        ties += many * many * many - many;
-        before += group.len();
+        ties += group_size * group_size * group_size - group_size;
+        ranked_count += group.len();
     }
     let u = rank_sum - count_a * (count_a + 1.0) / 2.0;
     let n = count_a + count_b;
@@ -54,8 +56,9 @@ pub(super) fn mann_whitney(a: &[f64], b: &[f64]) -> f64 {
     (2.0 * normal.sf(distance / variance.sqrt())).min(1.0)
 }
 
-/// Which of several hypotheses are rejected when the chance of a single wrong rejection among all
-/// is to be `alpha` at most (Holm, Scandinavian Journal of Statistics 6, 1979).
+/// Applies Holm's correction for multiple tests, and returns for each p-value whether its null
+/// hypothesis is rejected. The probability of any false rejection is at most `alpha` (Holm,
+/// Scandinavian Journal of Statistics 6, 1979).
 pub(super) fn holm(p_values: &[f64], alpha: f64) -> Vec<bool> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();
     order.sort_by(|&a, &b| p_values[a].total_cmp(&p_values[b]));
@@ -81,7 +84,7 @@ mod tests {
 
     #[test]
     fn fisher_agrees_with_tables() {
-        // The lady who tasted tea, two-sided.
+        // Fisher's classic "lady tasting tea" example, with the two-sided p-value.
         assert!(is_close(fisher((1, 4), (3, 4)), 0.485_714_286));
         assert!(is_close(fisher((0, 50), (0, 50)), 1.0));
         assert!(is_close(fisher((0, 10), (10, 10)), 2.0 / 184_756.0));
@@ -121,7 +124,7 @@ mod tests {
             let (a, b) = ((failed_a.min(runs_a), runs_a), (failed_b.min(runs_b), runs_b));
             let p = fisher(a, b);
             prop_assert!((0.0..=1.0).contains(&p) && is_close(p, fisher(b, a)));
-            // What is seen is possible.
+            // The p-value is positive, because it includes the probability of the observed counts.
             prop_assert!(p > 0.0);
         }
     }

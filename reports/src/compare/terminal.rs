@@ -1,5 +1,5 @@
-//! The comparison as text for a person: what changed, most important first, and one line that says
-//! it all.
+//! Renders a comparison of two reports for the terminal. The most important changes come first, and
+//! a summary line follows them.
 
 use super::{Change, Compared, Comparison, CostChange, Counts, Figure};
 use crate::terminal::text::{TextStyle, plain};
@@ -7,12 +7,14 @@ use crate::terminal::{Options, Page};
 use crate::units::{bytes, count, duration, percent, plural};
 use crate::verdict::TestVerdict;
 
-/// Most new failures that are told of a test.
-const FAILURES_TOLD: usize = 3;
-/// Most tests that are named which only one of the reports can say something about.
-const NAMED: usize = 5;
+/// Maximum number of new failures that are listed for one test.
+const MAX_NEW_FAILURES_SHOWN: usize = 3;
+/// Maximum number of tests listed in each of the sections "new", "gone" and "unknown". If a section
+/// has more tests, only their number is printed.
+const MAX_UNMATCHED_LISTED: usize = 5;
 
-/// The sections, in order: the kind of change, and the style and the words of the heading.
+/// The sections of the output, in order. Each entry has the kind of change, the heading's style and
+/// the heading's text.
 const SECTIONS: [(Change, TextStyle, &str); 8] = [
     (Change::Worse, TextStyle::Bad, "worse"),
     (Change::Flakier, TextStyle::Bad, "flakier"),
@@ -24,155 +26,165 @@ const SECTIONS: [(Change, TextStyle, &str); 8] = [
     (Change::Unknown, TextStyle::Doubtful, "unknown, as one of the reports has no run that counts"),
 ];
 
-/// The comparison as text, ending in a newline.
+/// Renders the comparison as text, with a trailing newline.
 pub fn render(comparison: &Comparison, options: Options) -> String {
     let mut page = Page::new(options);
     let Comparison { before, after, .. } = comparison;
     for (label, side) in [("before", before), ("after", after)] {
-        let words = format!("{}, {}, seed {}", side.submission, side.started, side.seed);
-        page.labelled(0, 8, (label, TextStyle::Dim), &words);
+        let text = format!("{}, {}, seed {}", side.submission, side.started, side.seed);
+        page.labelled(0, 8, (label, TextStyle::Dim), &text);
     }
     for note in &comparison.notes {
         page.wrapped(0, &format!("note: {note}"));
     }
-    sections(&mut page, &comparison.tests, "");
-    sections(&mut page, &comparison.limits, "time limits: ");
-    costs(&mut page, comparison);
-    page.blank();
-    closing(&mut page, comparison);
+    print_sections(&mut page, &comparison.tests, "");
+    print_sections(&mut page, &comparison.limits, "time limits: ");
+    print_cost_changes(&mut page, comparison);
+    page.blank_line();
+    print_summary(&mut page, comparison);
     page.into_text()
 }
 
-/// The changes, section by section; `about` heads each.
-fn sections(page: &mut Page, compared: &[Compared], about: &str) {
-    for (change, style, words) in SECTIONS {
-        let of: Vec<&Compared> =
-            compared.iter().filter(|one| one.change == change && !is_absent(one)).collect();
-        if of.is_empty() {
+/// Prints one section for each kind of change. Each heading starts with `heading_prefix`.
+fn print_sections(page: &mut Page, compared: &[Compared], heading_prefix: &str) {
+    for (change, style, text) in SECTIONS {
+        let entries: Vec<&Compared> =
+            compared.iter().filter(|entry| entry.change == change && !is_absent(entry)).collect();
+        if entries.is_empty() {
             continue;
         }
-        page.blank();
+        page.blank_line();
         let has_two_sides = !matches!(change, Change::New | Change::Gone | Change::Unknown);
-        if of.len() > NAMED && !has_two_sides {
-            page.styled(style, &format!("{about}{words}: {}", plural(of.len() as u64, "test")));
+        if entries.len() > MAX_UNMATCHED_LISTED && !has_two_sides {
+            page.styled(
+                style,
+                &format!("{heading_prefix}{text}: {}", plural(entries.len() as u64, "test")),
+            );
             continue;
         }
-        page.styled(style, &format!("{about}{words}:"));
-        for one in of {
-            page.wrapped(2, &plain(&one.test));
-            page.wrapped(4, &rates(one));
-            failures(page, one);
+        page.styled(style, &format!("{heading_prefix}{text}:"));
+        for entry in entries {
+            page.wrapped(2, &plain(&entry.test));
+            page.wrapped(4, &format_rate_change(entry));
+            print_new_failures(page, entry);
         }
     }
 }
 
-/// Whether it is a test of a lab that the submission does not have.
-fn is_absent(one: &Compared) -> bool {
-    let sides = [one.before, one.after].into_iter().flatten();
-    one.change != Change::Worse
+/// Returns `true` if `entry` is a test of a lab that the submission does not implement.
+fn is_absent(entry: &Compared) -> bool {
+    let sides = [entry.before, entry.after].into_iter().flatten();
+    entry.change != Change::Worse
         && sides.map(|side| side.verdict).all(|verdict| verdict == TestVerdict::NotImplemented)
 }
 
-/// `pass, 0 of 50 failed → flaky, 3 of 50 failed (p = 24 %)`
-fn rates(one: &Compared) -> String {
-    let sides: Vec<String> = [one.before, one.after].into_iter().flatten().map(side).collect();
-    let chance = one.p_value.map(chance).unwrap_or_default();
-    format!("{}{chance}", sides.join(" → "))
+/// Formats the old and new results of a test, for example `pass, 0 of 50 failed → flaky, 3 of 50
+/// failed (p = 24 %)`.
+fn format_rate_change(entry: &Compared) -> String {
+    let sides: Vec<String> =
+        [entry.before, entry.after].into_iter().flatten().map(format_counts).collect();
+    let p_value_text = entry.p_value.map(format_p_value).unwrap_or_default();
+    format!("{}{p_value_text}", sides.join(" → "))
 }
 
-fn side(Counts { verdict, runs, failed }: Counts) -> String {
+fn format_counts(Counts { verdict, runs, failed }: Counts) -> String {
     match runs {
         0 => verdict.to_string(),
         _ => format!("{verdict}, {} of {} failed", count(failed), count(runs)),
     }
 }
 
-fn chance(p_value: f64) -> String {
-    /// More digits say nothing to anybody.
-    const TINY: f64 = 1e-4;
-    if p_value < TINY {
-        return format!(" (p < {})", percent(TINY));
+fn format_p_value(p_value: f64) -> String {
+    /// The smallest p-value that is printed as a number. More digits would not help the reader.
+    const MIN_PRINTED_P_VALUE: f64 = 1e-4;
+    if p_value < MIN_PRINTED_P_VALUE {
+        return format!(" (p < {})", percent(MIN_PRINTED_P_VALUE));
     }
     format!(" (p = {})", percent(p_value))
 }
 
-fn failures(page: &mut Page, test: &Compared) {
+fn print_new_failures(page: &mut Page, test: &Compared) {
     if test.change == Change::New {
         return;
     }
-    for failure in test.new_failures.iter().take(FAILURES_TOLD) {
+    for failure in test.new_failures.iter().take(MAX_NEW_FAILURES_SHOWN) {
         page.wrapped(4, &format!("new: {failure}"));
     }
-    let more = test.new_failures.len().saturating_sub(FAILURES_TOLD);
-    if more > 0 {
-        page.wrapped(4, &format!("and {}", plural(more as u64, "more new failure")));
+    let omitted = test.new_failures.len().saturating_sub(MAX_NEW_FAILURES_SHOWN);
+    if omitted > 0 {
+        page.wrapped(4, &format!("and {}", plural(omitted as u64, "more new failure")));
     }
 }
 
-fn costs(page: &mut Page, comparison: &Comparison) {
+fn print_cost_changes(page: &mut Page, comparison: &Comparison) {
     let costs = || {
         let tests = comparison.tests.iter();
         tests.flat_map(|test| test.costs.iter().map(move |cost| (test, cost)))
     };
-    for (more, style, words) in
+    for (is_increase, style, heading) in
         [(true, TextStyle::Bad, "costs more:"), (false, TextStyle::Good, "costs less:")]
     {
-        let of: Vec<(&Compared, &CostChange)> =
-            costs().filter(|(_, cost)| cost.is_more() == more).collect();
-        if of.is_empty() {
+        let changes: Vec<(&Compared, &CostChange)> =
+            costs().filter(|(_, cost)| cost.is_more() == is_increase).collect();
+        if changes.is_empty() {
             continue;
         }
-        page.blank();
-        page.styled(style, words);
-        for (test, cost) in of {
+        page.blank_line();
+        page.styled(style, heading);
+        for (test, cost) in changes {
             let CostChange { figure, before, after, .. } = cost;
-            let (what, show): (_, fn(f64) -> String) = match figure {
+            let (metric, format_value): (_, fn(f64) -> String) = match figure {
                 Figure::VirtualTime => ("simulated time", duration),
                 Figure::Rpcs => ("RPCs", |figure| count(figure as u64)),
                 Figure::Bytes => ("bytes", |figure| bytes(figure as u64)),
             };
-            let by = percent((after - before).abs() / before);
-            let sign = if more { '+' } else { '−' };
-            let words =
-                format!("{}: {what} {} → {} ({sign}{by})", test.test, show(*before), show(*after));
-            page.wrapped(2, &words);
+            let percentage = percent((after - before).abs() / before);
+            let sign = if is_increase { '+' } else { '−' };
+            let text = format!(
+                "{}: {metric} {} → {} ({sign}{percentage})",
+                test.test,
+                format_value(*before),
+                format_value(*after)
+            );
+            page.wrapped(2, &text);
         }
     }
 }
 
-fn closing(page: &mut Page, comparison: &Comparison) {
+fn print_summary(page: &mut Page, comparison: &Comparison) {
     let regressed =
-        |compared: &[Compared]| compared.iter().filter(|one| one.regressed()).count() as u64;
+        |compared: &[Compared]| compared.iter().filter(|entry| entry.regressed()).count() as u64;
     let (tests, limits) = (regressed(&comparison.tests), regressed(&comparison.limits));
-    let same = comparison.tests.iter().filter(|test| test.is_same()).count() as u64;
-    let all = plural(comparison.tests.len() as u64, "test");
+    let unchanged = comparison.tests.iter().filter(|test| test.is_same()).count() as u64;
+    let total = plural(comparison.tests.len() as u64, "test");
     let mut worse = Vec::new();
     if tests > 0 {
-        worse.push(format!("{} of {all}", count(tests)));
+        worse.push(format!("{} of {total}", count(tests)));
     }
     if limits > 0 {
         worse.push(plural(limits, "time limit"));
     }
-    let open = comparison.tests.iter().filter(|test| may_be_worse(test)).count() as u64;
-    let (style, words) = match worse.as_slice() {
-        [] if open > 0 => {
-            let words = format!("{} of {all} may be worse: run them more often", count(open));
-            (TextStyle::Doubtful, words)
+    let maybe_worse = comparison.tests.iter().filter(|test| may_be_worse(test)).count() as u64;
+    let (style, text) = match worse.as_slice() {
+        [] if maybe_worse > 0 => {
+            let text =
+                format!("{} of {total} may be worse: run them more often", count(maybe_worse));
+            (TextStyle::Doubtful, text)
         }
         [] => (TextStyle::Good, "nothing got worse beyond noise".to_owned()),
         worse => (TextStyle::Bad, format!("worse: {}", worse.join(" and "))),
     };
-    page.styled(style, &format!("{words}; {} of {all} unchanged", count(same)));
+    page.styled(style, &format!("{text}; {} of {total} unchanged", count(unchanged)));
     let alpha = percent(comparison.alpha);
-    let words = format!(
+    let text = format!(
         "p is how often two tests that fail equally often differ this much by chance. If nothing \
          has changed, at most {alpha} of comparisons report a change of failures, and at most \
          {alpha} a change of costs."
     );
-    page.styled(TextStyle::Dim, &words);
+    page.styled(TextStyle::Dim, &text);
 }
 
-/// Whether it failed more often than before, which may be noise.
+/// Returns `true` if the test's failure rate increased, but the change is not significant.
 fn may_be_worse(test: &Compared) -> bool {
     let rate = |side: Counts| side.failed as f64 / side.runs.max(1) as f64;
     let rates = test.before.map(rate).zip(test.after.map(rate));

@@ -1,19 +1,20 @@
-//! Styles and scripts, inside the page, and the policy that lets nothing else in.
+//! Bundles the inline styles and scripts of a page, with a Content Security Policy that blocks all
+//! other styles and scripts.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-/// Styles and scripts of some pages: styles in the order in which they count, scripts in the order
-/// in which they need each other.
-pub(super) struct Parts {
+/// The style sheets and scripts of one kind of page. Styles are in cascade order, and scripts are
+/// in dependency order.
+pub(super) struct Assets {
     styles: &'static [&'static str],
     scripts: &'static [&'static str],
 }
 
-/// Parts of pages about runs.
-pub(super) const RUNS: Parts = Parts {
+/// Styles and scripts for the pages that show a report or a single run.
+pub(super) const RUN_ASSETS: Assets = Assets {
     styles: &[
         include_str!("../../assets/vendor/uplot/uPlot.min.css"),
         include_str!("../../assets/page.css"),
@@ -42,8 +43,8 @@ pub(super) const RUNS: Parts = Parts {
     ],
 };
 
-/// Parts of pages about audits, which draw nothing.
-pub(super) const AUDIT: Parts = Parts {
+/// Styles and scripts for audit pages, which have no charts or timelines.
+pub(super) const AUDIT_ASSETS: Assets = Assets {
     styles: &[include_str!("../../assets/page.css"), include_str!("../../assets/audit.css")],
     scripts: &[
         include_str!("../../assets/payload.js"),
@@ -54,8 +55,8 @@ pub(super) const AUDIT: Parts = Parts {
     ],
 };
 
-/// Parts of pages about classes, which can be read without scripts.
-pub(super) const CLASS: Parts = Parts {
+/// Styles and scripts for class pages. These pages are also readable with scripts disabled.
+pub(super) const CLASS_ASSETS: Assets = Assets {
     styles: &[include_str!("../../assets/page.css"), include_str!("../../assets/class.css")],
     scripts: &[
         include_str!("../../assets/payload.js"),
@@ -65,33 +66,35 @@ pub(super) const CLASS: Parts = Parts {
     ],
 };
 
-/// Styles and scripts as they stand inside a page.
+/// The concatenated styles and scripts that are embedded in a page.
 #[derive(Debug, Serialize)]
 pub(super) struct Bundle {
     style: String,
     script: String,
-    /// The content security policy: this style, this script, pictures that are in the page, and
-    /// nothing else.
+    /// The Content Security Policy. It allows only the bundled style, the bundled script and
+    /// embedded images.
     policy: String,
 }
 
 impl Bundle {
-    pub(super) fn of(parts: &Parts) -> Self {
-        let style = parts.styles.join("\n");
-        // Each is a function of its own, so that none sees another's names.
-        let script = parts.scripts.join("\n");
+    pub(super) fn from_assets(assets: &Assets) -> Self {
+        let style = assets.styles.join("\n");
+        // Each script wraps its private names in a function, so concatenating the scripts causes no
+        // name clashes.
+        let script = assets.scripts.join("\n");
         let policy = format!(
             "default-src 'none'; style-src '{}'; script-src '{}'; img-src data:; base-uri 'none'; \
              form-action 'none'",
-            hash(&style),
-            hash(&script)
+            csp_hash(&style),
+            csp_hash(&script)
         );
         Self { style, script, policy }
     }
 }
 
-/// The hash of what stands between two tags, as a policy names it.
-fn hash(text: &str) -> String {
+/// Returns the hash of an inline style or script, in the format that a Content Security Policy
+/// uses.
+fn csp_hash(text: &str) -> String {
     format!("sha256-{}", BASE64_STANDARD.encode(Sha256::digest(text)))
 }
 
@@ -101,8 +104,8 @@ mod tests {
 
     #[test]
     fn nothing_in_it_ends_the_element_that_it_stands_in() {
-        for parts in [RUNS, AUDIT, CLASS] {
-            let Bundle { style, script, .. } = Bundle::of(&parts);
+        for assets in [RUN_ASSETS, AUDIT_ASSETS, CLASS_ASSETS] {
+            let Bundle { style, script, .. } = Bundle::from_assets(&assets);
             assert!(!style.to_lowercase().contains("</style"));
             assert!(!script.to_lowercase().contains("</script") && !script.contains("<!--"));
         }

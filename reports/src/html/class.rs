@@ -1,5 +1,5 @@
-//! A class as a page, for its instructors: how the points are spread, and what most submissions
-//! have trouble with. Everything leads to the page of the submission that it is about.
+//! Renders the instructors' overview page for a class. The page shows the distribution of points
+//! and the most common failures, with links to the reports of the affected submissions.
 
 mod links;
 mod questions;
@@ -9,71 +9,73 @@ use std::path::Path;
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
-use super::head::{Badge, Count, FailedTests, Head, Remark, Written};
-use crate::account::words;
+use super::head::{Badge, FailedTests, Footer, Header, Remark, VerdictCount};
 use crate::class::survey::{Common, Survey};
 use crate::class::{
-    Class, FlakyTest, ListedHandIn, Row, Status, TestCounts, confinements, held_statuses, scores,
-    statuses,
+    Class, FlakyTest, ListedHandIn, Row, Status, TestCounts, review_status_summary,
+    sandbox_warnings, score_spread, status_summary,
 };
+use crate::plain_text::sanitize_line;
 use crate::score::Score;
 use crate::units::{count, percent, plural};
-use links::{Link, Links};
-use questions::Form;
+use links::{Link, LinkBuilder};
+use questions::QuestionForm;
 
-/// The parts into which the points are divided, below all of them.
-const STEPS: usize = 10;
+/// Number of equal buckets in the histogram of points. Full scores get one additional bucket.
+const SCORE_BUCKETS: usize = 10;
 
-/// Data for the template.
+/// Data for the template `class.html`.
 #[derive(Serialize)]
-struct Page {
+struct ClassPage {
     title: String,
-    head: Head,
-    form: Option<Form>,
-    /// Submissions by their points, the best first.
-    points: Vec<Entry>,
-    tests: Vec<Entry>,
-    failures: Vec<Entry>,
-    /// Submissions with flaky tests, and these tests.
+    head: Header,
+    form: Option<QuestionForm>,
+    /// The histogram of points: the submissions grouped by score, highest score first.
+    points: Vec<SubmissionGroup>,
+    tests: Vec<SubmissionGroup>,
+    failures: Vec<SubmissionGroup>,
+    /// Links to the submissions that have flaky tests. Each link's note lists these tests.
     flaky: Vec<Link>,
-    /// Submissions about which there is something to know, and what.
+    /// Links to the submissions that have a remark for the instructor. Each link's note is the
+    /// remark.
     remarkable: Vec<Link>,
-    submissions: Vec<Scored>,
-    explained: Vec<Explained>,
-    written: Written,
+    submissions: Vec<ScoreRow>,
+    explained: Vec<UploadHistory>,
+    written: Footer,
     bundle: Bundle,
 }
 
-/// Something that submissions have in common.
+/// A group of submissions that share a score range, a failed test or a failure.
 #[derive(Serialize)]
-struct Entry {
+struct SubmissionGroup {
     name: String,
     note: String,
-    /// How many have it, in words.
+    /// The size of the group as text, for example `3 of 40`.
     many: String,
-    /// The part of the class, in hundredths.
+    /// The size of the group, as a percentage of all submissions.
     part: f64,
     submissions: Vec<Link>,
 }
 
-/// A submission with its points, and how many of its tests passed, are flaky, failed, and neither.
+/// A row in the table of all submissions. `numbers` contains the points, followed by the numbers of
+/// passed, flaky, failed and other tests.
 #[derive(Serialize)]
-struct Scored {
+struct ScoreRow {
     submission: Link,
     numbers: [String; 5],
 }
 
-/// A submission with every hand-in of its student or team.
+/// A submission, with a list of all uploads by its student or team.
 #[derive(Serialize)]
-struct Explained {
+struct UploadHistory {
     submission: Link,
-    /// Sentences on its penalty, its grace days and what was chosen.
+    /// Sentences about the submission's penalty, its grace days, and which upload was chosen.
     remarks: Vec<String>,
-    hand_ins: Vec<HandIn>,
+    hand_ins: Vec<UploadView>,
 }
 
 #[derive(Serialize)]
-struct HandIn {
+struct UploadView {
     what: Link,
     when: String,
     worth: String,
@@ -81,23 +83,25 @@ struct HandIn {
     counts: bool,
 }
 
-/// The class as a page for the folder of the class's reports. It links only each row's
-/// `report.html`, and looks at no file.
+/// Renders the overview page of a class, to be stored in the folder of the class's reports. The
+/// page links only to each submission's `report.html`. This function does not access the file
+/// system.
 pub fn render(class: &Class, survey: &Survey) -> String {
-    page(class, survey, &Links::default())
+    render_page(class, survey, &LinkBuilder::default())
 }
 
-/// The class as a page for `folder`, the absolute path of the class's reports. It links the reports
-/// and the students' files that exist now.
+/// Renders the overview page of a class, to be stored in `folder`, the absolute path of the class's
+/// reports. The page links to the reports and student files that currently exist.
 pub fn render_in(folder: &Path, class: &Class, survey: &Survey) -> String {
-    page(class, survey, &Links::from_folder(folder))
+    render_page(class, survey, &LinkBuilder::from_folder(folder))
 }
 
-fn page(class: &Class, survey: &Survey, links: &Links) -> String {
-    let head = head(class, survey);
+fn render_page(class: &Class, survey: &Survey, links: &LinkBuilder) -> String {
+    let head = class_header(class, survey);
     let rows = &class.submissions;
-    let has_flaky = rows.iter().filter(|row| !row.flaky.is_empty());
-    // Which commit or attempt counts is routine, and stands with the hand-ins.
+    let flaky_rows = rows.iter().filter(|row| !row.flaky.is_empty());
+    // A note about which commit or attempt is graded is routine. It appears in the list of uploads,
+    // so it is not repeated among the remarks.
     let is_routine = |row: &Row| {
         row.reason.as_ref().is_none_or(|reason| {
             !row.hand_ins.is_empty()
@@ -106,47 +110,51 @@ fn page(class: &Class, survey: &Survey, links: &Links) -> String {
         })
     };
     let remarkable = rows.iter().filter(|row| !is_routine(row));
-    let page = Page {
+    let page = ClassPage {
         title: head.title(),
         head,
-        form: Form::of(class, links),
-        points: points(rows, links),
-        tests: survey.tests.iter().map(|common| entry(common, rows, links)).collect(),
-        failures: survey.failures.iter().map(|common| entry(common, rows, links)).collect(),
-        flaky: has_flaky.map(|row| links.row(row, &flaky(&row.flaky))).collect(),
+        form: QuestionForm::from_class(class, links),
+        points: score_histogram(rows, links),
+        tests: survey.tests.iter().map(|common| affected_group(common, rows, links)).collect(),
+        failures: survey
+            .failures
+            .iter()
+            .map(|common| affected_group(common, rows, links))
+            .collect(),
+        flaky: flaky_rows.map(|row| links.row_link(row, &format_flaky_tests(&row.flaky))).collect(),
         remarkable: remarkable
-            .map(|row| links.row(row, row.reason.as_deref().unwrap_or_default()))
+            .map(|row| links.row_link(row, row.reason.as_deref().unwrap_or_default()))
             .collect(),
         submissions: class
             .rows_by_urgency()
             .into_iter()
-            .map(|row| Scored::new(row, links))
+            .map(|row| ScoreRow::new(row, links))
             .collect(),
         explained: rows
             .iter()
             .filter(|row| !row.hand_ins.is_empty())
-            .map(|row| Explained::new(row, links))
+            .map(|row| UploadHistory::new(row, links))
             .collect(),
-        written: Written::new(&class.tool, &class.schema),
-        bundle: Bundle::of(&bundle::CLASS),
+        written: Footer::new(&class.tool, &class.schema),
+        bundle: Bundle::from_assets(&bundle::CLASS_ASSETS),
     };
-    super::fill("class.html", page)
+    super::render_template("class.html", page)
 }
 
-fn head(class: &Class, survey: &Survey) -> Head {
+fn class_header(class: &Class, survey: &Survey) -> Header {
     let rows = &class.submissions;
     let mut facts =
         vec![("seed", class.seed.to_string()), ("runs of each test", count(class.count))];
-    if let Some([least, median, most]) = scores(rows) {
-        facts.insert(0, ("points", format!("{least}/{median}/{most} (min/median/max)")));
+    if let Some([min, median, max]) = score_spread(rows) {
+        facts.insert(0, ("points", format!("{min}/{median}/{max} (min/median/max)")));
     }
-    facts.extend(held_statuses(rows).map(|held| ("of those under review", held)));
+    facts.extend(review_status_summary(rows).map(|text| ("of those under review", text)));
     let mut remarks = vec![Remark::new(
         false,
         "This page is for instructors: it shows hidden tests, and so do the pages it links to.",
     )];
-    remarks.extend(confinements(rows).iter().map(|line| Remark::new(true, line)));
-    let submissions = |many| plural(many, "submission");
+    remarks.extend(sandbox_warnings(rows).iter().map(|line| Remark::new(true, line)));
+    let submissions = |number| plural(number, "submission");
     if class.waiting > 0 {
         let waiting = format!("Still to be graded: {}", submissions(class.waiting));
         remarks.insert(0, Remark::new(true, &waiting));
@@ -155,20 +163,20 @@ fn head(class: &Class, survey: &Survey) -> Head {
         let unread = format!("Reports that cannot be read: {}", submissions(survey.unread));
         remarks.insert(0, Remark::new(true, &unread));
     }
-    Head {
+    Header {
         brand: "class report",
-        subject: class.suites().into_iter().map(words).collect::<Vec<_>>().join(", "),
-        headline: statuses(rows),
+        subject: class.suites().into_iter().map(sanitize_line).collect::<Vec<_>>().join(", "),
+        headline: status_summary(rows),
         verdict: Badge { class: "none", symbol: "", word: "" },
         failed: FailedTests::default(),
-        counts: counts(rows),
+        counts: status_counts(rows),
         facts,
         remarks,
     }
 }
 
-fn counts(rows: &[Row]) -> Vec<Count> {
-    let all = [
+fn status_counts(rows: &[Row]) -> Vec<VerdictCount> {
+    let badges = [
         (Status::Review, Badge::unknown("under review")),
         (Status::Graded, Badge::pass("graded")),
         (Status::OutOfTime, Badge::unknown("out of time")),
@@ -176,82 +184,91 @@ fn counts(rows: &[Row]) -> Vec<Count> {
         (Status::NoSubmission, Badge::none("no submission")),
         (Status::NoTests, Badge::fail("no tests")),
     ];
-    let many = |status| rows.iter().filter(|row| row.status == status).count() as u64;
-    let some = all.into_iter().filter(|(status, _)| many(*status) > 0);
-    some.map(|(status, verdict)| Count {
-        text: format!("{} {}", count(many(status)), verdict.word),
-        verdict,
-    })
-    .collect()
+    let rows_with = |status| rows.iter().filter(|row| row.status == status).count() as u64;
+    let used_badges = badges.into_iter().filter(|(status, _)| rows_with(*status) > 0);
+    used_badges
+        .map(|(status, verdict)| VerdictCount {
+            text: format!("{} {}", count(rows_with(status)), verdict.word),
+            verdict,
+        })
+        .collect()
 }
 
-/// How many submissions have all points, 90 % of them, and so on.
-fn points(rows: &[Row], links: &Links) -> Vec<Entry> {
-    let name = |step| match step {
-        STEPS => "all points".to_owned(),
-        0 => format!("under {}", percent(1.0 / STEPS as f64)),
-        _ => format!("from {}", percent(step as f64 / STEPS as f64)),
+/// Groups the submissions by score: full points, at least 90 %, at least 80 %, and so on.
+fn score_histogram(rows: &[Row], links: &LinkBuilder) -> Vec<SubmissionGroup> {
+    let name = |bucket| match bucket {
+        SCORE_BUCKETS => "all points".to_owned(),
+        0 => format!("under {}", percent(1.0 / SCORE_BUCKETS as f64)),
+        _ => format!("from {}", percent(bucket as f64 / SCORE_BUCKETS as f64)),
     };
-    let entry = |at| {
-        let those = rows.iter().filter(|row| step(row.score) == at);
-        Entry::new(name(at), "", those.map(|row| links.scored_row(row)).collect(), rows.len())
+    let entry = |bucket| {
+        let bucket_rows = rows.iter().filter(|row| score_bucket(row.score) == bucket);
+        SubmissionGroup::new(
+            name(bucket),
+            "",
+            bucket_rows.map(|row| links.scored_row_link(row)).collect(),
+            rows.len(),
+        )
     };
-    (0..=STEPS).rev().map(entry).collect()
+    (0..=SCORE_BUCKETS).rev().map(entry).collect()
 }
 
-/// The step that a score has reached. Points that were set by hand may be any number.
-fn step(Score { points, of }: Score) -> usize {
-    // The cast rounds down, and makes 0 of what is negative.
-    ((points / of * STEPS as f64) as usize).min(STEPS)
+/// Returns the index of the histogram bucket for a score. The index is clamped, because manually
+/// set points can be any number.
+fn score_bucket(Score { points, of }: Score) -> usize {
+    // The cast to `usize` rounds down, and converts a negative value to 0.
+    ((points / of * SCORE_BUCKETS as f64) as usize).min(SCORE_BUCKETS)
 }
 
-fn entry(common: &Common, rows: &[Row], links: &Links) -> Entry {
+fn affected_group(common: &Common, rows: &[Row], links: &LinkBuilder) -> SubmissionGroup {
     let links = common.affected.iter().map(|case| {
         let note = format!("{} failed", plural(case.failed, "run"));
-        links.row(&rows[case.row], &note).at_test(&case.test)
+        links.row_link(&rows[case.row], &note).at_test(&case.test)
     });
-    Entry::new(words(&common.what), &common.note, links.collect(), rows.len())
+    SubmissionGroup::new(sanitize_line(&common.what), &common.note, links.collect(), rows.len())
 }
 
-/// `part2/re-election 12 %, part2/backup 5 %`
-fn flaky(tests: &[FlakyTest]) -> String {
-    let told = tests.iter().map(|flaky| format!("{} {}", flaky.test, percent(flaky.failure_rate)));
-    told.collect::<Vec<_>>().join(", ")
+/// Formats flaky tests with their failure rates, for example
+/// `part2/re-election 12 %, part2/backup 5 %`.
+fn format_flaky_tests(tests: &[FlakyTest]) -> String {
+    let descriptions =
+        tests.iter().map(|flaky| format!("{} {}", flaky.test, percent(flaky.failure_rate)));
+    descriptions.collect::<Vec<_>>().join(", ")
 }
 
-impl Entry {
-    fn new(name: String, note: &str, submissions: Vec<Link>, all: usize) -> Self {
-        let many = submissions.len();
+impl SubmissionGroup {
+    fn new(name: String, note: &str, submissions: Vec<Link>, total: usize) -> Self {
+        let size = submissions.len();
         Self {
             name,
-            note: words(note),
-            many: format!("{} of {}", count(many as u64), count(all as u64)),
-            part: many as f64 * 100.0 / all.max(1) as f64,
+            note: sanitize_line(note),
+            many: format!("{} of {}", count(size as u64), count(total as u64)),
+            part: size as f64 * 100.0 / total.max(1) as f64,
             submissions,
         }
     }
 }
 
-impl Explained {
-    fn new(row: &Row, links: &Links) -> Self {
-        let hand_in = |listed: &ListedHandIn| HandIn {
-            what: links.titled_report(&listed.what, listed.report.as_deref()),
-            when: words(&listed.when()),
-            worth: listed.worth(),
-            verdict: words(&listed.verdict()),
+impl UploadHistory {
+    fn new(row: &Row, links: &LinkBuilder) -> Self {
+        let hand_in = |listed: &ListedHandIn| UploadView {
+            what: links.titled_report_link(&listed.what, listed.report.as_deref()),
+            when: sanitize_line(&listed.describe_time()),
+            worth: listed.describe_points(),
+            verdict: sanitize_line(&listed.describe_decision()),
             counts: listed.counts,
         };
         let remarks = row.reason.iter().cloned().chain(row.grace.map(|days| days.to_string()));
         Self {
-            submission: links.scored_row(row),
-            remarks: remarks.map(|remark| words(&remark)).collect(),
+            submission: links.scored_row_link(row),
+            remarks: remarks.map(|remark| sanitize_line(&remark)).collect(),
             hand_ins: row.hand_ins.iter().map(hand_in).collect(),
         }
     }
 }
 
-impl Scored {
-    fn new(row: &Row, links: &Links) -> Self {
+impl ScoreRow {
+    fn new(row: &Row, links: &LinkBuilder) -> Self {
         let TestCounts { pass, flaky, fail, not_implemented, undetermined } = row.tests;
         let tests = [pass, flaky, fail, not_implemented + undetermined].map(count);
         let [pass, flaky, fail, other] = tests;
@@ -259,6 +276,6 @@ impl Scored {
         let statuses = [row.status].into_iter().chain(row.provisional);
         let statuses = statuses.filter(|status| *status != Status::Graded);
         let note = statuses.map(|status| status.to_string()).collect::<Vec<_>>().join(", ");
-        Self { submission: links.row(row, &note), numbers }
+        Self { submission: links.row_link(row, &note), numbers }
     }
 }

@@ -1,29 +1,29 @@
-//! The head of a page, and its foot: what it is about, what came of it, and what is to be known of
-//! it as a whole.
+//! Template data for the header and footer of a page. The header shows the page's subject, the
+//! overall result and general remarks.
 
 use serde::Serialize;
 
-use crate::account::words;
 use crate::model::Tool;
+use crate::plain_text::sanitize_line;
 
-/// The head of a page.
+/// Template data for the header at the top of an HTML page.
 #[derive(Debug, Serialize)]
-pub(super) struct Head {
-    /// The kind of page.
+pub(super) struct Header {
+    /// The kind of page, shown in the top bar, for example `lab report`.
     pub(super) brand: &'static str,
     pub(super) subject: String,
-    /// All verdicts in a line: `5 of 7 tests passed, 1 flaky, 1 fail`.
+    /// A one-line summary of all verdicts, for example `5 of 7 tests passed, 1 flaky, 1 fail`.
     pub(super) headline: String,
-    /// The worst of them.
+    /// The badge for the worst verdict on the page.
     pub(super) verdict: Badge,
     pub(super) failed: FailedTests,
-    pub(super) counts: Vec<Count>,
+    pub(super) counts: Vec<VerdictCount>,
     pub(super) facts: Vec<(&'static str, String)>,
     pub(super) remarks: Vec<Remark>,
 }
 
-impl Head {
-    /// The title of the page.
+impl Header {
+    /// Returns the text for the page's `<title>` element.
     pub(super) fn title(&self) -> String {
         format!("{}: {}", self.subject, self.headline)
     }
@@ -33,36 +33,37 @@ impl Head {
 #[derive(Debug, Default, Serialize)]
 pub(super) struct FailedTests {
     tests: Vec<FailedTest>,
-    /// How many more there are.
+    /// Number of failed tests that are omitted from the list of links.
     more: usize,
 }
 
 /// A link to a test that did not pass.
 #[derive(Debug, Serialize)]
 pub(super) struct FailedTest {
-    /// Full id of the test, and of its element.
+    /// Full ID of the test, which is also the ID of the test's HTML element.
     pub(super) id: String,
     pub(super) verdict: Badge,
-    /// The kind of its most frequent failure.
+    /// The title of the test's most frequent failure.
     pub(super) why: Option<String>,
 }
 
 impl FailedTests {
-    /// Most links that still can be taken in at a glance.
-    const MOST: usize = 12;
+    /// Maximum number of links to failed tests, so that the list stays quick to read.
+    const MAX_LINKS: usize = 12;
 
-    pub(super) fn of(tests: impl Iterator<Item = FailedTest>) -> Self {
+    pub(super) fn from_tests(tests: impl Iterator<Item = FailedTest>) -> Self {
         let mut tests: Vec<FailedTest> = tests.collect();
-        let more = tests.len().saturating_sub(Self::MOST);
-        tests.truncate(Self::MOST);
+        let more = tests.len().saturating_sub(Self::MAX_LINKS);
+        tests.truncate(Self::MAX_LINKS);
         Self { tests, more }
     }
 }
 
-/// A verdict or a status as a page shows it: a word, a symbol and a colour.
+/// A badge that displays a verdict or status as a word, a symbol and a colour.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct Badge {
-    /// `pass`, `flaky`, `fail`, `none` or `unknown`, for styles and filters.
+    /// The CSS class suffix, used by styles and filters: `pass`, `flaky`, `fail`, `none` or
+    /// `unknown`.
     pub(super) class: &'static str,
     pub(super) symbol: &'static str,
     pub(super) word: &'static str,
@@ -90,24 +91,24 @@ impl Badge {
     }
 }
 
-/// How many have a verdict, in words.
+/// The number of items with a given verdict, as text with a badge.
 #[derive(Debug, Serialize)]
-pub(super) struct Count {
+pub(super) struct VerdictCount {
     pub(super) text: String,
     pub(super) verdict: Badge,
 }
 
-/// Something to know of it as a whole.
+/// A general remark that is shown in the page header.
 #[derive(Debug, Serialize)]
 pub(super) struct Remark {
-    /// Whether it is bad news.
+    /// Whether the remark reports a problem and is therefore highlighted.
     is_bad: bool,
     text: String,
 }
 
 impl Remark {
     pub(super) fn new(is_bad: bool, text: &str) -> Self {
-        Self { is_bad, text: words(text) }
+        Self { is_bad, text: sanitize_line(text) }
     }
 
     pub(super) fn text(&self) -> &str {
@@ -115,15 +116,15 @@ impl Remark {
     }
 }
 
-/// The tool that wrote a page, and the schema of its data.
+/// Template data for the page footer: the tool that wrote the page, and the schema of the data.
 #[derive(Debug, Serialize)]
-pub(super) struct Written {
+pub(super) struct Footer {
     tool: String,
     schema: String,
 }
 
-impl Written {
+impl Footer {
     pub(super) fn new(tool: &Tool, schema: &str) -> Self {
-        Self { tool: words(&tool.to_string()), schema: words(schema) }
+        Self { tool: sanitize_line(&tool.to_string()), schema: sanitize_line(schema) }
     }
 }

@@ -1,26 +1,26 @@
-//! The report as a page: one file that needs nothing else, from any disk.
+//! Renders a report as a single, self-contained HTML file.
 //!
 //! ```text
-//! report ─► view      what is said, in words, test by test
-//!        ─► template  templates/*.html, which escape whatever they are given
-//!        ─► bundle    styles and scripts inside the page, and a policy that lets nothing else run
+//! report ─► view      converts each test's results to display text
+//!        ─► template  templates/*.html, which escape their input
+//!        ─► bundle    inline styles and scripts, and the Content Security Policy
 //! ```
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `view` | the report in words |
-//! | [`audit`] | an audit of the suites, as a page of its own |
-//! | [`class`] | a class, as a page for its instructors |
-//! | [`student`] | one submission of a class, with its student and its points |
-//! | `head` | the head of a page, and its foot |
-//! | `rate` | a rate and its interval, as a bar |
-//! | `strip` | the runs of a test as marks in a row |
-//! | `runs` | the figures of single runs, for charts and for whoever points at a mark |
-//! | [`timelines`] | the pictures of failing runs, as far as there is room |
-//! | `bundle` | styles, scripts, and the policy |
+//! | `view` | converts a report to the text that the templates display |
+//! | [`audit`] | the page for an audit of the test suites |
+//! | [`class`] | the instructors' overview page for a class |
+//! | [`student`] | the page for one submission of a class, with its student and its points |
+//! | `head` | the header and footer of a page |
+//! | `rate` | draws a rate and its confidence interval as a bar |
+//! | `strip` | draws the runs of a test as a row of bars |
+//! | `runs` | the measurements of individual runs, for charts and for hovering over a bar |
+//! | [`timelines`] | loads the timelines of failed runs, up to a size limit |
+//! | `bundle` | styles, scripts, and the Content Security Policy |
 //!
-//! Two lines guard against what a submission says: templates escape it, and no script runs whose
-//! hash the page does not name in its first lines.
+//! Two defences protect the reader from text that a submission produced. The templates escape the
+//! text, and the Content Security Policy blocks every script whose hash it does not list.
 
 pub mod audit;
 mod bundle;
@@ -37,16 +37,16 @@ use minijinja::value::Serde;
 use minijinja::{AutoEscape, Environment, Value};
 use serde::Serialize;
 
-use crate::account::words;
 use crate::format::Format;
 use crate::model::Report;
+use crate::plain_text::sanitize_line;
 use crate::timeline::Timeline;
 use crate::timeline::file::Payload;
 use bundle::Bundle;
 use timelines::Timelines;
-use view::Page;
+use view::ReportView;
 
-/// The format `--html`.
+/// The report format that the `--html` flag selects.
 pub const FORMAT: Format = Format {
     name: "html",
     help: "Write a self-contained web page, with timelines of failed runs",
@@ -69,22 +69,22 @@ const TEMPLATES: [(&str, &str); 12] = [
     ("ungraded.html", include_str!("../../templates/ungraded.html")),
 ];
 
-/// A page of one run.
+/// The information about a single run that is shown on the run's HTML page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run<'a> {
     /// Test and seed of the run: `part2/re-election, seed 7`.
     pub title: &'a str,
-    /// Outcome of the run: `passed`, or why not.
+    /// Outcome of the run: `passed`, or the reason why the run did not pass.
     pub outcome: &'a str,
-    /// Whether it passed.
+    /// Whether the run passed.
     pub passed: bool,
-    /// The command that repeats it.
+    /// The command that replays the run.
     pub replay: &'a str,
-    /// Where it failed, and what led there, line by line.
+    /// Lines of text that describe where the run failed and which events led to the failure.
     pub story: &'a [String],
 }
 
-/// Data for the template of [`run`].
+/// Template data for the page that [`run`] renders.
 #[derive(Serialize)]
 struct RunPage<'a> {
     title: String,
@@ -96,48 +96,51 @@ struct RunPage<'a> {
     bundle: Bundle,
 }
 
-/// Data for the template of [`render`].
+/// Template data for the page that [`render`] renders.
 #[derive(Serialize)]
 struct ReportPage<'a> {
     title: String,
-    page: Page<'a>,
-    /// The figures of single runs.
+    page: ReportView<'a>,
+    /// The measurements of individual runs, as gzipped JSON in Base64.
     runs: String,
     bundle: Bundle,
 }
 
-/// The report as a page, with these timelines.
+/// Renders `report` as an HTML page that embeds the given timelines.
 pub fn render(report: &Report, timelines: &Timelines) -> String {
-    report_page(Page::of(report, timelines), report)
+    render_report_page(ReportView::from_report(report, timelines), report)
 }
 
-fn report_page(page: Page<'_>, report: &Report) -> String {
+fn render_report_page(page: ReportView<'_>, report: &Report) -> String {
     let title = page.head.title();
-    let runs = runs::payload(report);
-    fill("report.html", ReportPage { title, page, runs, bundle: Bundle::of(&bundle::RUNS) })
+    let runs = runs::encode_runs(report);
+    render_template(
+        "report.html",
+        ReportPage { title, page, runs, bundle: Bundle::from_assets(&bundle::RUN_ASSETS) },
+    )
 }
 
-/// One run as a page: its timeline and what came of it.
+/// Renders an HTML page with the timeline and the outcome of a single run.
 pub fn run(run: &Run<'_>, timeline: &Timeline) -> String {
     let payload = Payload::of(timeline);
     let page = RunPage {
-        title: words(run.title),
-        outcome: words(run.outcome),
+        title: sanitize_line(run.title),
+        outcome: sanitize_line(run.outcome),
         passed: run.passed,
         replay: crate::terminal::text::plain(run.replay),
-        story: view::all_words(run.story, view::MOST_DETAILS).join("\n"),
+        story: view::sanitize_lines(run.story, view::MAX_DETAIL_LINES).join("\n"),
         payload: payload.as_str(),
-        bundle: Bundle::of(&bundle::RUNS),
+        bundle: Bundle::from_assets(&bundle::RUN_ASSETS),
     };
-    fill("run.html", page)
+    render_template("run.html", page)
 }
 
-fn fill(template: &str, with: impl Serialize) -> String {
+fn render_template(template: &str, data: impl Serialize) -> String {
     let mut environment = Environment::new();
     environment.set_auto_escape_callback(|_| AutoEscape::Html);
     for (name, text) in TEMPLATES {
         environment.add_template(name, text).expect("templates are valid");
     }
     let template = environment.get_template(template).expect("there is such a template");
-    template.render(Value::from(Serde(with))).expect("a template is filled with what it asks for")
+    template.render(Value::from(Serde(data))).expect("a template is filled with what it asks for")
 }

@@ -1,10 +1,10 @@
-//! A rate in words, and as a bar of a hundred units.
+//! Prepares a rate for display as text and as a bar that is 100 units wide.
 
 use serde::Serialize;
 
 use crate::interval::Rate;
 
-/// A rate with its interval.
+/// Template data for a rate and its confidence interval. The numbers are percentages.
 #[derive(Debug, Serialize)]
 pub(super) struct RateView {
     words: String,
@@ -15,13 +15,13 @@ pub(super) struct RateView {
 
 impl From<Rate> for RateView {
     fn from(rate: Rate) -> Self {
-        let hundredths = |fraction: f64| (fraction * 10_000.0).round() / 100.0;
+        let to_percent = |fraction: f64| (fraction * 10_000.0).round() / 100.0;
         Self {
             words: rate.brief(),
-            low: hundredths(rate.low),
-            // Never so narrow that it cannot be seen.
-            width: hundredths(rate.high - rate.low).max(0.5),
-            point: hundredths(rate.point),
+            low: to_percent(rate.low),
+            // Use a minimum width, so that a very narrow interval is still visible.
+            width: to_percent(rate.high - rate.low).max(0.5),
+            point: to_percent(rate.point),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The figures of single runs: columns of numbers, compressed. As elements of the page they would
-//! be most of it.
+//! Encodes the measurements of individual runs as compressed columns of numbers. As HTML elements,
+//! these measurements would make up most of the page's size.
 
 use std::io::Write;
 
@@ -13,34 +13,35 @@ use serde::Serialize;
 use super::strip::is_slow;
 use crate::model::{Report, SampledRun, Seed, TestReport};
 
-/// The runs of a test, one number a run in each column.
+/// The measurements of a test's runs in columnar form. Each vector has one entry per run.
 #[derive(Serialize)]
-struct Columns<'a> {
+struct RunColumns<'a> {
     id: &'a str,
     limits: &'a Limits,
     iteration: Vec<u64>,
     seed: Vec<Seed>,
     passed: Vec<u8>,
     slow: Vec<u8>,
-    /// Index of the failure, from 0.
+    /// For each run, the zero-based index of its failure in the test's list of failures.
     failure: Vec<Option<usize>>,
     virtual_s: Vec<Option<f64>>,
     rpcs: Vec<Option<u64>>,
     bytes: Vec<Option<u64>>,
 }
 
-/// Base64 of gzip of JSON: a list of the tests that have runs.
-pub(super) fn payload(report: &Report) -> String {
-    let tests: Vec<Columns<'_>> =
-        report.tests().filter(|test| !test.sampled_runs.is_empty()).map(columns).collect();
+/// Returns the measurements of all tests that have runs, as a gzipped JSON list in Base64.
+pub(super) fn encode_runs(report: &Report) -> String {
+    let tests: Vec<RunColumns<'_>> =
+        report.tests().filter(|test| !test.sampled_runs.is_empty()).map(run_columns).collect();
     let json = serde_json::to_vec(&tests).expect("numbers are always JSON");
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
-    let packed = gzip.write_all(&json).and_then(|()| gzip.finish()).expect("a vector takes all");
-    BASE64_STANDARD.encode(packed)
+    let compressed =
+        gzip.write_all(&json).and_then(|()| gzip.finish()).expect("a vector takes all");
+    BASE64_STANDARD.encode(compressed)
 }
 
-fn columns(test: &TestReport) -> Columns<'_> {
-    Columns {
+fn run_columns(test: &TestReport) -> RunColumns<'_> {
+    RunColumns {
         id: &test.id,
         limits: &test.limits,
         iteration: column(test, |run| run.iteration),
@@ -54,6 +55,6 @@ fn columns(test: &TestReport) -> Columns<'_> {
     }
 }
 
-fn column<T>(test: &TestReport, of: impl Fn(&SampledRun) -> T) -> Vec<T> {
-    test.sampled_runs.iter().map(of).collect()
+fn column<T>(test: &TestReport, extract: impl Fn(&SampledRun) -> T) -> Vec<T> {
+    test.sampled_runs.iter().map(extract).collect()
 }

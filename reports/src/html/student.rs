@@ -1,74 +1,77 @@
-//! The pages on one submission of a class, which begin with its student and its points.
+//! Renders the HTML page for one submission of a class. The page starts with the student and the
+//! points.
 
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
-use super::head::{Badge, Head, Remark};
+use super::head::{Badge, Header, Remark};
 use super::timelines::Timelines;
-use super::view::{Page, all_words};
-use super::{fill, report_page};
-use crate::account::words;
+use super::view::{ReportView, sanitize_lines};
+use super::{render_report_page, render_template};
 use crate::class::Status;
 use crate::model::Report;
+use crate::plain_text::sanitize_line;
 
-/// Lines of a compiler's output that a page shows.
-const MOST_LINES: usize = 2_000;
+/// Maximum number of lines of compiler output that a page shows.
+const MAX_COMPILER_LINES: usize = 2_000;
 
-/// The first lines of a report on a submission of a class.
+/// The student, points and status that are shown at the top of a submission's report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heading {
-    /// Id of the submission.
+    /// ID of the submission.
     pub id: String,
-    /// Name of its student, if it is known.
+    /// Name of the student, if known.
     pub name: Option<String>,
-    /// The points that count: `18 of 20 points`.
+    /// The awarded points as text, for example `18 of 20 points`.
     pub points: String,
-    /// How far its grading came.
+    /// The grading status of the submission.
     pub status: Status,
-    /// Reasons for the points, a line each.
+    /// Explanations of the awarded points, one line each.
     pub reasons: Vec<String>,
 }
 
-/// Data for the template of [`ungraded`].
+/// Template data for the page that [`ungraded`] renders.
 #[derive(Serialize)]
 struct UngradedPage {
     title: String,
-    head: Head,
+    head: Header,
     details: String,
     bundle: Bundle,
 }
 
 impl Heading {
-    /// Puts the student, the points and their reasons at the top of `head`.
-    fn lead(&self, head: &mut Head, rest: &str) {
+    /// Writes the student, the points and the explanations of the points into the page header
+    /// `head`. `summary` follows the points in the headline.
+    fn apply_to_header(&self, head: &mut Header, summary: &str) {
         let id = &self.id;
         head.subject =
-            words(&self.name.as_ref().map_or(id.clone(), |name| format!("{name} ({id})")));
-        head.headline = format!("{}; {rest}", self.points);
+            sanitize_line(&self.name.as_ref().map_or(id.clone(), |name| format!("{name} ({id})")));
+        head.headline = format!("{}; {summary}", self.points);
         head.facts.retain(|(name, _)| *name != "score");
         let is_bad = self.status != Status::Graded;
         let reasons = self.reasons.iter().map(|reason| Remark::new(is_bad, reason));
-        let own = std::mem::replace(&mut head.remarks, reasons.collect());
-        let is_said = |remark: &Remark| {
-            let said = remark.text().split_once(" points count: ").map_or(remark.text(), |it| it.1);
-            self.reasons.iter().any(|reason| reason.contains(said))
+        let report_remarks = std::mem::replace(&mut head.remarks, reasons.collect());
+        let is_duplicate = |remark: &Remark| {
+            let text =
+                remark.text().split_once(" points count: ").map_or(remark.text(), |parts| parts.1);
+            self.reasons.iter().any(|reason| reason.contains(text))
         };
-        head.remarks.extend(own.into_iter().filter(|remark| !is_said(remark)));
+        head.remarks.extend(report_remarks.into_iter().filter(|remark| !is_duplicate(remark)));
     }
 }
 
-/// The page on a submission whose tests were run.
+/// Renders the HTML page for a submission whose tests were run.
 pub fn graded(heading: &Heading, report: &Report, timelines: &Timelines) -> String {
-    let mut page = Page::of(report, timelines);
+    let mut page = ReportView::from_report(report, timelines);
     let review = if heading.status == Status::Review { "under review; " } else { "" };
     let verdicts = format!("{review}{}", page.head.headline);
-    heading.lead(&mut page.head, &verdicts);
-    report_page(page, report)
+    heading.apply_to_header(&mut page.head, &verdicts);
+    render_report_page(page, report)
 }
 
-/// The page on a submission without a report; `details` is what a compiler said.
+/// Renders the HTML page for a submission that has no report. `details` is the compiler output.
 pub fn ungraded(heading: &Heading, details: &str) -> String {
-    let mut head = Head {
+    let mut head = Header {
         brand: "report",
         subject: String::new(),
         headline: String::new(),
@@ -78,13 +81,16 @@ pub fn ungraded(heading: &Heading, details: &str) -> String {
         facts: Vec::new(),
         remarks: Vec::new(),
     };
-    let under = if heading.status == Status::Review { "under " } else { "" };
-    heading.lead(&mut head, &format!("{under}{}", heading.status));
+    let prefix = if heading.status == Status::Review { "under " } else { "" };
+    heading.apply_to_header(&mut head, &format!("{prefix}{}", heading.status));
     let lines: Vec<String> = details.lines().map(str::to_owned).collect();
-    let mut shown = all_words(&lines, MOST_LINES);
-    if lines.len() > MOST_LINES {
-        shown.push(format!("… and {} more lines", lines.len() - MOST_LINES));
+    let mut shown_lines = sanitize_lines(&lines, MAX_COMPILER_LINES);
+    if lines.len() > MAX_COMPILER_LINES {
+        shown_lines.push(format!("… and {} more lines", lines.len() - MAX_COMPILER_LINES));
     }
-    let (title, bundle) = (head.title(), Bundle::of(&bundle::CLASS));
-    fill("ungraded.html", UngradedPage { title, head, details: shown.join("\n"), bundle })
+    let (title, bundle) = (head.title(), Bundle::from_assets(&bundle::CLASS_ASSETS));
+    render_template(
+        "ungraded.html",
+        UngradedPage { title, head, details: shown_lines.join("\n"), bundle },
+    )
 }

@@ -1,4 +1,5 @@
-//! The timelines that a page shows: those whose files the report names, as far as there is room.
+//! Loads the timeline files that a report refers to, up to a total size limit, so that they can be
+//! embedded in the HTML page.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,14 +11,14 @@ use crate::model::Report;
 use crate::stored::ReadError;
 use crate::timeline::file::Payload;
 
-/// Bytes that all timelines of a page may take.
-const ROOM: usize = 4 << 20;
+/// Maximum total size of the timelines in one page, in bytes.
+const MAX_TOTAL_BYTES: usize = 4 << 20;
 
-/// Timelines by their files.
+/// The loaded timelines of a report, keyed by file path.
 #[derive(Clone, Debug, Default)]
 pub struct Timelines(BTreeMap<String, Result<Payload, NoTimeline>>);
 
-/// Why a page does not show a timeline.
+/// The reason why a timeline cannot be shown on the page.
 #[derive(Clone, Debug, Error)]
 pub(super) enum NoTimeline {
     #[error("its file was not read")]
@@ -29,32 +30,35 @@ pub(super) enum NoTimeline {
 }
 
 impl Timelines {
-    /// None.
+    /// Returns an empty set of timelines.
     pub fn none() -> Self {
         Self::default()
     }
 
-    /// Reads the files that the report names. What cannot be read, or has no room, is told in its
-    /// place.
+    /// Reads the timeline files that `report` refers to. If a file is unreadable or exceeds the
+    /// total size limit, the page shows the reason instead of that timeline.
     pub fn read(report: &Report) -> Self {
-        let mut room = ROOM;
-        let read = report.timelines().map(|file| (file.clone(), read(file, &mut room)));
-        Self(read.collect())
+        let mut remaining_bytes = MAX_TOTAL_BYTES;
+        let entries = report
+            .timelines()
+            .map(|file| (file.clone(), read_timeline(file, &mut remaining_bytes)));
+        Self(entries.collect())
     }
 
-    /// That of a file, or why there is none; `None` where there was no file.
-    pub(super) fn of(&self, file: Option<&String>) -> Option<Result<&Payload, &NoTimeline>> {
+    /// Returns the timeline that was loaded from `file`, or the reason why it is unavailable.
+    /// Returns `None` if `file` is `None`.
+    pub(super) fn get(&self, file: Option<&String>) -> Option<Result<&Payload, &NoTimeline>> {
         Some(self.0.get(file?).map_or(Err(&NoTimeline::NotRead), Result::as_ref))
     }
 }
 
-fn read(file: &str, room: &mut usize) -> Result<Payload, NoTimeline> {
+fn read_timeline(file: &str, remaining_bytes: &mut usize) -> Result<Payload, NoTimeline> {
     let payload = Payload::read(Path::new(file));
     let payload = payload.map_err(|error| NoTimeline::Unreadable(Arc::new(error)))?;
     let bytes = payload.as_str().len();
-    match room.checked_sub(bytes) {
+    match remaining_bytes.checked_sub(bytes) {
         Some(rest) => {
-            *room = rest;
+            *remaining_bytes = rest;
             Ok(payload)
         }
         None => Err(NoTimeline::NoRoom),

@@ -1,47 +1,50 @@
-//! The report in words, as the templates take it. All figures and sentences are made here;
-//! templates only arrange them.
+//! Converts a report to the data that the HTML templates display. All numbers and sentences are
+//! formatted here, and the templates only lay them out.
 
 use serde::Serialize;
 
 use protocol::{Clock, FailureKind};
 
-use super::head::{Badge, Count, FailedTest, FailedTests, Head, Remark, Written};
+use super::head::{Badge, FailedTest, FailedTests, Footer, Header, Remark, VerdictCount};
 use super::rate::RateView;
-use super::strip::{SLOW, Strip};
+use super::strip::{RunStrip, SLOW_THRESHOLD};
 use super::timelines::Timelines;
-use crate::account::words;
 use crate::groups::OUTPUT_LINES;
 use crate::model::{
     Evidence, FailureGroup, IterationReport, PropertyReport, Reason, Report, SuiteReport,
     TestReport, Warning,
 };
+use crate::plain_text::sanitize_line;
 use crate::score;
-use crate::terminal::iterations::took;
+use crate::terminal::iterations::describe_iteration_time;
 use crate::terminal::text::plain;
-use crate::terminal::{NOTHING_TESTED, uncounted, work};
+use crate::terminal::{NOTHING_TESTED, describe_uncounted_runs, run_statistics};
 use crate::unbuilt::Unbuilt;
 use crate::units::{Scaled, bytes, clocks, count, duration, percent, plural};
 use crate::verdict::TestVerdict;
 
-/// Most lines of a failure's details; a report that others wrote may have any number.
-pub(super) const MOST_DETAILS: usize = 400;
+/// Maximum number of lines of a failure's details that are shown. A report from another source may
+/// contain any number of lines.
+pub(super) const MAX_DETAIL_LINES: usize = 400;
 
-/// Most tests that are open when the page is. More would bury each other.
-const MOST_OPEN: usize = 10;
+/// Maximum number of tests that are expanded when the page loads. With more, individual tests would
+/// be hard to find.
+const MAX_EXPANDED_TESTS: usize = 10;
 
-/// The page of a report.
+/// Template data for the HTML page of a report.
 #[derive(Debug, Serialize)]
-pub(super) struct Page<'a> {
-    pub(super) head: Head,
-    /// The labs that do not build. They come first.
+pub(super) struct ReportView<'a> {
+    pub(super) head: Header,
+    /// The labs that do not build. The page lists these labs first.
     unbuilt: Vec<UnbuiltLab>,
-    /// The other tests that did not pass. They come next.
-    failed: Vec<Test<'a>>,
-    /// The suites, with their other tests.
-    suites: Vec<Suite<'a>>,
-    /// Runs that need more of a limit than this are slow.
+    /// The tests that did not pass, except tests of labs that do not build. The page lists these
+    /// tests before the suites.
+    failed: Vec<TestView<'a>>,
+    /// The suites, each with its tests that are not already listed in `failed`.
+    suites: Vec<SuiteView<'a>>,
+    /// The percentage of a limit above which a run is shown as slow, formatted for the legend.
     slow: String,
-    written: Written,
+    written: Footer,
 }
 
 #[derive(Debug, Serialize)]
@@ -54,50 +57,51 @@ struct UnbuiltLab {
 }
 
 #[derive(Debug, Serialize)]
-struct Suite<'a> {
+struct SuiteView<'a> {
     id: String,
     title: String,
     course: String,
     clock: Option<String>,
     has_runs: bool,
-    /// How its tests came out, in words.
+    /// A summary of the suite's results, for example `5 of 7 tests passed`.
     summary: String,
     slow: Option<String>,
-    tests: Vec<Test<'a>>,
+    tests: Vec<TestView<'a>>,
 }
 
 #[derive(Debug, Serialize)]
-struct Test<'a> {
+struct TestView<'a> {
     id: String,
-    /// The test's id, without the suite where it stands under the suite's heading.
+    /// The displayed ID of the test. The suite prefix is omitted if the test appears under its
+    /// suite's heading.
     name: String,
-    /// Whether the page shows it first, because it did not pass.
+    /// Whether the test is listed at the top of the page, because it did not pass.
     is_first: bool,
-    /// Whether it is open when the page is.
+    /// Whether the test's section is expanded when the page loads.
     is_open: bool,
     course_name: String,
     description: String,
     points: String,
     verdict: Badge,
-    /// `47 of 50 runs passed`.
+    /// The test's result as text, for example `47 of 50 runs passed`.
     outcome: String,
     rate: Option<RateView>,
     servers: u32,
-    costs: Vec<Cost>,
-    strip: Option<Strip>,
-    /// Description of the strip, for people who cannot see it.
+    costs: Vec<CostRow>,
+    strip: Option<RunStrip>,
+    /// A text alternative for the row of run bars (`strip`), for screen readers.
     strip_words: String,
-    properties: Vec<Property>,
+    properties: Vec<PropertyRow>,
     warnings: Vec<String>,
-    failures: Vec<Failure<'a>>,
+    failures: Vec<FailureView<'a>>,
     unlisted: Option<String>,
-    /// A run that passed, which the page can draw beside a failure.
-    passed_run: Option<ComparedRun<'a>>,
+    /// A passing run whose timeline the page can show next to a failed run.
+    passed_run: Option<ComparedRunView<'a>>,
 }
 
-/// A cost of the runs of a test.
+/// A row of a test's cost table: the minimum, median, maximum and limit of one metric.
 #[derive(Debug, Serialize)]
-struct Cost {
+struct CostRow {
     name: &'static str,
     min: String,
     median: String,
@@ -106,54 +110,56 @@ struct Cost {
 }
 
 #[derive(Debug, Serialize)]
-struct Property {
+struct PropertyRow {
     name: String,
     standing: String,
     words: String,
 }
 
 #[derive(Debug, Serialize)]
-struct Failure<'a> {
+struct FailureView<'a> {
     number: usize,
     title: String,
     often: String,
     message: String,
     step: Option<String>,
     location: Option<String>,
-    /// The heading of the details.
+    /// The heading above the failure's `details`.
     heading: &'static str,
     details: String,
     output: String,
     seeds: Vec<String>,
     log: Option<String>,
     replay: String,
-    /// Payload of the timeline that the page draws.
+    /// The encoded timeline of the failed run, which the page's scripts draw.
     timeline: Option<&'a str>,
-    /// Reason why the page draws no timeline although there was something to draw.
+    /// The reason why the timeline is not shown, if the failure has a timeline file that was not
+    /// loaded.
     no_timeline: Option<String>,
-    /// Another run that failed in this way, which the page can draw beside it.
-    other_run: Option<ComparedRun<'a>>,
+    /// Another run with the same failure, whose timeline the page can show for comparison.
+    other_run: Option<ComparedRunView<'a>>,
 }
 
 #[derive(Debug, Serialize)]
-struct ComparedRun<'a> {
+struct ComparedRunView<'a> {
     seed: String,
     timeline: &'a str,
 }
 
-pub(super) fn all_words(lines: &[String], most: usize) -> Vec<String> {
-    lines.iter().take(most).map(|line| words(line)).collect()
+/// Returns the first `max_lines` lines, each sanitized and shortened for display.
+pub(super) fn sanitize_lines(lines: &[String], max_lines: usize) -> Vec<String> {
+    lines.iter().take(max_lines).map(|line| sanitize_line(line)).collect()
 }
 
-impl<'a> Page<'a> {
-    pub(super) fn of(report: &'a Report, timelines: &'a Timelines) -> Self {
-        let over = report.iterations.iter().any(|all| all.over > 0);
-        let mut suites: Vec<Suite<'_>> =
-            report.suites.iter().map(|suite| self::suite(suite, report, timelines)).collect();
+impl<'a> ReportView<'a> {
+    pub(super) fn from_report(report: &'a Report, timelines: &'a Timelines) -> Self {
+        let is_over_limit = report.iterations.iter().any(|group| group.over > 0);
+        let mut suites: Vec<SuiteView<'_>> =
+            report.suites.iter().map(|suite| self::suite_view(suite, report, timelines)).collect();
         let tests =
-            suites.iter_mut().flat_map(|suite| suite.tests.extract_if(.., |of| of.is_first));
-        let mut failed: Vec<Test<'_>> = tests.collect();
-        failed.iter_mut().take(MOST_OPEN).for_each(|test| test.is_open = true);
+            suites.iter_mut().flat_map(|suite| suite.tests.extract_if(.., |test| test.is_first));
+        let mut failed: Vec<TestView<'_>> = tests.collect();
+        failed.iter_mut().take(MAX_EXPANDED_TESTS).for_each(|test| test.is_open = true);
         let unbuilt: Vec<_> = report.unbuilt().iter().map(unbuilt_lab).collect();
         let unbuilt_links = unbuilt.iter().map(|lab| FailedTest {
             id: lab.id.clone(),
@@ -161,38 +167,42 @@ impl<'a> Page<'a> {
             why: Some("does not build".to_owned()),
         });
         Self {
-            head: Head {
+            head: Header {
                 brand: "lab report",
-                subject: words(&report.submission.name),
+                subject: sanitize_line(&report.submission.name),
                 headline: headline(report),
-                verdict: worst(report, over),
-                failed: FailedTests::of(unbuilt_links.chain(failed.iter().map(link))),
-                counts: report.totals.verdicts().map(counted).collect(),
-                facts: facts(report),
-                remarks: remarks(report),
+                verdict: worst_verdict_badge(report, is_over_limit),
+                failed: FailedTests::from_tests(
+                    unbuilt_links.chain(failed.iter().map(failed_test_link)),
+                ),
+                counts: report.totals.verdicts().map(verdict_count).collect(),
+                facts: header_facts(report),
+                remarks: header_remarks(report),
             },
             unbuilt,
             failed,
             suites,
-            slow: percent(SLOW),
-            written: Written::new(&report.tool, &report.schema),
+            slow: percent(SLOW_THRESHOLD),
+            written: Footer::new(&report.tool, &report.schema),
         }
     }
 }
 
 fn unbuilt_lab(lab: &Unbuilt<'_>) -> UnbuiltLab {
     UnbuiltLab {
-        // The message begins with the lab's folder in backquotes.
-        id: words(lab.failure.message.split('`').nth(1).unwrap_or_default()) + "/",
-        verdict: verdict(TestVerdict::Fail),
-        message: words(&lab.failure.message),
+        // The failure message starts with the lab's folder name in backticks, so extract the name
+        // from there.
+        id: sanitize_line(lab.failure.message.split('`').nth(1).unwrap_or_default()) + "/",
+        verdict: verdict_badge(TestVerdict::Fail),
+        message: sanitize_line(&lab.failure.message),
         consequence: lab.consequence(),
-        details: all_words(&lab.failure.details, MOST_DETAILS).join("\n"),
+        details: sanitize_lines(&lab.failure.details, MAX_DETAIL_LINES).join("\n"),
     }
 }
 
-/// Whether the page shows a test first: there is something to find out about it.
-fn is_first(test: &TestReport) -> bool {
+/// Returns `true` if `test` needs the reader's attention and is therefore listed at the top of the
+/// page.
+fn is_listed_first(test: &TestReport) -> bool {
     match test.verdict {
         TestVerdict::Fail | TestVerdict::Flaky => !test.is_unbuilt(),
         TestVerdict::Undetermined => !test.is_not_run(),
@@ -200,7 +210,7 @@ fn is_first(test: &TestReport) -> bool {
     }
 }
 
-fn link(test: &Test<'_>) -> FailedTest {
+fn failed_test_link(test: &TestView<'_>) -> FailedTest {
     FailedTest {
         id: test.id.clone(),
         verdict: test.verdict,
@@ -208,13 +218,14 @@ fn link(test: &Test<'_>) -> FailedTest {
     }
 }
 
-/// `5 of 7 tests passed, 1 flaky, 1 fail`
+/// Summarizes the report's verdicts in one line, for example
+/// `5 of 7 tests passed, 1 flaky, 1 fail`.
 fn headline(report: &Report) -> String {
     let totals = &report.totals;
     let tests = plural(totals.tests, "test");
     let rest = totals.verdicts().filter(|(_, verdict, _)| *verdict != TestVerdict::Pass);
     let rest: Vec<String> =
-        rest.map(|(tests, _, words)| format!("{} {words}", count(tests))).collect();
+        rest.map(|(tests, _, label)| format!("{} {label}", count(tests))).collect();
     let passed = match totals.pass {
         _ if totals.tests == 0 => NOTHING_TESTED.to_owned(),
         pass if pass == totals.tests && pass > 1 => format!("all {tests} passed"),
@@ -223,9 +234,9 @@ fn headline(report: &Report) -> String {
     [vec![passed], rest].concat().join(", ")
 }
 
-fn worst(report: &Report, over: bool) -> Badge {
+fn worst_verdict_badge(report: &Report, is_over_limit: bool) -> Badge {
     let totals = &report.totals;
-    let worst = if totals.fail > 0 || over {
+    let worst = if totals.fail > 0 || is_over_limit {
         TestVerdict::Fail
     } else if totals.flaky > 0 {
         TestVerdict::Flaky
@@ -236,11 +247,11 @@ fn worst(report: &Report, over: bool) -> Badge {
     } else {
         TestVerdict::NotImplemented
     };
-    verdict(worst)
+    verdict_badge(worst)
 }
 
-fn verdict(of: TestVerdict) -> Badge {
-    match of {
+fn verdict_badge(test_verdict: TestVerdict) -> Badge {
+    match test_verdict {
         TestVerdict::Pass => Badge::pass("pass"),
         TestVerdict::Flaky => Badge::flaky("flaky"),
         TestVerdict::Fail => Badge::fail("fail"),
@@ -249,49 +260,50 @@ fn verdict(of: TestVerdict) -> Badge {
     }
 }
 
-fn counted((tests, of, word): (u64, TestVerdict, &'static str)) -> Count {
-    let verdict = Badge { word, ..verdict(of) };
-    Count { text: format!("{} {}", count(tests), verdict.word), verdict }
+fn verdict_count((tests, test_verdict, word): (u64, TestVerdict, &'static str)) -> VerdictCount {
+    let verdict = Badge { word, ..verdict_badge(test_verdict) };
+    VerdictCount { text: format!("{} {}", count(tests), verdict.word), verdict }
 }
 
-fn facts(report: &Report) -> Vec<(&'static str, String)> {
-    let there = report.suites.iter().filter(|suite| !suite.is_absent());
-    let clocks = clocks(there.map(|suite| suite.clock.unwrap_or(report.clock)), report.clock);
+fn header_facts(report: &Report) -> Vec<(&'static str, String)> {
+    let present_suites = report.suites.iter().filter(|suite| !suite.is_absent());
+    let clocks =
+        clocks(present_suites.map(|suite| suite.clock.unwrap_or(report.clock)), report.clock);
     let points = score::story(report).into_iter().next().map(|points| ("score", points));
     let mut facts: Vec<_> = points.into_iter().collect();
     facts.extend([("seed", report.seed.to_string()), ("clock", clocks.to_owned())]);
     facts.extend(report.policy.map(|policy| ("policy", policy.to_string())));
     facts.push(("started", report.started.to_string()));
-    facts.push(("work", work(report)));
-    facts.extend(report.submission.path.as_ref().map(|path| ("submission", words(path))));
-    facts.extend(report.logs.as_ref().map(|logs| ("logs", words(logs))));
+    facts.push(("work", run_statistics(report)));
+    facts.extend(report.submission.path.as_ref().map(|path| ("submission", sanitize_line(path))));
+    facts.extend(report.logs.as_ref().map(|logs| ("logs", sanitize_line(logs))));
     facts
 }
 
-fn remarks(report: &Report) -> Vec<Remark> {
+fn header_remarks(report: &Report) -> Vec<Remark> {
     let mut remarks = Vec::new();
     let mut add = |is_bad, text: String| remarks.push(Remark::new(is_bad, &text));
     if report.interrupted {
         add(true, "Stopped early: not all planned runs were made.".to_owned());
     }
-    for all in &report.iterations {
-        if let Some(text) = iteration(all, report.clock) {
-            add(all.over > 0, text);
+    for group in &report.iterations {
+        if let Some(text) = time_limit_remark(group, report.clock) {
+            add(group.over > 0, text);
         }
     }
     if let Some(sandbox) = &report.sandbox {
         add(!sandbox.is_whole(), sandbox.words());
     }
-    for why in score::story(report).into_iter().skip(1) {
-        add(false, why);
+    for explanation in score::story(report).into_iter().skip(1) {
+        add(false, explanation);
     }
-    let warned = report.tests().filter(|test| !test.warnings.is_empty()).count();
-    if warned > 0 {
+    let warned_tests = report.tests().filter(|test| !test.warnings.is_empty()).count();
+    if warned_tests > 0 {
         add(
             false,
             format!(
                 "Warnings, which do not change a verdict, from {}",
-                plural(warned as u64, "test")
+                plural(warned_tests as u64, "test")
             ),
         );
     }
@@ -299,99 +311,111 @@ fn remarks(report: &Report) -> Vec<Remark> {
     remarks
 }
 
-fn iteration(all: &IterationReport, clock: Clock) -> Option<String> {
-    let limit = duration(all.limit_s);
-    if all.over == 0 {
-        all.iteration_s?;
-        return Some(format!("{}: {}; the limit is {limit}", all.name, took(all, clock)));
+fn time_limit_remark(group: &IterationReport, clock: Clock) -> Option<String> {
+    let limit = duration(group.limit_s);
+    if group.over == 0 {
+        group.iteration_s?;
+        return Some(format!(
+            "{}: {}; the limit is {limit}",
+            group.name,
+            describe_iteration_time(group, clock)
+        ));
     }
-    let iterations = plural(all.ended.max(all.over), "iteration");
-    let (name, over, suites) = (&all.name, count(all.over), all.suites.join(", "));
+    let iterations = plural(group.ended.max(group.over), "iteration");
+    let (name, over, suites) = (&group.name, count(group.over), group.suites.join(", "));
     Some(format!("{name}: {over} of {iterations} of {suites} took longer than the {limit} allowed"))
 }
 
-fn suite<'a>(suite: &'a SuiteReport, report: &'a Report, timelines: &'a Timelines) -> Suite<'a> {
-    let clock = suite.clock.map(|clock| format!("on the {} clock", clock.name()));
-    let virtual_time = suite.clock.unwrap_or(report.clock) == Clock::Sim;
-    let kind = if virtual_time { " of simulated time" } else { "" };
-    let slow = suite.iteration_s.filter(|_| suite.slow).map(|takes| {
-        let (takes, budget) = (duration(takes), duration(suite.budget_s));
-        format!("slow: one run of each test takes {takes}{kind}, more than the {budget} expected")
+fn suite_view<'a>(
+    suite_view: &'a SuiteReport,
+    report: &'a Report,
+    timelines: &'a Timelines,
+) -> SuiteView<'a> {
+    let clock = suite_view.clock.map(|clock| format!("on the {} clock", clock.name()));
+    let is_simulated = suite_view.clock.unwrap_or(report.clock) == Clock::Sim;
+    let kind = if is_simulated { " of simulated time" } else { "" };
+    let slow = suite_view.iteration_s.filter(|_| suite_view.slow).map(|seconds| {
+        let (time, budget) = (duration(seconds), duration(suite_view.budget_s));
+        format!("slow: one run of each test takes {time}{kind}, more than the {budget} expected")
     });
-    let passed = suite.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
-    let tests = plural(suite.tests.len() as u64, "test");
-    let above = match suite.tests.iter().filter(|test| is_first(test)).count() {
+    let passed = suite_view.tests.iter().filter(|test| test.verdict == TestVerdict::Pass).count();
+    let tests = plural(suite_view.tests.len() as u64, "test");
+    let above = match suite_view.tests.iter().filter(|test| is_listed_first(test)).count() {
         0 => String::new(),
         1 => ", 1 is above".to_owned(),
-        some => format!(", {some} are above"),
+        number => format!(", {number} are above"),
     };
-    Suite {
-        id: words(&suite.id),
-        title: words(&suite.title),
-        course: words(&suite.course),
+    SuiteView {
+        id: sanitize_line(&suite_view.id),
+        title: sanitize_line(&suite_view.title),
+        course: sanitize_line(&suite_view.course),
         clock,
-        has_runs: suite.has_runs(),
-        summary: if suite.is_absent() {
+        has_runs: suite_view.has_runs(),
+        summary: if suite_view.is_absent() {
             format!("not in this package: {tests}")
         } else {
             format!("{passed} of {tests} passed{above}")
         },
         slow,
-        tests: suite.tests.iter().map(|of| test(of, suite, virtual_time, timelines)).collect(),
+        tests: suite_view
+            .tests
+            .iter()
+            .map(|test_report| test_view(test_report, suite_view, is_simulated, timelines))
+            .collect(),
     }
 }
 
-fn test<'a>(
+fn test_view<'a>(
     test: &'a TestReport,
     suite: &SuiteReport,
-    virtual_time: bool,
+    is_simulated: bool,
     timelines: &'a Timelines,
-) -> Test<'a> {
-    let strip = Strip::of(test);
+) -> TestView<'a> {
+    let strip = RunStrip::from_test(test);
     let failures = test.failures.iter().filter(|_| !test.is_unbuilt()).enumerate();
-    let is_first = is_first(test);
-    Test {
-        id: words(&test.id),
-        name: words(if is_first { &test.id } else { test.short_id() }),
+    let is_first = is_listed_first(test);
+    TestView {
+        id: sanitize_line(&test.id),
+        name: sanitize_line(if is_first { &test.id } else { test.short_id() }),
         is_first,
         is_open: false,
-        course_name: words(&test.course_name),
-        description: words(&test.description),
+        course_name: sanitize_line(&test.course_name),
+        description: sanitize_line(&test.description),
         points: test.worth().to_string(),
-        verdict: Badge { word: test.words(), ..verdict(test.verdict) },
-        outcome: outcome(test, suite.evidence),
+        verdict: Badge { word: test.words(), ..verdict_badge(test.verdict) },
+        outcome: outcome_text(test, suite.evidence),
         rate: test.measured_rate().map(RateView::from),
         servers: test.servers,
-        costs: costs(test, virtual_time),
-        strip_words: strip_words(test),
+        costs: cost_rows(test, is_simulated),
+        strip_words: strip_alt_text(test),
         strip,
-        properties: test.properties.iter().map(property).collect(),
-        warnings: test.warnings.iter().map(warning).collect(),
-        failures: failures.map(|(i, of)| failure(i + 1, of, test, timelines)).collect(),
+        properties: test.properties.iter().map(property_row).collect(),
+        warnings: test.warnings.iter().map(warning_text).collect(),
+        failures: failures.map(|(i, group)| failure_view(i + 1, group, test, timelines)).collect(),
         unlisted: (test.unlisted_failures > 0).then(|| {
             let runs = plural(test.unlisted_failures, "run");
             format!("{runs} failed in other ways, too many to list")
         }),
-        passed_run: compared(test.passed_run.as_ref(), timelines),
+        passed_run: compared_run_view(test.passed_run.as_ref(), timelines),
     }
 }
 
-fn compared<'a>(
+fn compared_run_view<'a>(
     run: Option<&crate::model::ComparedRun>,
     timelines: &'a Timelines,
-) -> Option<ComparedRun<'a>> {
-    let payload = timelines.of(run?.timeline.as_ref())?.ok()?;
-    Some(ComparedRun { seed: run?.seed.to_string(), timeline: payload.as_str() })
+) -> Option<ComparedRunView<'a>> {
+    let payload = timelines.get(run?.timeline.as_ref())?.ok()?;
+    Some(ComparedRunView { seed: run?.seed.to_string(), timeline: payload.as_str() })
 }
 
-fn outcome(test: &TestReport, evidence: Evidence) -> String {
+fn outcome_text(test: &TestReport, evidence: Evidence) -> String {
     let runs = plural(test.runs, "run");
-    let reads = evidence == Evidence::Sources;
-    let words = match test.verdict {
+    let is_source_check = evidence == Evidence::Sources;
+    let result = match test.verdict {
         _ if test.is_unbuilt() => "its lab does not build".to_owned(),
-        TestVerdict::Pass if reads => "passed".to_owned(),
-        TestVerdict::Undetermined if reads => "not checked".to_owned(),
-        TestVerdict::Fail if reads => "failed".to_owned(),
+        TestVerdict::Pass if is_source_check => "passed".to_owned(),
+        TestVerdict::Undetermined if is_source_check => "not checked".to_owned(),
+        TestVerdict::Fail if is_source_check => "failed".to_owned(),
         TestVerdict::NotImplemented if test.runs == 0 => "the submission leaves it out".to_owned(),
         TestVerdict::NotImplemented => "not implemented yet".to_owned(),
         _ if test.is_not_run() => "no run finished".to_owned(),
@@ -400,23 +424,24 @@ fn outcome(test: &TestReport, evidence: Evidence) -> String {
     };
     let missing = match test.not_made() {
         0 => String::new(),
-        some => format!(", {} not made", plural(some, "planned run")),
+        number => format!(", {} not made", plural(number, "planned run")),
     };
     let errors = match test.errors {
         0 => String::new(),
-        errors => format!(", {}", uncounted(errors, std::iter::once(test))),
+        errors => format!(", {}", describe_uncounted_runs(errors, std::iter::once(test))),
     };
     let warnings = match test.warnings.len() {
         0 => String::new(),
         warnings => format!(", {}", plural(warnings as u64, "warning")),
     };
-    let clock = test.real_clock_mark().map(|mark| format!(", {mark}")).unwrap_or_default();
-    let real = test.second_opinion_words().map(|it| format!(". {it}")).unwrap_or_default();
-    format!("{words}{clock}{missing}{errors}{warnings}{real}")
+    let clock = test.real_clock_note().map(|mark| format!(", {mark}")).unwrap_or_default();
+    let second_opinion =
+        test.describe_second_opinion().map(|sentence| format!(". {sentence}")).unwrap_or_default();
+    format!("{result}{clock}{missing}{errors}{warnings}{second_opinion}")
 }
 
-fn costs(test: &TestReport, virtual_time: bool) -> Vec<Cost> {
-    let time = if virtual_time { "simulated time" } else { "time" };
+fn cost_rows(test: &TestReport, is_simulated: bool) -> Vec<CostRow> {
+    let time = if is_simulated { "simulated time" } else { "time" };
     let limits = &test.limits;
     let costs = [
         (time, test.virtual_s.map(Scaled::durations), limits.time_s.map(duration)),
@@ -428,13 +453,13 @@ fn costs(test: &TestReport, virtual_time: bool) -> Vec<Cost> {
     ];
     let costs = costs.into_iter();
     costs
-        .filter_map(|(name, scaled, limit)| scaled.map(|scaled| cost(name, &scaled, limit)))
+        .filter_map(|(name, scaled, limit)| scaled.map(|scaled| cost_row(name, &scaled, limit)))
         .collect()
 }
 
-fn cost(name: &'static str, scaled: &Scaled, limit: Option<String>) -> Cost {
+fn cost_row(name: &'static str, scaled: &Scaled, limit: Option<String>) -> CostRow {
     let with_unit = |number: &String| format!("{number} {}", scaled.unit).trim_end().to_owned();
-    Cost {
+    CostRow {
         name,
         min: with_unit(&scaled.min),
         median: with_unit(&scaled.median),
@@ -443,73 +468,75 @@ fn cost(name: &'static str, scaled: &Scaled, limit: Option<String>) -> Cost {
     }
 }
 
-fn strip_words(test: &TestReport) -> String {
-    let shown = test.sampled_runs.len() as u64;
+fn strip_alt_text(test: &TestReport) -> String {
+    let sampled = test.sampled_runs.len() as u64;
     let failed = test.sampled_runs.iter().filter(|run| !run.passed).count() as u64;
-    let sample = if shown < test.runs {
+    let sample = if sampled < test.runs {
         format!(" (a fair sample of {})", count(test.runs))
     } else {
         String::new()
     };
-    format!("{} in order{sample}, {} of them failed", plural(shown, "run"), count(failed))
+    format!("{} in order{sample}, {} of them failed", plural(sampled, "run"), count(failed))
 }
 
-fn property(of: &PropertyReport) -> Property {
-    let runs = of.held + of.not_observed + of.violated;
+fn property_row(property: &PropertyReport) -> PropertyRow {
+    let runs = property.held + property.not_observed + property.violated;
     let mut parts = Vec::new();
-    for (some, what) in
-        [(of.violated, "violated"), (of.held, "held"), (of.not_observed, "not observed")]
-    {
-        if some > 0 {
-            parts.push(format!("{what} in {} of {}", count(some), plural(runs, "run")));
+    for (run_count, label) in [
+        (property.violated, "violated"),
+        (property.held, "held"),
+        (property.not_observed, "not observed"),
+    ] {
+        if run_count > 0 {
+            parts.push(format!("{label} in {} of {}", count(run_count), plural(runs, "run")));
         }
     }
-    parts.push(plural(of.checks, "check"));
-    parts.extend(of.reasons.iter().map(|Reason { reason, .. }| reason.clone()));
-    Property {
-        name: words(&of.property),
-        standing: of.standing.to_string(),
-        words: words(&parts.join("; ")),
+    parts.push(plural(property.checks, "check"));
+    parts.extend(property.reasons.iter().map(|Reason { reason, .. }| reason.clone()));
+    PropertyRow {
+        name: sanitize_line(&property.property),
+        standing: property.standing.to_string(),
+        words: sanitize_line(&parts.join("; ")),
     }
 }
 
-fn warning(Warning { message, runs, replay }: &Warning) -> String {
-    let replay = replay.as_ref().map(|it| format!("; replay: {it}")).unwrap_or_default();
-    format!("{} (in {}){replay}", words(message), plural(*runs, "run"))
+fn warning_text(Warning { message, runs, replay }: &Warning) -> String {
+    let replay = replay.as_ref().map(|command| format!("; replay: {command}")).unwrap_or_default();
+    format!("{} (in {}){replay}", sanitize_line(message), plural(*runs, "run"))
 }
 
-fn failure<'a>(
+fn failure_view<'a>(
     number: usize,
-    of: &'a FailureGroup,
+    group: &'a FailureGroup,
     test: &TestReport,
     timelines: &'a Timelines,
-) -> Failure<'a> {
-    let all = if of.kind.says_nothing() { test.errors } else { test.runs };
-    let (timeline, no_timeline) = match timelines.of(of.timeline.as_ref()) {
+) -> FailureView<'a> {
+    let total_runs = if group.kind.says_nothing() { test.errors } else { test.runs };
+    let (timeline, no_timeline) = match timelines.get(group.timeline.as_ref()) {
         Some(Ok(payload)) => (Some(payload.as_str()), None),
-        Some(Err(why)) => (None, Some(words(&why.to_string()))),
+        Some(Err(reason)) => (None, Some(sanitize_line(&reason.to_string()))),
         None => (None, None),
     };
-    let hidden = of.details.len().saturating_sub(MOST_DETAILS);
-    let mut details = all_words(&of.details, MOST_DETAILS);
-    if hidden > 0 {
-        details.push(format!("… {}", plural(hidden as u64, "more line")));
+    let omitted = group.details.len().saturating_sub(MAX_DETAIL_LINES);
+    let mut details = sanitize_lines(&group.details, MAX_DETAIL_LINES);
+    if omitted > 0 {
+        details.push(format!("… {}", plural(omitted as u64, "more line")));
     }
-    Failure {
+    FailureView {
         number,
-        title: words(&of.title()),
-        often: format!("in {} of {}", count(of.runs), plural(all, "run")),
-        message: words(&of.message),
-        step: of.step.as_deref().map(words),
-        location: of.location.as_deref().map(words),
-        heading: if of.kind == FailureKind::Style { "Findings" } else { "What led there" },
+        title: sanitize_line(&group.title()),
+        often: format!("in {} of {}", count(group.runs), plural(total_runs, "run")),
+        message: sanitize_line(&group.message),
+        step: group.step.as_deref().map(sanitize_line),
+        location: group.location.as_deref().map(sanitize_line),
+        heading: if group.kind == FailureKind::Style { "Findings" } else { "What led there" },
         details: details.join("\n"),
-        output: all_words(&of.output, OUTPUT_LINES).join("\n"),
-        seeds: of.seeds.iter().map(ToString::to_string).collect(),
-        log: of.log.as_deref().map(words),
-        replay: plain(&of.replay),
+        output: sanitize_lines(&group.output, OUTPUT_LINES).join("\n"),
+        seeds: group.seeds.iter().map(ToString::to_string).collect(),
+        log: group.log.as_deref().map(sanitize_line),
+        replay: plain(&group.replay),
         timeline,
         no_timeline,
-        other_run: compared(of.other_run.as_ref(), timelines),
+        other_run: compared_run_view(group.other_run.as_ref(), timelines),
     }
 }

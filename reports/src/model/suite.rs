@@ -1,61 +1,66 @@
-//! The part of a report on one suite.
+//! The types that store the results of one test suite in a report.
 
 use protocol::Clock;
 use serde::{Deserialize, Serialize};
 
 use super::{Spread, TestReport};
 
-/// One suite.
+/// The results of one test suite.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SuiteReport {
-    /// Short id: `part2`.
+    /// Short ID of the suite, for example `part2`.
     pub id: String,
-    /// A title.
+    /// The human-readable title of the suite.
     pub title: String,
-    /// The course it comes from.
+    /// The course that the suite comes from.
     pub course: String,
-    /// The clock that its runs were on, where it is another than the session's; `None` otherwise.
+    /// The clock that the suite's runs used, or `None` if they used the session's clock.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default, with = "Option<crate::schema::Names<Clock>>"))]
     pub clock: Option<Clock>,
-    /// Whether its tests read the submission's sources and run nothing. Each is then done once,
-    /// which counts as a run; there are no seeds, rates and costs.
+    /// Whether the suite's tests check the submission's source code instead of running it. Each
+    /// such check is performed once and is counted as one run. It has no seeds, rates or costs.
     #[serde(default, rename = "reads")]
     #[cfg_attr(test, schemars(!default))]
     pub evidence: Evidence,
-    /// Seconds on the clock in use within which one iteration of all its tests should end.
+    /// The expected maximum duration of one iteration of all the suite's tests, in seconds on the
+    /// clock in use (simulated or real).
     pub budget_s: f64,
-    /// Seconds on the clock in use that one iteration takes: the sum of the tests' medians. `None`
-    /// until every test has been measured.
+    /// The duration of one iteration, in seconds on the clock in use (simulated or real). This is
+    /// the sum of the tests' median durations. `None` until every test has been measured.
     pub iteration_s: Option<f64>,
-    /// Whether an iteration takes longer than the budget. It says so; it fails nothing.
+    /// Whether one iteration takes longer than `budget_s`. This is only reported, and does not fail
+    /// any test.
     pub slow: bool,
-    /// The selected tests, in the course's order.
+    /// The results of the selected tests, in the order that the course defines.
     pub tests: Vec<TestReport>,
 }
 
 impl SuiteReport {
-    /// Whether its tests run the submission, and so have seeds, rates and costs.
+    /// Returns `true` if the suite's tests run the submission, and therefore have seeds, rates and
+    /// costs.
     pub fn has_runs(&self) -> bool {
         self.evidence == Evidence::Runs
     }
 
-    /// Whether the submission does not have the contract that the suite tests.
+    /// Returns `true` if the submission does not implement the contract (trait) that the suite
+    /// tests.
     pub fn is_absent(&self) -> bool {
         self.tests.iter().all(TestReport::is_absent)
     }
 }
 
-/// What the verdicts on a suite's tests rest on. In JSON it is `reads`, true for the sources.
+/// The kind of evidence that a suite's verdicts are based on. In JSON, this is the boolean `reads`,
+/// which is true for source code checks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(from = "bool", into = "bool")]
 pub enum Evidence {
-    /// Runs of the submission.
+    /// The verdicts are based on running the submission.
     #[default]
     Runs,
-    /// One check of its sources for each test; there are no seeds, rates and costs.
+    /// Each verdict is based on one check of the source code, which has no seeds, rates or costs.
     Sources,
 }
 
@@ -71,37 +76,40 @@ impl From<Evidence> for bool {
     }
 }
 
-/// How long the iterations took of suites that have a time limit as a whole. An iteration is one
-/// run of each of their selected tests; it takes the sum of what these took.
+/// The iteration times of a group of suites that share one time limit. An iteration is one run of
+/// each selected test in the group, and its duration is the sum of the run durations.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct IterationReport {
-    /// Name of the suites as a whole: `COMP385 Raft`.
+    /// Name of the group of suites, for example `COMP385 Raft`.
     pub name: String,
-    /// Ids of the suites.
+    /// IDs of the suites that share the time limit.
     pub suites: Vec<String>,
-    /// Seconds on the clock in use that an iteration may take.
+    /// The time limit for one iteration, in seconds on the clock in use (simulated or real).
     pub limit_s: f64,
-    /// Iterations of which every run ended.
+    /// Number of iterations in which every run finished.
     pub ended: u64,
-    /// Those of them in which some run left no record, so that what they took is not known.
+    /// Number of finished iterations whose duration is unknown, because a run wrote no result
+    /// record.
     pub unmeasured: u64,
-    /// Iterations that took longer than the limit, also when some of their runs are missing: each
-    /// is a failure of the suites as a whole.
+    /// Number of iterations that exceeded the time limit, including iterations with missing runs.
+    /// Each such iteration is a failure of the whole group of suites.
     pub over: u64,
-    /// Seconds on the clock in use that an iteration took; `None` until one was measured.
+    /// The minimum, median and maximum duration of an iteration, in seconds on the clock in use
+    /// (simulated or real). `None` until an iteration has been measured.
     pub iteration_s: Option<Spread<f64>>,
-    /// The earliest iterations that took longer than the limit; ten at most.
+    /// The first iterations that exceeded the time limit, up to ten.
     #[cfg_attr(test, schemars(length(max = crate::iterations::OVER_CAP)))]
     pub earliest_over: Vec<IterationTime>,
 }
 
-/// Time that one iteration took.
+/// The duration of one iteration of a group of suites.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct IterationTime {
-    /// Number of the iteration, from 0.
+    /// Zero-based index of the iteration.
     pub iteration: u64,
-    /// Seconds on the clock in use, of those of its runs that left a record.
+    /// Total duration of the iteration's runs, in seconds on the clock in use (simulated or real).
+    /// Runs that wrote no result record are not included.
     pub time_s: f64,
 }

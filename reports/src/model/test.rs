@@ -1,4 +1,4 @@
-//! The part of a report on one test: its verdict, its costs and its failures.
+//! The types that store the results of one test in a report: its verdict, costs and failures.
 
 use protocol::{Failure, FailureKind, Limits, TestInfo};
 use serde::{Deserialize, Serialize};
@@ -10,101 +10,108 @@ use crate::second_opinion::SecondOpinion;
 use crate::units::is_zero;
 use crate::verdict::{NOT_RUN, PropertyVerdict, TestVerdict};
 
-/// One test.
+/// The results of all runs of one test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestReport {
-    /// Full id, suite included: `part2/consensus-no-failure`.
+    /// Full ID of the test, including the suite, for example `part2/consensus-no-failure`.
     pub id: String,
-    /// The course's own name: `TestConsensusNoFailurePart2`.
+    /// The name that the course uses for the test, for example `TestConsensusNoFailurePart2`.
     pub course_name: String,
-    /// One line: what a correct solution shows.
+    /// A one-line description of the behaviour that the test expects from a correct solution.
     pub description: String,
-    /// Weight in a score.
+    /// The test's weight in the total score.
     pub points: u32,
-    /// Limits for one run. A limit that is not set is absent.
+    /// The resource limits for one run. Limits that are not set are omitted.
     #[cfg_attr(test, schemars(with = "crate::schema::Limits"))]
     pub limits: Limits,
-    /// Verdict on the test, from its runs.
+    /// The test's verdict, based on all its runs.
     pub verdict: TestVerdict,
-    /// Points of the test, where points are given.
+    /// The points awarded for the test, if the session awards points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub score: Option<Score>,
-    /// Reruns on the real clock, where points were at stake and simulated runs failed often or were
-    /// replaced. With a pass and no failure, the test is disputed and gets its points.
+    /// The result of rerunning the test on the real clock. Reruns happen if the test affects the
+    /// points, and its simulated runs failed often or were replaced by second attempts. If a rerun
+    /// passes and none fails, the test is marked as disputed and gets its points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_opinion: Option<SecondOpinion>,
-    /// Runs asked for.
+    /// Number of runs that were requested.
     pub planned: u64,
-    /// Whether it was given up: several runs hung and none passed, so fewer runs were made.
+    /// Whether the remaining runs were cancelled, because several runs hung and none passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub given_up: bool,
-    /// Runs that passed or failed.
+    /// Number of runs that either passed or failed.
     pub runs: u64,
-    /// Runs that failed.
+    /// Number of runs that failed.
     pub failed: u64,
-    /// Runs in which the toolkit itself failed: neither passed nor failed.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit.
     pub errors: u64,
-    /// Runs whose failure did not repeat with the same seed, so that the new result counts in their
-    /// place. Seeds are repeated only where points are given.
+    /// Number of runs whose failure did not recur with the same seed, so that the result of the
+    /// repeated run is used instead. Seeds are repeated only if the session awards points.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub disturbed_runs: u64,
-    /// Runs that the simulated clock could not judge, and that were made on the real one. They have
-    /// no virtual seconds.
+    /// Number of runs that used the real clock, because they could not be judged on the simulated
+    /// clock. These runs have no simulated duration.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_clock_runs: u64,
-    /// Those of them that failed.
+    /// Number of real-clock runs (`real_clock_runs`) that failed.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub real_clock_failures: u64,
-    /// Runs that passed only in a second attempt, on the real clock or without pacing. They are
-    /// among `failed` only if the second opinion is overruled.
+    /// Number of runs that passed only in a second attempt, on the real clock or without pacing.
+    /// These runs are included in `failed` only if the instructor overrules `second_opinion`.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub replaced_runs: u64,
-    /// Failed runs over runs, with its 95 % interval; `None` with no run.
+    /// The fraction of runs that failed, with its 95 % confidence interval. `None` if there were no
+    /// runs.
     pub failure_rate: Option<Rate>,
-    /// Seconds on the clock in use, per run; `None` when no run left a record.
+    /// Duration per run, in seconds on the clock in use (simulated or real). `None` if no run wrote
+    /// a result record.
     pub virtual_s: Option<Spread<f64>>,
-    /// Wall seconds per run, start of the process included; `None` with no run.
+    /// Wall-clock time per run in seconds, including process startup. `None` if there were no runs.
     pub wall_s: Option<Spread<f64>>,
-    /// CPU seconds per run; `None` when no run was measured.
+    /// CPU time per run, in seconds. `None` if no run was measured.
     pub cpu_s: Option<Spread<f64>>,
-    /// RPCs sent, per run; `None`, as of bytes and commits, where the lab has none to count.
+    /// Number of RPCs sent per run. `None` if the lab has no RPCs to count. The same rule applies
+    /// to `bytes` and `commits`.
     pub rpcs: Option<Spread<u64>>,
-    /// Bytes of requests and delivered replies, encoded, per run.
+    /// Encoded size of the requests and delivered replies per run, in bytes.
     pub bytes: Option<Spread<u64>>,
-    /// Log entries committed, per run.
+    /// Number of log entries committed per run.
     pub commits: Option<Spread<u64>>,
-    /// Servers in the cluster; 0 where the test has none.
+    /// Number of servers in the test's cluster, or 0 if the test has no cluster.
     pub servers: u32,
-    /// The properties that were watched all the time, and what came of it.
+    /// The results for the properties that were checked continuously during the runs.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default, length(max = crate::properties::PROPERTY_CAP)))]
     pub properties: Vec<PropertyReport>,
-    /// Warnings, which are no failures: each distinct one once, the most frequent first.
+    /// The distinct warnings from the test's runs, most frequent first. Warnings are not failures.
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP)))]
     pub warnings: Vec<Warning>,
-    /// Seed of the earliest run that gave a warning.
+    /// Seed of the first run that produced a warning.
     #[serde(default)]
     pub warned_seed: Option<Seed>,
-    /// Each distinct failure once, the most frequent first.
+    /// The distinct failures of the test, most frequent first.
     #[cfg_attr(test, schemars(length(max = crate::groups::GROUP_CAP)))]
     pub failures: Vec<FailureGroup>,
-    /// Failed runs whose failures are not listed, because there were too many distinct ones.
+    /// Number of failed runs that are not listed in `failures`, because there were too many
+    /// distinct failures.
     pub unlisted_failures: u64,
-    /// A run that passed, to compare the failures with; `None` where none was kept.
+    /// A passing run to compare with the failed runs. `None` if no such run was stored.
     #[serde(default)]
     pub passed_run: Option<ComparedRun>,
-    /// Single runs in the order of their iterations: all of them, or a fair sample of 1000.
+    /// The individual runs, in iteration order. If there are more than 1000 runs, this is an
+    /// unbiased sample of 1000.
     #[cfg_attr(test, schemars(length(max = crate::sample::SAMPLE_CAP)))]
     pub sampled_runs: Vec<SampledRun>,
 }
 
 impl TestReport {
-    /// The report on `test` before the first of its `planned` runs.
+    /// Creates the initial report for `test`, before any of its `planned` runs has finished.
     pub(crate) fn planned(test: &TestInfo, planned: u64) -> Self {
         Self {
             id: test.id.clone(),
@@ -142,48 +149,54 @@ impl TestReport {
         }
     }
 
-    /// The files of its timelines.
+    /// Returns mutable references to the paths of all timeline files of this test.
     pub fn timelines_mut(&mut self) -> impl Iterator<Item = &mut Option<String>> {
-        let of_failures = self.failures.iter_mut().flat_map(|failure| {
+        let failure_timelines = self.failures.iter_mut().flat_map(|failure| {
             let other = failure.other_run.as_mut().map(|run| &mut run.timeline);
             [Some(&mut failure.timeline), other].into_iter().flatten()
         });
-        of_failures.chain(self.passed_run.iter_mut().map(|run| &mut run.timeline))
+        failure_timelines.chain(self.passed_run.iter_mut().map(|run| &mut run.timeline))
     }
 
-    /// Whether the submission does not have the contract that is tested, so that nothing was run.
+    /// Returns `true` if the test was not run because the submission does not implement the tested
+    /// contract (trait).
     pub fn is_absent(&self) -> bool {
         self.verdict == TestVerdict::NotImplemented && self.runs == 0
     }
 
-    /// Runs that passed.
+    /// Returns the number of runs that passed.
     pub fn passed(&self) -> u64 {
         self.runs - self.failed
     }
 
-    /// The failure rate, if there is more than one run to measure it by.
+    /// Returns the failure rate, or `None` if the test has fewer than two runs.
     pub(crate) fn measured_rate(&self) -> Option<Rate> {
         self.failure_rate.filter(|_| self.runs > 1)
     }
 
-    /// Whether its runs that do not count need the real clock, and none ended in an error of ours.
+    /// Returns `true` if some runs have no verdict because they need the real clock, and no run
+    /// ended in an internal error of the toolkit.
     pub fn needs_real_clock(&self) -> bool {
-        let has = |kind| self.failures.iter().any(|failure| failure.kind == kind);
-        has(FailureKind::NeedsRealClock) && !has(FailureKind::Internal)
+        let has_failure = |kind| self.failures.iter().any(|failure| failure.kind == kind);
+        has_failure(FailureKind::NeedsRealClock) && !has_failure(FailureKind::Internal)
     }
 
-    /// Whether some of its runs do not count although the toolkit has not failed in any.
+    /// Returns `true` if some runs have no verdict, although no run ended in an internal error of
+    /// the toolkit.
     pub fn lacks_verdicts(&self) -> bool {
-        let has = |kind| self.failures.iter().any(|failure| failure.kind == kind);
-        self.needs_real_clock() || (has(FailureKind::Undetermined) && !has(FailureKind::Internal))
+        let has_failure = |kind| self.failures.iter().any(|failure| failure.kind == kind);
+        self.needs_real_clock()
+            || (has_failure(FailureKind::Undetermined) && !has_failure(FailureKind::Internal))
     }
 
-    /// Whether no run of it ended, so that nothing at all is known of it.
+    /// Returns `true` if no run of the test finished, so that there is no information about the
+    /// test.
     pub fn is_not_run(&self) -> bool {
         self.verdict == TestVerdict::Undetermined && self.runs + self.errors == 0
     }
 
-    /// Planned runs that did not end. Of what is not implemented none is missing.
+    /// Returns the number of planned runs that did not finish. Returns 0 for a test that is not
+    /// implemented.
     pub fn not_made(&self) -> u64 {
         match self.verdict {
             TestVerdict::NotImplemented => 0,
@@ -191,13 +204,13 @@ impl TestReport {
         }
     }
 
-    /// Whether it passed in each of its planned runs, those apart in which the toolkit failed; or
-    /// on the real clock, where that counts instead.
+    /// Returns `true` if the test passed all its planned runs, ignoring runs with toolkit errors.
+    /// Also returns `true` if a pass on the real clock replaces the verdict of the simulated runs.
     pub fn is_passed(&self) -> bool {
         (self.verdict == TestVerdict::Pass && self.not_made() == 0) || self.passes_on_real_clock()
     }
 
-    /// The verdict in words.
+    /// Returns the test's verdict as text for display.
     pub fn words(&self) -> &'static str {
         match () {
             () if self.is_disputed() => "disputed",
@@ -206,199 +219,207 @@ impl TestReport {
         }
     }
 
-    /// Says how many of its runs left the simulated clock, if any did.
-    pub(crate) fn real_clock_mark(&self) -> Option<String> {
+    /// Returns a note on how many of the test's runs fell back to the real clock, or `None` if no
+    /// run did.
+    pub(crate) fn real_clock_note(&self) -> Option<String> {
         crate::units::on_real_clock(self.real_clock_runs, self.runs)
     }
 
-    /// The id without its suite: `consensus-no-failure`.
+    /// Returns the test's ID without the suite prefix, for example `consensus-no-failure`.
     pub fn short_id(&self) -> &str {
         self.id.split_once('/').map_or(&self.id, |(_, test)| test)
     }
 
-    /// The points that the test is worth, to hundredths. Where none are given, its weight.
+    /// Returns the maximum points for the test, rounded to two decimals. Returns the test's weight
+    /// if the session awards no points.
     pub fn worth(&self) -> f64 {
         self.score.map_or(f64::from(self.points), |score| score.rounded().of)
     }
 }
 
-/// Least, middle and greatest of the runs that measured something.
+/// The minimum, median and maximum of a measurement, over the runs that recorded a value.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(rename = "Spread_of_{T}"))]
 pub struct Spread<T> {
-    /// The least, of all runs.
+    /// The minimum value over all runs.
     pub min: T,
-    /// The middle one; of an even number the lower of the two. Of more than 1000 runs, that of a
-    /// fair sample.
+    /// The median value. For an even number of runs, this is the lower of the two middle values.
+    /// For more than 1000 runs, it is computed from an unbiased sample.
     pub median: T,
-    /// The greatest, of all runs.
+    /// The maximum value over all runs.
     pub max: T,
 }
 
-/// Results of the runs of a test for a property that must hold at every moment.
+/// The results of a test's runs for one property that must hold at all times.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PropertyReport {
-    /// Name of the property: `election safety`.
+    /// Name of the property, for example `election safety`.
     pub property: String,
-    /// Verdict on the property, from all runs.
+    /// The verdict on the property, based on all runs.
     pub standing: PropertyVerdict,
-    /// Runs in which it was observed and never violated.
+    /// Number of runs in which the property was observed and never violated.
     pub held: u64,
-    /// Runs that say nothing about it.
+    /// Number of runs in which the property could not be observed.
     pub not_observed: u64,
-    /// Runs in which it was violated.
+    /// Number of runs in which the property was violated.
     pub violated: u64,
-    /// How often something was seen that could have violated it, over all runs.
+    /// Number of observations that could have revealed a violation of the property, summed over all
+    /// runs.
     pub checks: u64,
-    /// Why runs say nothing about it: each distinct reason once, the most frequent first.
+    /// The distinct reasons why runs could not observe the property, most frequent first.
     #[cfg_attr(test, schemars(length(max = crate::distinct::DISTINCT_CAP + 1)))]
     pub reasons: Vec<Reason>,
-    /// One of these reasons that is a choice of the submission, with its remedy.
+    /// A reason from `reasons` that the submission's author could avoid, together with the remedy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avoidable: Option<String>,
 }
 
-/// Why runs say nothing about a property.
+/// A reason why some runs could not observe a property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Reason {
-    /// The reason, as the earliest of these runs gave it.
+    /// The text of the reason, taken from the first run that reported it.
     pub reason: String,
-    /// Runs that gave it.
+    /// Number of runs that reported this reason.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
 }
 
 impl From<(String, u64)> for Reason {
-    /// A text and the runs that gave it.
+    /// Converts a reason's text and the number of runs that reported it.
     fn from((reason, runs): (String, u64)) -> Self {
         Self { reason, runs }
     }
 }
 
-/// A warning that runs gave.
+/// A warning that one or more runs of a test produced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Warning {
-    /// The warning, as the earliest of these runs gave it.
+    /// The text of the warning, taken from the first run that produced it.
     pub message: String,
-    /// Runs that gave it.
+    /// Number of runs that produced this warning.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
-    /// The command that repeats one of them: in an exploration, or where it violated a property.
+    /// The command that replays a run with this warning. It is present for an exploration, or if
+    /// the warning is about a violated property.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replay: Option<String>,
 }
 
 impl From<(String, u64)> for Warning {
-    /// A text and the runs that gave it.
+    /// Converts a warning's text and the number of runs that produced it.
     fn from((message, runs): (String, u64)) -> Self {
         Self { message, runs, replay: None }
     }
 }
 
-/// A distinct failure: runs that failed in the same way.
+/// A group of runs that failed in the same way.
 ///
-/// The same way means the same kind and property, the same source location, and a message that
-/// differs at most in its numbers. All that is told in detail is told of the earliest of these
-/// runs.
+/// Two failures are the same if they have the same kind, property and source location, and their
+/// messages differ only in numbers. The detailed fields describe the first run of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailureGroup {
-    /// The kind. With `safety`, a property that must hold at every moment did not. With `liveness`,
-    /// what must happen in the end did not happen in time. Three kinds count as errors, not as
-    /// failed runs: `internal` (the toolkit failed), `needs-real-clock` (the simulated clock cannot
-    /// judge the run) and `undetermined` (a checker had too few steps, or the suite has a mistake).
+    /// The kind of failure. `safety` means that a property that must hold at all times was
+    /// violated. `liveness` means that something that must eventually happen did not happen in
+    /// time. Three kinds are counted as errors instead of failed runs: `internal` (the toolkit
+    /// failed), `needs-real-clock` (the run cannot be judged on the simulated clock) and
+    /// `undetermined` (a checker ran out of steps, or the suite has a mistake).
     #[cfg_attr(test, schemars(with = "crate::schema::Names<FailureKind>"))]
     pub kind: FailureKind,
-    /// The property that was violated, where it is one that is watched all the time.
+    /// The violated property, if the failure concerns a property that is checked continuously.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default))]
     pub property: Option<Box<str>>,
-    /// One line for a person: what was expected and what was seen.
+    /// A one-line, human-readable message that states what was expected and what was observed.
     pub message: String,
-    /// Source location it points to: `src/raft.rs:120:9`.
+    /// The source location of the failure, for example `src/raft.rs:120:9`.
     pub location: Option<String>,
-    /// The step of the test during which it failed.
+    /// The test step during which the failure occurred.
     pub step: Option<String>,
-    /// Further lines.
+    /// Additional lines of text that explain the failure.
     #[cfg_attr(test, schemars(length(max = 200)))]
     pub details: Vec<String>,
-    /// Runs that failed in this way.
+    /// Number of runs that had this failure.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub runs: u64,
-    /// Seeds of the earliest of these runs, in the order of their iterations; ten at most. None
-    /// where sources were read.
+    /// Seeds of the first runs with this failure, in iteration order, up to ten. Empty for a source
+    /// code check.
     #[cfg_attr(test, schemars(length(max = crate::groups::SEED_CAP)))]
     pub seeds: Vec<Seed>,
-    /// The command that repeats the earliest of these runs. It is empty where the lab does not
-    /// build; `step` is then "building the lab".
+    /// The command that replays the first run with this failure. If the lab does not build, the
+    /// command is empty and `step` is "building the lab".
     pub replay: String,
-    /// The last lines that the earliest of these runs printed, its log among them; a few, and cut
-    /// where they are long.
+    /// The last few lines of output, including log messages, from the first run with this failure.
+    /// Long lines are truncated.
     #[serde(default)]
     pub output: Vec<String>,
-    /// Log of that run, where one was kept.
+    /// Path of the log file of the first run with this failure, if the log was stored.
     pub log: Option<String>,
-    /// Hash of that run's events, which a replay must show again; `None` where it has none.
+    /// Hash of the events of the first run with this failure. A replay must produce the same hash.
+    /// `None` if the run has no hash.
     pub trace_hash: Option<String>,
-    /// File with what happened in that run, for a picture of it; `None` where none was kept.
+    /// Path of the timeline file, which is used to draw the first run with this failure. `None` if
+    /// no timeline was stored.
     #[serde(default)]
     #[cfg_attr(test, schemars(!default))]
     pub timeline: Option<String>,
-    /// Another of these runs, to compare that one with; `None` where none was kept.
+    /// A second run with this failure, to compare with the first run. `None` if no such run was
+    /// stored.
     #[serde(default)]
     pub other_run: Option<ComparedRun>,
 }
 
 impl FailureGroup {
-    /// The kind of failure, in words: `safety violated (election safety)`.
+    /// Returns the kind of failure as text, for example `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
     }
 
-    /// The failure as its run reported it.
+    /// Converts the group back to the `Failure` that its first run reported.
     pub fn as_failure(&self) -> Failure {
         let Self { kind, message, property, step, location, details, .. } = self.clone();
         Failure { kind, message, property, step, location, details }
     }
 }
 
-/// A run that the page can draw beside a failure of the same test.
+/// A run whose timeline the HTML report can show next to a failed run of the same test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ComparedRun {
     /// Seed of the run.
     pub seed: Seed,
-    /// File with what happened in it, for a picture; `None` where it is gone.
+    /// Path of the run's timeline file, or `None` if the file is not available.
     pub timeline: Option<String>,
 }
 
-/// One run.
+/// The result and measurements of a single run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SampledRun {
-    /// Number of the run within its test, from 0.
+    /// Zero-based index of the run within its test.
     pub iteration: u64,
     /// Seed of the run.
     pub seed: Seed,
-    /// Whether it passed.
+    /// Whether the run passed.
     pub passed: bool,
-    /// Index of its failure in the test's `failures`, from 0; `None` when it passed or when its
-    /// failure is not listed.
+    /// Zero-based index of the run's failure in the test's `failures`. `None` if the run passed or
+    /// its failure is not listed.
     pub failure: Option<usize>,
-    /// Seconds on the clock in use; `None`, as all that follows, when the run left no record.
+    /// Duration of the run, in seconds on the clock in use (simulated or real). If the run wrote no
+    /// result record, this field is `None`, and so are `rpcs`, `bytes` and `commits`.
     pub virtual_s: Option<f64>,
-    /// Wall seconds.
+    /// Wall-clock time of the run, in seconds.
     pub wall_s: f64,
-    /// CPU seconds.
+    /// CPU time of the run, in seconds.
     pub cpu_s: Option<f64>,
-    /// RPCs sent.
+    /// Number of RPCs sent during the run.
     pub rpcs: Option<u64>,
-    /// Bytes of requests and delivered replies, encoded.
+    /// Encoded size of the run's requests and delivered replies, in bytes.
     pub bytes: Option<u64>,
-    /// Log entries committed.
+    /// Number of log entries committed during the run.
     pub commits: Option<u64>,
 }

@@ -1,7 +1,9 @@
-//! Schemas for the types of `protocol`. If that crate derived them under a feature, the tests would
-//! compile it, and all that depends on it, a second time.
+//! Defines JSON schemas for types of the `protocol` crate, by using copies of these types. If
+//! `protocol` derived the schemas behind a feature, the tests would compile that crate and all its
+//! dependents a second time.
 //!
-//! With `serde(remote)`, a copy stops compiling when its original gains a field or a variant.
+//! The copies use `serde(remote)`, so a copy fails to compile if the original type gains a field or
+//! a variant.
 
 #![allow(dead_code, reason = "only the schemas of the copies are used")]
 
@@ -14,7 +16,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// The names of the variants of `T`, an enum without data.
+/// A JSON schema that lists the variant names of `T`, which must be an enum without fields.
 pub(crate) struct Names<T>(PhantomData<T>);
 
 impl<T: DeserializeOwned> JsonSchema for Names<T> {
@@ -23,71 +25,74 @@ impl<T: DeserializeOwned> JsonSchema for Names<T> {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        // Serde lists them in its error: "unknown variant `?`, expected `sim` or `real`".
+        // Extract the variant names from serde's error message, which looks like "unknown variant
+        // `?`, expected `sim` or `real`".
         let error = serde_json::from_value::<T>("?".into()).err().unwrap().to_string();
         let names: Vec<_> = error.split('`').skip(3).step_by(2).collect();
         json_schema!({ "enum": names })
     }
 }
 
-/// The policy for which thread runs next on the simulated clock.
+/// The scheduling policy, which decides which thread runs next on the simulated clock.
 #[derive(Serialize, JsonSchema)]
 #[serde(remote = "protocol::Policy", rename_all = "lowercase", tag = "name")]
 pub(crate) enum Policy {
-    /// In order of becoming ready.
+    /// Runs threads in the order in which they become ready.
     Fifo,
-    /// Uniformly at random, with delays.
+    /// Picks the next thread uniformly at random, and inserts delays.
     Random {
-        /// Mean number of scheduling points between two delays; 0 for no delays.
+        /// Mean number of scheduling points between two delays. 0 disables delays.
         delay_one_in: u32,
     },
-    /// Probabilistic concurrency testing.
+    /// Schedules threads with the PCT (probabilistic concurrency testing) algorithm.
     Pct {
-        /// Number of priority changes.
+        /// Number of thread priority changes in a run.
         depth: u32,
-        /// Number of steps over which they are spread.
+        /// Number of scheduling steps over which the priority changes are spread.
         length: u64,
     },
 }
 
-/// The limits of a run.
+/// The resource limits for one run.
 #[derive(Deserialize, JsonSchema)]
 #[serde(remote = "protocol::Limits")]
 pub(crate) struct Limits {
-    /// Seconds on the clock in use.
+    /// Maximum duration of the run, in seconds on the clock in use (simulated or real).
     #[serde(skip_serializing_if = "Option::is_none")]
     time_s: Option<f64>,
-    /// RPCs sent, in total.
+    /// Maximum total number of RPCs sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     rpcs: Option<u64>,
-    /// Bytes of requests and delivered replies, encoded.
+    /// Maximum encoded size of all requests and delivered replies, in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     bytes: Option<u64>,
-    /// Threads that poll instead of waiting, on the simulated clock.
+    /// Maximum number of threads that poll instead of blocking. Such threads are detected on the
+    /// simulated clock.
     #[serde(skip_serializing_if = "Option::is_none")]
     busy: Option<u64>,
 }
 
-/// How a run of an exploration failed.
+/// The failure of one run of an exploration.
 #[derive(Deserialize, JsonSchema)]
 #[serde(remote = "protocol::Failure")]
 pub(crate) struct Failure {
-    /// The kind, as in a report. With `liveness`, there was no progress in time after everything
-    /// had healed.
+    /// The kind of failure, as in a test report. `liveness` means that the cluster did not make
+    /// progress in time after all faults were healed.
     #[schemars(with = "Names<FailureKind>")]
     kind: FailureKind,
-    /// One line: what was expected and what was seen.
+    /// A one-line message that states what was expected and what was observed.
     message: String,
     /// The property that was violated.
     #[serde(skip_serializing_if = "Option::is_none")]
     property: Option<Box<str>>,
-    /// When it failed: in the safety phase, or after everything had healed.
+    /// The phase in which the run failed: the safety phase, or the phase after all faults were
+    /// healed.
     #[serde(skip_serializing_if = "Option::is_none")]
     step: Option<String>,
-    /// The place in the sources that it points to.
+    /// The source location of the failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     location: Option<String>,
-    /// The events that led there.
+    /// The events that led to the failure.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     details: Vec<String>,
 }

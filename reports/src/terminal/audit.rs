@@ -1,5 +1,6 @@
-//! An audit as text for a person: how often each suite sees each bug, the bugs that are not caught
-//! as they should be, the worth of each test, and whether a correct solution was blamed.
+//! Renders an audit of the test suites for the terminal. The output shows how often each suite
+//! detects each bug, and which bugs are not caught reliably. It also shows what each test catches,
+//! and whether a correct solution failed a test.
 
 use std::collections::BTreeMap;
 
@@ -7,79 +8,79 @@ use super::text::{TextStyle, plain};
 use super::{Options, Page};
 use crate::audit::{
     Audit, Bug, BugStatus, Detection, SuiteDetection, TestCatches, Variant, VariantStatus,
-    few_iterations, suites_of,
+    few_iterations_note, suites_run_against,
 };
 use crate::table::{Align, Cell, Table};
 use crate::units::{count, duration, percent, plural};
 
-/// Most tests that are named where many catch the same bug.
-const NAMED: usize = 3;
+/// Maximum number of other tests that are listed as having detected a bug.
+const MAX_TESTS_LISTED: usize = 3;
 
-/// The audit as text, ending in a newline.
+/// Renders the audit as text, with a trailing newline.
 pub fn render(audit: &Audit, options: Options) -> String {
     let mut page = Page::new(options);
-    for bugs in by_lab(&audit.bugs, |bug| &bug.about.lab) {
-        matrix(&mut page, bugs, audit);
+    for bugs in chunk_by_lab(&audit.bugs, |bug| &bug.about.lab) {
+        print_detection_table(&mut page, bugs, audit);
     }
     if !audit.bugs.is_empty() {
-        page.blank();
+        page.blank_line();
         let legend = "Each figure is the percentage of iterations in which the suite saw the bug; \
                       · means none, and a blank means that the suite did not run. \"of\" is the \
                       number of iterations, \"runs\" how many are needed to find the bug with a \
                       probability of 99 %, and \"found in\" the average time until it is found.";
         page.styled(TextStyle::Dim, legend);
     }
-    lapses(&mut page, audit);
-    explored(&mut page, audit);
-    worths(&mut page, &audit.tests);
-    for variants in by_lab(&audit.variants, |variant| &variant.about.lab) {
-        left_alone(&mut page, variants);
+    print_uncaught_bugs(&mut page, audit);
+    print_explorations(&mut page, audit);
+    print_test_catches(&mut page, &audit.tests);
+    for variants in chunk_by_lab(&audit.variants, |variant| &variant.about.lab) {
+        print_variants(&mut page, variants);
     }
-    closing(&mut page, audit);
+    print_summary(&mut page, audit);
     page.text
 }
 
-/// The entries, which are in the order of their labs, lab by lab.
-fn by_lab<T>(all: &[T], lab: impl Fn(&T) -> &str) -> impl Iterator<Item = &[T]> {
-    all.chunk_by(move |a, b| lab(a) == lab(b))
+/// Splits `entries` into one slice per lab. The entries must already be ordered by lab.
+fn chunk_by_lab<T>(entries: &[T], lab: impl Fn(&T) -> &str) -> impl Iterator<Item = &[T]> {
+    entries.chunk_by(move |a, b| lab(a) == lab(b))
 }
 
-/// How often each suite sees each bug of a lab.
-fn matrix(page: &mut Page, bugs: &[Bug], audit: &Audit) {
-    let suites = suites_of(bugs.iter());
+/// Prints the table that shows how often each suite detects each bug of one lab.
+fn print_detection_table(page: &mut Page, bugs: &[Bug], audit: &Audit) {
+    let suites = suites_run_against(bugs.iter());
     let lab = bugs.first().map_or("", |bug| &bug.about.lab);
-    page.blank();
+    page.blank_line();
     page.styled(TextStyle::Bold, &format!("{lab}: {}", plural(bugs.len() as u64, "bug")));
-    page.blank();
+    page.blank_line();
     let mut headings = vec![(String::new(), Align::Left)];
     headings.extend(suites.iter().map(|suite| (plain(suite), Align::Right)));
     headings.extend(["of", "runs", "found in"].map(|heading| (heading.to_owned(), Align::Right)));
     let mut table = Table::new(headings);
     for bug in bugs {
         let name = format!("{}: {}", plain(&bug.about.name), bug.status);
-        table.span(Cell::new(name, style(bug.status)));
+        table.push_span(Cell::new(name, status_style(bug.status)));
         if bug.status != BugStatus::Broken {
-            table.row(row(bug, &suites));
+            table.push_row(bug_row(bug, &suites));
         }
     }
     for line in table.lines(page.painter) {
         page.line(&format!("  {line}"));
     }
-    if let Some(few) = few_iterations(bugs.iter(), audit.count) {
-        page.blank();
-        page.wrapped(2, &few);
+    if let Some(note) = few_iterations_note(bugs.iter(), audit.count) {
+        page.blank_line();
+        page.wrapped(2, &note);
     }
 }
 
-fn row(bug: &Bug, suites: &[&str]) -> Vec<Cell> {
-    let seen =
-        |suite: &&str| bug.by_suite.iter().find(|seen: &&SuiteDetection| seen.suite == **suite);
+fn bug_row(bug: &Bug, suites: &[&str]) -> Vec<Cell> {
+    let find_result =
+        |suite: &&str| bug.by_suite.iter().find(|result: &&SuiteDetection| result.suite == **suite);
     let cell = |suite: &&str| {
-        let Some(detection) = seen(suite).and_then(|seen| seen.detection) else {
+        let Some(detection) = find_result(suite).and_then(|result| result.detection) else {
             return Cell::from("");
         };
-        let own = bug.about.suites.iter().any(|id| id == *suite);
-        match (share(detection), own) {
+        let should_detect = bug.about.suites.iter().any(|id| id == *suite);
+        match (detection_percent(detection), should_detect) {
             (None, true) => Cell::new("·", TextStyle::Bad),
             (None, false) => Cell::new("·", TextStyle::Dim),
             (Some(share), true) => Cell::new(share, TextStyle::Good),
@@ -96,12 +97,13 @@ fn row(bug: &Bug, suites: &[&str]) -> Vec<Cell> {
     cells
 }
 
-/// `100`, `12`, `0.3`: the part of the iterations that saw the bug, in per cent.
-fn share(detection: Detection) -> Option<String> {
+/// Formats the percentage of iterations that detected the bug, for example `100`, `12` or `0.3`.
+/// Returns `None` if no iteration detected the bug.
+fn detection_percent(detection: Detection) -> Option<String> {
     (detection.caught > 0).then(|| crate::units::percent_number(detection.rate.point))
 }
 
-fn style(status: BugStatus) -> TextStyle {
+fn status_style(status: BugStatus) -> TextStyle {
     match status {
         BugStatus::Caught => TextStyle::Plain,
         BugStatus::Explored | BugStatus::NotExplored => TextStyle::Doubtful,
@@ -109,10 +111,10 @@ fn style(status: BugStatus) -> TextStyle {
     }
 }
 
-/// The bugs that are not caught as they should be, one after the other.
-fn lapses(page: &mut Page, audit: &Audit) {
+/// Prints the details of each bug that the tests do not catch as expected.
+fn print_uncaught_bugs(page: &mut Page, audit: &Audit) {
     for bug in audit.lapses() {
-        page.blank();
+        page.blank_line();
         let about = &bug.about;
         page.styled(TextStyle::Bad, &format!("{}/{}: {}", about.lab, about.name, bug.status));
         page.wrapped(2, &about.title);
@@ -123,90 +125,96 @@ fn lapses(page: &mut Page, audit: &Audit) {
         if bug.status == BugStatus::Broken {
             continue;
         }
-        told(page, &about.suites, bug.together);
-        told(page, &about.tests, bug.meant);
+        print_detection(page, &about.suites, bug.together);
+        print_detection(page, &about.tests, bug.meant);
         let mut others: Vec<_> = bug
             .by_test
             .iter()
             .filter(|test| !about.tests.contains(&test.test))
-            .filter_map(|test| Some((test, test.detection.filter(|found| found.caught > 0)?)))
+            .filter_map(|test| {
+                Some((test, test.detection.filter(|detection| detection.caught > 0)?))
+            })
             .collect();
         others.sort_by(|(_, a), (_, b)| b.rate.point.total_cmp(&a.rate.point));
-        for (test, detection) in others.iter().take(NAMED) {
+        for (test, detection) in others.iter().take(MAX_TESTS_LISTED) {
             let message = test.message.as_deref().unwrap_or_default();
-            let how = detection.rate.brief();
-            page.wrapped(4, &format!("{} saw it in {how} of its runs: {message}", test.test));
+            let rate_text = detection.rate.brief();
+            page.wrapped(4, &format!("{} saw it in {rate_text} of its runs: {message}", test.test));
         }
-        if others.len() > NAMED {
-            let more = plural((others.len() - NAMED) as u64, "other test");
+        if others.len() > MAX_TESTS_LISTED {
+            let more = plural((others.len() - MAX_TESTS_LISTED) as u64, "other test");
             page.wrapped(4, &format!("and so did {more}"));
         }
     }
 }
 
-/// `p2unit: seen in 12 % (5–24 %) of 50 iterations, so 36 iterations would find it …`
-fn told(page: &mut Page, what: &[String], detection: Option<Detection>) {
-    if what.is_empty() {
+/// Prints the combined detection rate of the suites or tests in `ids`, for example `p2unit: seen in
+/// 12 % (5–24 %) of 50 iterations, so 36 iterations would find it …`.
+fn print_detection(page: &mut Page, ids: &[String], detection: Option<Detection>) {
+    if ids.is_empty() {
         return;
     }
-    let what = what.join(", ");
+    let id_list = ids.join(", ");
     let text = match detection {
-        None => format!("{what}: no iteration was complete"),
+        None => format!("{id_list}: no iteration was complete"),
         Some(Detection { iterations, rate, runs_99, .. }) => {
             let iterations = plural(iterations, "iteration");
             let needed = runs_99.map_or_else(String::new, |runs| {
                 format!(", so {} would find it with 99 % probability", plural(runs, "iteration"))
             });
-            format!("{what}: seen in {} of {iterations}{needed}", rate.brief())
+            format!("{id_list}: seen in {} of {iterations}{needed}", rate.brief())
         }
     };
     page.wrapped(2, &text);
 }
 
-/// How well exploring does, the bugs that only it finds, and those that are left to it.
-fn explored(page: &mut Page, audit: &Audit) {
-    if let Some(summary) = audit.exploring() {
-        page.blank();
+/// Prints a summary of the explorations, and the bugs that only an exploration found. Also lists
+/// the bugs that need an exploration that was not run.
+fn print_explorations(page: &mut Page, audit: &Audit) {
+    if let Some(summary) = audit.exploration_summary() {
+        page.blank_line();
         page.wrapped(0, &summary);
     }
-    let with = |status| audit.bugs.iter().filter(move |bug| bug.status == status);
-    for bug in with(BugStatus::Explored) {
+    let bugs_with = |status| audit.bugs.iter().filter(move |bug| bug.status == status);
+    for bug in bugs_with(BugStatus::Explored) {
         let Some(explored) = &bug.explored else { continue };
-        page.blank();
+        page.blank_line();
         let name = format!("{}/{}", bug.about.lab, bug.about.name);
         page.styled(TextStyle::Doubtful, &format!("{name}: only exploring finds it"));
         let run = explored.found.map_or_else(String::new, |run| count(run + 1));
         let message = explored.message.as_deref().unwrap_or_default();
         page.wrapped(2, &format!("in run {run}, after {}: {message}", duration(explored.wall_s)));
     }
-    let left: Vec<String> = with(BugStatus::NotExplored)
+    let unexplored: Vec<String> = bugs_with(BugStatus::NotExplored)
         .map(|bug| format!("{}/{}", bug.about.lab, bug.about.name))
         .collect();
-    if !left.is_empty() {
-        page.blank();
-        let words = format!("not explored yet; add --explore 60s to try: {}", left.join(", "));
-        page.styled(TextStyle::Doubtful, &words);
+    if !unexplored.is_empty() {
+        page.blank_line();
+        let text = format!("not explored yet; add --explore 60s to try: {}", unexplored.join(", "));
+        page.styled(TextStyle::Doubtful, &text);
     }
 }
 
-/// The worth of each test, in as few words as possible.
-fn worths(page: &mut Page, tests: &[TestCatches]) {
-    let alone: Vec<&TestCatches> = tests.iter().filter(|worth| !worth.alone.is_empty()).collect();
-    if !alone.is_empty() {
-        page.blank();
+/// Prints the bugs that only one test catches, and the number of bugs that each remaining test
+/// catches.
+fn print_test_catches(page: &mut Page, tests: &[TestCatches]) {
+    let only_catchers: Vec<&TestCatches> =
+        tests.iter().filter(|catches| !catches.alone.is_empty()).collect();
+    if !only_catchers.is_empty() {
+        page.blank_line();
         page.styled(TextStyle::Bold, "Caught by one test only:");
-        for worth in alone {
-            page.wrapped(2, &format!("{}: {}", worth.test, worth.alone.join(", ")));
+        for catches in only_catchers {
+            page.wrapped(2, &format!("{}: {}", catches.test, catches.alone.join(", ")));
         }
     }
-    let nothing_alone = tests.iter().filter(|worth| worth.alone.is_empty());
+    let other_tests = tests.iter().filter(|catches| catches.alone.is_empty());
     let mut by_suite: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for worth in nothing_alone {
-        let (suite, test) = worth.test.split_once('/').unwrap_or(("", &worth.test));
-        by_suite.entry(suite).or_default().push(format!("{test} ({})", worth.caught));
+    for catches in other_tests {
+        let (suite, test) = catches.test.split_once('/').unwrap_or(("", &catches.test));
+        by_suite.entry(suite).or_default().push(format!("{test} ({})", catches.caught));
     }
     if !by_suite.is_empty() {
-        page.blank();
+        page.blank_line();
         let title = "Tests that catch no bug that other tests miss, and how many bugs they catch:";
         page.styled(TextStyle::Bold, title);
         for (suite, tests) in by_suite {
@@ -215,12 +223,12 @@ fn worths(page: &mut Page, tests: &[TestCatches]) {
     }
 }
 
-/// The correct solutions of a lab.
-fn left_alone(page: &mut Page, variants: &[Variant]) {
+/// Prints the results of a lab's correct solutions, including any false alarms.
+fn print_variants(page: &mut Page, variants: &[Variant]) {
     let lab = variants.first().map_or("", |variant| &variant.about.lab);
-    page.blank();
-    let many = plural(variants.len() as u64, "correct variant");
-    page.styled(TextStyle::Bold, &format!("{lab}: {many}"));
+    page.blank_line();
+    let total = plural(variants.len() as u64, "correct variant");
+    page.styled(TextStyle::Bold, &format!("{lab}: {total}"));
     for variant in variants {
         let name = plain(&variant.about.name);
         let runs = plural(variant.runs, "run");
@@ -251,17 +259,24 @@ fn left_alone(page: &mut Page, variants: &[Variant]) {
     }
 }
 
-/// The line that says it all.
-fn closing(page: &mut Page, audit: &Audit) {
-    page.blank();
-    let told = |statuses: &[BugStatus]| {
-        let with = |status| audit.bugs.iter().filter(|bug| bug.status == status).count();
-        let some = statuses.iter().filter(|&&status| with(status) > 0);
-        some.map(|&status| format!("{} {status}", with(status))).collect::<Vec<_>>().join("; ")
+/// Prints the summary at the end of the audit.
+fn print_summary(page: &mut Page, audit: &Audit) {
+    page.blank_line();
+    let format_counts = |statuses: &[BugStatus]| {
+        let count_with = |status| audit.bugs.iter().filter(|bug| bug.status == status).count();
+        let used_statuses = statuses.iter().filter(|&&status| count_with(status) > 0);
+        used_statuses
+            .map(|&status| format!("{} {status}", count_with(status)))
+            .collect::<Vec<_>>()
+            .join("; ")
     };
-    let good = told(&[BugStatus::Caught, BugStatus::Explored, BugStatus::NotExplored]);
-    let bad =
-        told(&[BugStatus::Elsewhere, BugStatus::Seldom, BugStatus::Missed, BugStatus::Broken]);
+    let good = format_counts(&[BugStatus::Caught, BugStatus::Explored, BugStatus::NotExplored]);
+    let bad = format_counts(&[
+        BugStatus::Elsewhere,
+        BugStatus::Seldom,
+        BugStatus::Missed,
+        BugStatus::Broken,
+    ]);
     if !audit.bugs.is_empty() {
         let good = if good.is_empty() { "none caught" } else { &good };
         let bugs = plural(audit.bugs.len() as u64, "bug");
@@ -272,21 +287,21 @@ fn closing(page: &mut Page, audit: &Audit) {
     }
     if !audit.variants.is_empty() {
         let variants = plural(audit.variants.len() as u64, "correct variant");
-        let blamed = audit.false_alarms().count();
-        let (style, words) = match blamed {
+        let false_alarms = audit.false_alarms().count();
+        let (style, text) = match false_alarms {
             0 => (TextStyle::Good, "all passed".to_owned()),
-            many => (TextStyle::Bad, format!("{many} did not pass")),
+            number => (TextStyle::Bad, format!("{number} did not pass")),
         };
-        let words = page.painter.paint(style, &words);
-        page.line(&format!("{variants}: {words}"));
+        let text = page.painter.paint(style, &text);
+        page.line(&format!("{variants}: {text}"));
     }
     let interrupted = if audit.interrupted { "stopped early; " } else { "" };
-    let most = if audit.exhaustive { "" } else { "at most " };
+    let qualifier = if audit.exhaustive { "" } else { "at most " };
     let iterations = plural(audit.count, "iteration");
     page.wrapped(
         0,
         &format!(
-            "{interrupted}{most}{iterations} of each suite, {}; seed {}",
+            "{interrupted}{qualifier}{iterations} of each suite, {}; seed {}",
             duration(audit.wall_s),
             audit.seed
         ),

@@ -1,4 +1,5 @@
-//! The failures of the short report: each cause once, however many tests it fails.
+//! Prints the failures in the short terminal report. Identical failures in several tests are
+//! grouped into one cause, which is printed once.
 
 use std::path::Path;
 
@@ -6,59 +7,70 @@ use protocol::clue::LOOK_AT;
 use protocol::{Clock, FailureKind};
 
 use super::brevity::Brevity;
-use super::findings::{self, LABEL};
-use super::text::{TextStyle, plain, shortened, wrap, wrap_at_most};
-use super::unwritten::is_unwritten;
+use super::findings::{self, LABEL_WIDTH};
+use super::text::{TextStyle, plain, truncate_to_width, wrap, wrap_at_most};
+use super::unwritten::hit_unimplemented_code;
 use super::{Page, summary::Layout};
 use crate::groups::Key;
 use crate::model::{FailureGroup, Report, TestReport};
 use crate::replay;
 use crate::units::{count, plural};
 
-/// Column at which the lines under a test's name start.
+/// Indentation of the lines below a test's name, in columns.
 const INDENT: usize = 2;
 
-/// Most causes that begin in one test; the full report and JSON have the others.
-const CAUSES_OF_A_TEST: usize = 5;
+/// Maximum number of distinct failures that the short report takes from one test. The full report
+/// and the JSON report contain further failures.
+const MAX_CAUSES_PER_TEST: usize = 5;
 
-/// Failures that are the same, told by the first of them.
-pub(super) struct Cause<'a> {
+/// A group of identical failures from one or more tests, represented by the first failure.
+pub(super) struct FailureCause<'a> {
     test: &'a TestReport,
-    /// `None` for a disputed test whose failures were all replaced.
+    /// The first failure with this cause. `None` for a disputed test whose failed runs were all
+    /// replaced by passing second attempts.
     failure: Option<&'a FailureGroup>,
-    /// Runs of `test` that failed in this way.
+    /// Number of runs of `test` that failed with this cause.
     runs: u64,
-    /// Ids of the later tests that failed in the same way.
-    others: Vec<&'a str>,
-    /// Whether a replay of it can show a log and a timeline.
+    /// IDs of the later tests that failed with the same cause.
+    other_test_ids: Vec<&'a str>,
+    /// Whether replaying the failure can produce a log and a timeline.
     has_trace: bool,
 }
 
-/// The causes of all failures of a report, in the order of its tests.
-pub(super) fn of(report: &Report) -> Vec<Cause<'_>> {
-    let mut causes: Vec<(Option<Key>, Cause<'_>)> = Vec::new();
+/// Groups all failures of `report` by cause, in the order of the report's tests.
+pub(super) fn group_failures(report: &Report) -> Vec<FailureCause<'_>> {
+    let mut causes: Vec<(Option<Key>, FailureCause<'_>)> = Vec::new();
     for suite in &report.suites {
         let is_simulated = suite.has_runs() && suite.clock.unwrap_or(report.clock) == Clock::Sim;
-        for test in suite.tests.iter().filter(|test| !is_unwritten(test) && !test.is_unbuilt()) {
-            let has_detector = |failure: &FailureGroup| {
+        for test in
+            suite.tests.iter().filter(|test| !hit_unimplemented_code(test) && !test.is_unbuilt())
+        {
+            let uses_race_detector = |failure: &FailureGroup| {
                 failure.kind == FailureKind::DataRace || failure.replay.contains(" --race")
             };
             let has_trace = is_simulated
                 && test.real_clock_failures == 0
-                && !test.failures.iter().any(has_detector);
-            let new = |failure, runs| Cause { test, failure, runs, others: Vec::new(), has_trace };
+                && !test.failures.iter().any(uses_race_detector);
+            let new_cause = |failure, runs| FailureCause {
+                test,
+                failure,
+                runs,
+                other_test_ids: Vec::new(),
+                has_trace,
+            };
             if test.failures.is_empty() && test.is_disputed() {
-                causes.push((None, new(None, 0)));
+                causes.push((None, new_cause(None, 0)));
             }
-            // Rules of style, and tests with a caveat, must each be read.
-            let stands_alone = !suite.has_runs() || !findings::caveats(test).is_empty();
-            for failure in test.failures.iter().take(CAUSES_OF_A_TEST) {
-                let key = (!stands_alone).then(|| Key::across_tests(&failure.as_failure()));
-                match causes.iter_mut().find(|(known, _)| key.is_some() && *known == key) {
-                    Some((_, known)) if known.test.id == test.id => known.runs += failure.runs,
-                    Some((_, known)) if known.others.last() == Some(&&*test.id) => {}
-                    Some((_, known)) => known.others.push(&test.id),
-                    None => causes.push((key, new(Some(failure), failure.runs))),
+            // Do not merge failures of source code checks or of tests with a caveat, because the
+            // user must read each of them.
+            let is_unmergeable = !suite.has_runs() || !findings::caveats(test).is_empty();
+            for failure in test.failures.iter().take(MAX_CAUSES_PER_TEST) {
+                let key = (!is_unmergeable).then(|| Key::across_tests(&failure.as_failure()));
+                match causes.iter_mut().find(|(other_key, _)| key.is_some() && *other_key == key) {
+                    Some((_, cause)) if cause.test.id == test.id => cause.runs += failure.runs,
+                    Some((_, cause)) if cause.other_test_ids.last() == Some(&&*test.id) => {}
+                    Some((_, cause)) => cause.other_test_ids.push(&test.id),
+                    None => causes.push((key, new_cause(Some(failure), failure.runs))),
                 }
             }
         }
@@ -66,36 +78,37 @@ pub(super) fn of(report: &Report) -> Vec<Cause<'_>> {
     causes.into_iter().map(|(_, cause)| cause).collect()
 }
 
-/// Shows as much of `causes` as `brevity` allows.
-pub(super) fn section(
+/// Prints the failure causes, within the size limits in `brevity`.
+pub(super) fn print_causes(
     page: &mut Page,
     report: &Report,
-    causes: &[Cause<'_>],
+    causes: &[FailureCause<'_>],
     layout: &Layout<'_>,
     brevity: Brevity,
 ) {
-    let (described, rest) = causes.split_at(brevity.described.min(causes.len()));
-    let mut has_views = false;
-    let mut has_why = false;
+    let (described, rest) = causes.split_at(brevity.described_causes.min(causes.len()));
+    let mut has_printed_views = false;
+    let mut has_printed_why = false;
     for (number, cause) in described.iter().enumerate() {
-        page.blank();
-        cause.heading(page);
+        page.blank_line();
+        cause.print_heading(page);
         let Some(failure) = cause.failure else { continue };
-        let is_in_full = number < brevity.in_full;
-        headline(page, failure, brevity.message);
+        let is_in_full = number < brevity.full_causes;
+        print_headline(page, failure, brevity.message_lines);
         if is_in_full {
-            findings::circumstances(page, INDENT, failure, brevity);
-        } else if let Some(place) = &failure.location {
-            page.labelled(INDENT, LABEL, ("at", TextStyle::Dim), place);
+            findings::print_context(page, INDENT, failure, brevity);
+        } else if let Some(location) = &failure.location {
+            page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);
         }
-        cause.other_tests(page, layout.rows.is_none());
-        // A file can be opened where the replay has no log to show, and is kept by a CI service.
+        cause.print_other_tests(page, layout.rows.is_none());
+        // Print the path of the log file if a replay cannot show a log. Also print it if the report
+        // has no height limit, because a CI service keeps the file.
         if is_in_full && (layout.rows.is_none() || !cause.has_trace) {
-            page.verbatim(INDENT, "output", TextStyle::Plain, failure.log.as_deref());
+            page.labelled_verbatim(INDENT, "output", TextStyle::Plain, failure.log.as_deref());
         }
-        commands(page, failure, layout.folder);
-        if cause.has_trace && !std::mem::replace(&mut has_views, true) {
-            views(
+        print_commands(page, failure, layout.folder);
+        if cause.has_trace && !std::mem::replace(&mut has_printed_views, true) {
+            print_replay_options(
                 page,
                 report,
                 failure,
@@ -104,30 +117,32 @@ pub(super) fn section(
             );
         }
         let is_rare = cause.test.passed() >= cause.test.failed && !failure.kind.says_nothing();
-        if cause.has_trace && is_rare && !std::mem::replace(&mut has_why, true) {
-            views(page, report, failure, layout, &[("why", "--why")]);
+        if cause.has_trace && is_rare && !std::mem::replace(&mut has_printed_why, true) {
+            print_replay_options(page, report, failure, layout, &[("why", "--why")]);
         }
     }
-    let beyond = |test: &TestReport| test.failures.len().saturating_sub(CAUSES_OF_A_TEST);
-    let others = rest.len() + report.tests().map(beyond).sum::<usize>();
-    if others > 0 {
-        list(page, others, &rest[..brevity.listed.min(rest.len())]);
+    let omitted_failures =
+        |test: &TestReport| test.failures.len().saturating_sub(MAX_CAUSES_PER_TEST);
+    let omitted_count = rest.len() + report.tests().map(omitted_failures).sum::<usize>();
+    if omitted_count > 0 {
+        print_remaining(page, omitted_count, &rest[..brevity.listed_causes.min(rest.len())]);
     }
 }
 
-impl Cause<'_> {
-    /// `part2/reconcile-long-logs: flaky, failed in 3 of 50 runs`, and what qualifies that.
-    fn heading(&self, page: &mut Page) {
+impl FailureCause<'_> {
+    /// Prints the test's verdict, for example `part2/reconcile-long-logs: flaky, failed in 3 of 50
+    /// runs`, followed by any caveats.
+    fn print_heading(&self, page: &mut Page) {
         let Self { test, failure, .. } = *self;
-        let mut line = findings::verdict(page, test);
+        let mut line = findings::format_verdict(page, test);
         if test.runs > 1 && failure.is_some_and(|failure| !failure.kind.says_nothing()) {
-            let (runs, all) = (count(self.runs), count(test.runs));
-            let often = match self.runs {
-                failed if failed == test.runs => format!(" in all {all} runs"),
-                failed if failed == test.failed => format!(", failed in {runs} of {all} runs"),
-                _ => format!(", failed like this in {runs} of {all} runs"),
+            let (runs, total) = (count(self.runs), count(test.runs));
+            let frequency = match self.runs {
+                failed if failed == test.runs => format!(" in all {total} runs"),
+                failed if failed == test.failed => format!(", failed in {runs} of {total} runs"),
+                _ => format!(", failed like this in {runs} of {total} runs"),
             };
-            line += &often;
+            line += &frequency;
         }
         page.line(&line);
         for caveat in findings::caveats(test) {
@@ -135,55 +150,68 @@ impl Cause<'_> {
         }
     }
 
-    /// Names the other tests with this cause: `all` of them, or as many as fit one line.
-    fn other_tests(&self, page: &mut Page, all: bool) {
-        if self.others.is_empty() {
+    /// Prints the IDs of the other tests that failed with this cause. Unless `show_all` is set,
+    /// prints only as many IDs as fit on one line.
+    fn print_other_tests(&self, page: &mut Page, show_all: bool) {
+        if self.other_test_ids.is_empty() {
             return;
         }
-        let words = |named: usize| match self.others.split_at(named) {
-            (named, []) => named.join(", "),
+        let format_ids = |id_count: usize| match self.other_test_ids.split_at(id_count) {
+            (listed, []) => listed.join(", "),
             ([], rest) => plural(rest.len() as u64, "other test"),
-            (named, rest) => format!("{} and {} more", named.join(", "), rest.len()),
+            (listed, rest) => format!("{} and {} more", listed.join(", "), rest.len()),
         };
-        let fits = |words: &String| all || INDENT + LABEL + words.len() <= page.width;
-        let words = (1..=self.others.len()).rev().map(words).find(fits).unwrap_or_else(|| words(0));
-        page.labelled(INDENT, LABEL, ("also in", TextStyle::Dim), &words);
+        let fits = |text: &String| show_all || INDENT + LABEL_WIDTH + text.len() <= page.width;
+        let text = (1..=self.other_test_ids.len())
+            .rev()
+            .map(format_ids)
+            .find(fits)
+            .unwrap_or_else(|| format_ids(0));
+        page.labelled(INDENT, LABEL_WIDTH, ("also in", TextStyle::Dim), &text);
     }
 }
 
-/// The failure's kind and message, in `most` lines. The end of a diagnosis gets a label of its own.
-fn headline(page: &mut Page, failure: &FailureGroup, most: usize) {
+/// Prints the failure's kind and message in at most `max_lines` lines. If the message ends with a
+/// hint about which code to look at, the hint gets a separate, labelled line.
+fn print_headline(page: &mut Page, failure: &FailureGroup, max_lines: usize) {
     let width = page.width - INDENT;
-    let mut whole = failure.as_failure().headline();
-    if most < usize::MAX {
-        // A tester may quote a command of thousands of characters.
-        let words = whole.split(' ').map(|word| shortened(word, width));
-        whole = words.collect::<Vec<_>>().join(" ");
+    let mut text = failure.as_failure().headline();
+    if max_lines < usize::MAX {
+        // Shorten very long words, because a course's test code may quote a command with thousands
+        // of characters.
+        let words = text.split(' ').map(|word| truncate_to_width(word, width));
+        text = words.collect::<Vec<_>>().join(" ");
     }
-    let parts = whole.rsplit_once(LOOK_AT).filter(|_| wrap(&whole, width).len() < most);
-    let (facts, code) = parts.map_or((&*whole, None), |(facts, code)| (facts, Some(code)));
-    for line in wrap_at_most(facts, width, most) {
+    let parts = text.rsplit_once(LOOK_AT).filter(|_| wrap(&text, width).len() < max_lines);
+    let (facts, code) = parts.map_or((&*text, None), |(facts, code)| (facts, Some(code)));
+    for line in wrap_at_most(facts, width, max_lines) {
         let line = page.painter.paint(TextStyle::Bold, &line);
         page.line(&format!("{:INDENT$}{line}", ""));
     }
     if let Some(code) = code {
-        page.labelled(INDENT, LABEL, ("look at", TextStyle::Dim), code);
+        page.labelled(INDENT, LABEL_WIDTH, ("look at", TextStyle::Dim), code);
     }
 }
 
-/// The commands that repeat and shrink the failure, for a reader who is in `folder`.
-fn commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>) {
+/// Prints the commands that replay and shrink the failure. The commands are adjusted to be run from
+/// `folder`.
+fn print_commands(page: &mut Page, failure: &FailureGroup, folder: Option<&Path>) {
     if failure.replay.is_empty() {
         return;
     }
     let line =
         folder.map_or(failure.replay.clone(), |folder| replay::within(&failure.replay, folder));
-    page.verbatim(INDENT, "replay", TextStyle::Command, Some(&line));
-    page.verbatim(INDENT, "shrink", TextStyle::Command, replay::shrinking(&line).as_deref());
+    page.labelled_verbatim(INDENT, "replay", TextStyle::Command, Some(&line));
+    page.labelled_verbatim(
+        INDENT,
+        "shrink",
+        TextStyle::Command,
+        replay::shrink_command(&line).as_deref(),
+    );
 }
 
-/// The commands that replay `failure` with each of `options`, after its label.
-fn views(
+/// Prints one replay command for each `(label, flag)` pair in `options`.
+fn print_replay_options(
     page: &mut Page,
     report: &Report,
     failure: &FailureGroup,
@@ -197,18 +225,29 @@ fn views(
         None => "the replay line with".to_owned(),
     };
     for (label, option) in options {
-        page.verbatim(INDENT, label, TextStyle::Command, Some(&format!("{command} {option}")));
+        page.labelled_verbatim(
+            INDENT,
+            label,
+            TextStyle::Command,
+            Some(&format!("{command} {option}")),
+        );
     }
 }
 
-/// The number of `others` that were not described, and one line for each of `causes` among them.
-fn list(page: &mut Page, others: usize, causes: &[Cause<'_>]) {
-    page.blank();
+/// Prints the number of failures that were not described in detail, and then a one-line summary of
+/// each entry in `causes`.
+fn print_remaining(page: &mut Page, omitted_count: usize, causes: &[FailureCause<'_>]) {
+    page.blank_line();
     let colon = if causes.is_empty() { "" } else { ":" };
-    page.line(&format!("and {}{colon}", plural(others as u64, "other failure")));
+    page.line(&format!("and {}{colon}", plural(omitted_count as u64, "other failure")));
     for cause in causes {
-        let what = cause.failure.map(|failure| failure.as_failure().headline());
-        let line = format!("{}: {}", cause.test.id, what.as_deref().unwrap_or(cause.test.words()));
-        page.line(&format!("{:INDENT$}{}", "", shortened(&plain(&line), page.width - INDENT)));
+        let headline = cause.failure.map(|failure| failure.as_failure().headline());
+        let line =
+            format!("{}: {}", cause.test.id, headline.as_deref().unwrap_or(cause.test.words()));
+        page.line(&format!(
+            "{:INDENT$}{}",
+            "",
+            truncate_to_width(&plain(&line), page.width - INDENT)
+        ));
     }
 }

@@ -1,8 +1,8 @@
-//! An exploration as text for a person: each distinct violation with the shortened history that
-//! leads there, then what was watched, then one line that says it all.
+//! Renders the results of an exploration for the terminal. The output lists each distinct violation
+//! with the shrunk history that causes it, then the checked properties, and then a summary.
 
-use super::findings::LABEL;
-use super::properties::style;
+use super::findings::LABEL_WIDTH;
+use super::properties::property_style;
 use super::text::{TextStyle, plain};
 use super::{Options, Page};
 use crate::exploration::{Conclusion, Exploration, Undetermined, Violation};
@@ -10,56 +10,61 @@ use crate::model::{PropertyReport, Warning};
 use crate::units::{count, duration, plural};
 use crate::verdict::PropertyVerdict;
 
-/// Most lines of what led to a violation, and of a history, that are shown: the last, for that is
-/// where it goes wrong. The JSON report has them all.
-const LINES_SHOWN: usize = 30;
+/// Maximum number of lines shown from a violation's details or history. The last lines are shown,
+/// because the violation occurs at the end. The JSON report contains all lines.
+const MAX_LINES_SHOWN: usize = 30;
 
-/// The exploration as text, ending in a newline.
+/// Renders the exploration as text, with a trailing newline.
 pub fn render(exploration: &Exploration, options: Options) -> String {
     let mut page = Page::new(options);
-    for (place, found) in exploration.violations.iter().enumerate() {
-        page.blank();
-        violation(&mut page, place + 1, found, exploration);
+    for (index, violation) in exploration.violations.iter().enumerate() {
+        page.blank_line();
+        print_violation(&mut page, index + 1, violation, exploration);
     }
-    properties(&mut page, &exploration.properties);
-    warnings(&mut page, &exploration.warnings);
-    undetermined(&mut page, &exploration.undetermined);
-    closing(&mut page, exploration);
+    print_properties(&mut page, &exploration.properties);
+    print_warnings(&mut page, &exploration.warnings);
+    print_undetermined(&mut page, &exploration.undetermined);
+    print_summary(&mut page, exploration);
     page.text
 }
 
-fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Exploration) {
+fn print_violation(
+    page: &mut Page,
+    number: usize,
+    violation: &Violation,
+    exploration: &Exploration,
+) {
     const INDENT: usize = 3;
-    let case = found.told();
+    let case = violation.told();
     let headline = page.painter.paint(TextStyle::Bad, &case.headline());
-    let often = match found.runs {
-        1 => format!("run {}", count(found.run + 1)),
+    let frequency = match violation.runs {
+        1 => format!("run {}", count(violation.run + 1)),
         runs => format!(
             "{} of {}, the first is run {}",
             count(runs),
             plural(exploration.runs, "run"),
-            count(found.run + 1)
+            count(violation.run + 1)
         ),
     };
-    page.line(&format!("{number}. {headline} ({often})"));
+    page.line(&format!("{number}. {headline} ({frequency})"));
     page.wrapped(INDENT, &case.failure.message);
-    if let Some(place) = &case.failure.location {
-        page.labelled(INDENT, LABEL, ("at", TextStyle::Dim), place);
+    if let Some(location) = &case.failure.location {
+        page.labelled(INDENT, LABEL_WIDTH, ("at", TextStyle::Dim), location);
     }
     if !case.failure.details.is_empty() {
-        page.blank();
+        page.blank_line();
         page.wrapped(INDENT, "What led to it:");
-        lines(page, INDENT + 2, &case.failure.details);
+        print_last_lines(page, INDENT + 2, &case.failure.details);
     }
-    page.blank();
-    page.wrapped(INDENT, &found.shrinking());
-    lines(page, INDENT + 2, &case.history);
+    page.blank_line();
+    page.wrapped(INDENT, &violation.shrinking());
+    print_last_lines(page, INDENT + 2, &case.history);
     if case.history.is_empty() && case.events == 0 {
         page.wrapped(INDENT + 2, "no fault is needed");
     }
-    page.blank();
-    page.verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
-    page.blank();
+    page.blank_line();
+    page.labelled_verbatim(INDENT, "replay", TextStyle::Command, Some(&case.replay));
+    page.blank_line();
     page.wrapped(
         INDENT,
         "To keep it as a test, add this to your package's or course's grader.toml:",
@@ -70,30 +75,32 @@ fn violation(page: &mut Page, number: usize, found: &Violation, exploration: &Ex
     page.wrapped(INDENT, "Run it with --count 200, since only a few seeds may fail.");
 }
 
-fn lines(page: &mut Page, indent: usize, lines: &[String]) {
-    let hidden = lines.len().saturating_sub(LINES_SHOWN);
-    if hidden > 0 {
-        let earlier = plural(hidden as u64, "earlier line");
+fn print_last_lines(page: &mut Page, indent: usize, print_last_lines: &[String]) {
+    let omitted = print_last_lines.len().saturating_sub(MAX_LINES_SHOWN);
+    if omitted > 0 {
+        let earlier = plural(omitted as u64, "earlier line");
         page.wrapped(indent, &format!("… {earlier}, which a JSON report has"));
     }
-    for line in &lines[hidden..] {
+    for line in &print_last_lines[omitted..] {
         page.wrapped(indent, line);
     }
 }
 
-fn properties(page: &mut Page, properties: &[PropertyReport]) {
-    if properties.is_empty() {
+fn print_properties(page: &mut Page, print_properties: &[PropertyReport]) {
+    if print_properties.is_empty() {
         return;
     }
-    page.blank();
+    page.blank_line();
     page.styled(TextStyle::Bold, "Properties checked throughout:");
-    let width = properties.iter().map(|known| known.property.chars().count()).max().unwrap_or(0);
-    for known in properties {
-        let PropertyReport { property, standing, held, violated, checks, reasons, .. } = known;
-        let said = match standing {
+    let width =
+        print_properties.iter().map(|result| result.property.chars().count()).max().unwrap_or(0);
+    for result in print_properties {
+        let PropertyReport { property, standing, held, violated, checks, reasons, .. } = result;
+        let details = match standing {
             PropertyVerdict::NotObserved => {
-                let why = reasons.first().map(|reason| format!(": {}", plain(&reason.reason)));
-                format!("cannot tell{}", why.unwrap_or_default())
+                let first_reason =
+                    reasons.first().map(|reason| format!(": {}", plain(&reason.reason)));
+                format!("cannot tell{}", first_reason.unwrap_or_default())
             }
             PropertyVerdict::Violated => plural(*violated, "run"),
             PropertyVerdict::Held | PropertyVerdict::HeldInPart => {
@@ -105,45 +112,46 @@ fn properties(page: &mut Page, properties: &[PropertyReport]) {
             PropertyVerdict::NotObserved => "not observed",
             PropertyVerdict::Violated => "violated",
         };
-        let word = page.painter.paint(style(*standing), &format!("{word:12}"));
-        page.line(&format!("  {:width$}  {word}  {said}", plain(property)));
+        let word = page.painter.paint(property_style(*standing), &format!("{word:12}"));
+        page.line(&format!("  {:width$}  {word}  {details}", plain(property)));
     }
-    if let Some(what) = crate::unobserved::describe(properties.iter()) {
-        page.wrapped(0, &format!("note: not checked in every run: {what}"));
+    if let Some(description) = crate::unobserved::describe(print_properties.iter()) {
+        page.wrapped(0, &format!("note: not checked in every run: {description}"));
     }
 }
 
-fn warnings(page: &mut Page, warnings: &[Warning]) {
-    if warnings.is_empty() {
+fn print_warnings(page: &mut Page, print_warnings: &[Warning]) {
+    if print_warnings.is_empty() {
         return;
     }
-    page.blank();
+    page.blank_line();
     page.styled(TextStyle::Doubtful, "Warnings:");
-    for Warning { message, runs, replay } in warnings {
+    for Warning { message, runs, replay } in print_warnings {
         page.wrapped(2, &format!("{message} (in {})", plural(*runs, "run")));
-        page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
+        page.labelled_verbatim(2, "replay", TextStyle::Command, replay.as_deref());
     }
 }
 
-fn undetermined(page: &mut Page, undetermined: &Undetermined) {
-    if undetermined.runs == 0 {
+fn print_undetermined(page: &mut Page, print_undetermined: &Undetermined) {
+    if print_undetermined.runs == 0 {
         return;
     }
-    page.blank();
-    let runs = plural(undetermined.runs, "run");
+    page.blank_line();
+    let runs = plural(print_undetermined.runs, "run");
     page.styled(TextStyle::Doubtful, &format!("{runs} undetermined:"));
-    for message in &undetermined.messages {
+    for message in &print_undetermined.messages {
         page.wrapped(2, message);
     }
-    page.verbatim(2, "replay", TextStyle::Command, undetermined.replay.as_deref());
+    page.labelled_verbatim(2, "replay", TextStyle::Command, print_undetermined.replay.as_deref());
 }
 
-fn closing(page: &mut Page, exploration: &Exploration) {
+fn print_summary(page: &mut Page, exploration: &Exploration) {
     let Exploration { runs, mixes, virtual_s, wall_s, commits, .. } = exploration;
-    // A lab without a log has none.
+    // Omit the number of commits if it is zero, because a lab without a replicated log has no
+    // commits.
     let commits =
         if *commits > 0 { format!("; {}", plural(*commits, "commit")) } else { String::new() };
-    page.blank();
+    page.blank_line();
     page.wrapped(
         0,
         &format!(
@@ -157,12 +165,12 @@ fn closing(page: &mut Page, exploration: &Exploration) {
         ),
     );
     if let Some(sandbox) = &exploration.sandbox {
-        super::confinement(page, sandbox);
+        super::sandbox_section(page, sandbox);
     }
-    let (style, words) = match exploration.outcome {
+    let (style, conclusion) = match exploration.outcome {
         Conclusion::Violation => {
-            let many = plural(exploration.violations.len() as u64, "distinct violation");
-            (TextStyle::Bad, many)
+            let total = plural(exploration.violations.len() as u64, "distinct violation");
+            (TextStyle::Bad, total)
         }
         Conclusion::Undetermined => {
             (TextStyle::Doubtful, "undetermined: nothing was found".to_owned())
@@ -171,13 +179,14 @@ fn closing(page: &mut Page, exploration: &Exploration) {
             (TextStyle::Good, "nothing found, but that is no proof".to_owned())
         }
     };
-    let unseen = exploration.properties.iter();
-    let unseen = unseen.filter(|property| property.standing == PropertyVerdict::NotObserved);
-    let but = match unseen.count() {
+    let unobserved = exploration.properties.iter();
+    let unobserved =
+        unobserved.filter(|property| property.standing == PropertyVerdict::NotObserved);
+    let caveat = match unobserved.count() {
         0 => String::new(),
         1 => "; 1 property was not observed".to_owned(),
-        many => format!("; {many} properties were not observed"),
+        number => format!("; {number} properties were not observed"),
     };
     let interrupted = if exploration.interrupted { " (interrupted)" } else { "" };
-    page.styled(style, &format!("{words}{but}{interrupted}, seed {}", exploration.seed));
+    page.styled(style, &format!("{conclusion}{caveat}{interrupted}, seed {}", exploration.seed));
 }

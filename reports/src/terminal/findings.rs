@@ -1,4 +1,4 @@
-//! The failures: each distinct one once, with all that a student needs to go after it.
+//! Prints each distinct failure once, with the information that a student needs to debug it.
 
 use std::collections::BTreeSet;
 
@@ -8,105 +8,109 @@ use raft_trace::Property;
 
 use super::Page;
 use super::brevity::Brevity;
-use super::tables::style;
+use super::tables::verdict_style;
 use super::text::{TextStyle, plain, wrap, wrap_at_most};
-use super::unwritten::is_unwritten;
+use super::unwritten::hit_unimplemented_code;
 use crate::groups::{OUTPUT_LINES, shape};
 use crate::model::{FailureGroup, Report, TestReport, Warning};
 use crate::score::Score;
 use crate::units::{count, plural};
 
-/// Most distinct failures of a test that are shown; the report has them all.
-const FAILURES_SHOWN: usize = 5;
+/// Maximum number of distinct failures shown for one test. The JSON report lists the others.
+const MAX_FAILURES_SHOWN: usize = 5;
 
-/// Most lines of a failure's details that are shown; more of those that each are a place to go to.
-const DETAILS_SHOWN: usize = 8;
-pub(super) const PLACES_SHOWN: usize = 20;
+/// Maximum number of lines shown from a failure's details.
+const MAX_DETAIL_LINES: usize = 8;
+/// Maximum number of detail lines shown for a style failure. This limit is higher, because each
+/// detail is a source location to fix.
+pub(super) const MAX_STYLE_DETAIL_LINES: usize = 20;
 
-/// Indent of the second and later lines of a wrapped detail.
-const HANG: &str = "    ";
+/// Indentation of the continuation lines when a line of a failure's details is wrapped.
+const HANGING_INDENT: &str = "    ";
 
-/// Columns of the labels "step", "at", "log", "replay".
-pub(super) const LABEL: usize = 8;
+/// Width of the column for labels such as "step", "at", "log" and "replay", in characters.
+pub(super) const LABEL_WIDTH: usize = 8;
 
-/// The failures of all tests, test by test, with all that is known of them.
-pub(super) fn failures(page: &mut Page, report: &Report) {
-    unbuilt(page, report, Brevity::unlimited(0));
-    let failed = |test: &&TestReport| {
+/// Prints the failures of each test with their details.
+pub(super) fn print_failures(page: &mut Page, report: &Report) {
+    print_unbuilt_labs(page, report, Brevity::unlimited(0));
+    let has_failures = |test: &&TestReport| {
         (!test.failures.is_empty() || test.is_disputed())
-            && !is_unwritten(test)
+            && !hit_unimplemented_code(test)
             && !test.is_unbuilt()
     };
-    for test in report.tests().filter(failed) {
-        page.blank();
-        heading(page, test);
-        for (i, failure) in test.failures.iter().take(FAILURES_SHOWN).enumerate() {
-            page.blank();
-            describe(page, i + 1, failure, test);
+    for test in report.tests().filter(has_failures) {
+        page.blank_line();
+        print_heading(page, test);
+        for (i, failure) in test.failures.iter().take(MAX_FAILURES_SHOWN).enumerate() {
+            page.blank_line();
+            print_failure(page, i + 1, failure, test);
         }
-        others(page, test);
+        print_omitted_count(page, test);
     }
 }
 
-/// The labs that do not build, each with the compiler's first errors.
-pub(super) fn unbuilt(page: &mut Page, report: &Report, brevity: Brevity) {
+/// Prints each lab that does not build, with the first compiler errors.
+pub(super) fn print_unbuilt_labs(page: &mut Page, report: &Report, brevity: Brevity) {
     for lab in report.unbuilt() {
-        page.blank();
+        page.blank_line();
         page.styled(TextStyle::Bad, &lab.failure.message);
-        details(page, 2, lab.failure, brevity.details);
+        print_details(page, 2, lab.failure, brevity.detail_lines);
         page.wrapped(2, &lab.consequence());
     }
 }
 
-/// How many more distinct failures a test has than are shown.
-fn others(page: &mut Page, test: &TestReport) {
-    let hidden = test.failures.iter().skip(FAILURES_SHOWN);
-    let hidden_runs: u64 = hidden.clone().map(|failure| failure.runs).sum();
-    let runs = hidden_runs + test.unlisted_failures;
+/// Prints how many distinct failures of `test` were omitted from the output, if any.
+fn print_omitted_count(page: &mut Page, test: &TestReport) {
+    let omitted = test.failures.iter().skip(MAX_FAILURES_SHOWN);
+    let omitted_runs: u64 = omitted.clone().map(|failure| failure.runs).sum();
+    let runs = omitted_runs + test.unlisted_failures;
     if runs == 0 {
         return;
     }
-    let more = if test.unlisted_failures > 0 { "more than " } else { "" };
-    let number = plural(hidden.count() as u64, "other distinct failure");
-    page.blank();
+    let qualifier = if test.unlisted_failures > 0 { "more than " } else { "" };
+    let number = plural(omitted.count() as u64, "other distinct failure");
+    page.blank_line();
     let runs = plural(runs, "run");
-    page.wrapped(4, &format!("and {more}{number} in {runs}; a JSON report lists them"));
+    page.wrapped(4, &format!("and {qualifier}{number} in {runs}; a JSON report lists them"));
 }
 
-/// `part2/reconcile-long-logs: flaky`, with its points where they are given.
-pub(super) fn verdict(page: &Page, test: &TestReport) -> String {
+/// Formats a test's ID and verdict, for example `part2/reconcile-long-logs: flaky`. Appends the
+/// points if the session awards points.
+pub(super) fn format_verdict(page: &Page, test: &TestReport) -> String {
     let name = page.painter.paint(TextStyle::Bold, &plain(&test.id));
-    let verdict = page.painter.paint(style(test.verdict), test.words());
+    let verdict = page.painter.paint(verdict_style(test.verdict), test.words());
     let score = test.score.map(Score::rounded).filter(|score| score.of > 0.0);
     let points = score.map(|Score { points, of }| format!(" ({points} of {of} points)"));
     format!("{name}: {verdict}{}", points.unwrap_or_default())
 }
 
-/// Sentences that qualify a test's verdict: its second opinion, and runs that do not count.
+/// Returns the caveats on a test's verdict: the result of reruns on the real clock, and the number
+/// of runs that have no verdict.
 pub(super) fn caveats(test: &TestReport) -> Vec<String> {
     let uncounted = (test.errors > 0).then(|| {
         let do_not = if test.errors == 1 { "does not" } else { "do not" };
-        let why = if test.needs_real_clock() {
+        let reason = if test.needs_real_clock() {
             "cannot be judged on this clock"
         } else if test.lacks_verdicts() {
             "ended without a verdict"
         } else {
             "ended in an internal error of the grader"
         };
-        format!("{} {why} and {do_not} count", plural(test.errors, "run"))
+        format!("{} {reason} and {do_not} count", plural(test.errors, "run"))
     });
-    test.second_opinion_words().into_iter().chain(uncounted).collect()
+    test.describe_second_opinion().into_iter().chain(uncounted).collect()
 }
 
-/// A test's verdict, how often it failed, and what it tests.
-fn heading(page: &mut Page, test: &TestReport) {
-    page.line(&verdict(page, test));
+/// Prints a test's verdict, failure rate and description.
+fn print_heading(page: &mut Page, test: &TestReport) {
+    page.line(&format_verdict(page, test));
     if let Some(rate) = test.measured_rate().filter(|_| test.failed > 0) {
-        let often = match (test.failed, test.runs) {
+        let frequency = match (test.failed, test.runs) {
             (failed, runs) if failed == runs => format!("all {} runs", count(runs)),
             (failed, runs) => format!("{} of {} runs", count(failed), count(runs)),
         };
-        page.wrapped(2, &format!("failed in {often} ({})", rate.words()));
+        page.wrapped(2, &format!("failed in {frequency} ({})", rate.words()));
     }
     for caveat in caveats(test) {
         page.wrapped(2, &caveat);
@@ -117,27 +121,28 @@ fn heading(page: &mut Page, test: &TestReport) {
     }
 }
 
-/// One failure: what went wrong, what led there, and how to repeat it.
-fn describe(page: &mut Page, number: usize, failure: &FailureGroup, test: &TestReport) {
-    let of = if failure.kind.says_nothing() { test.errors } else { test.runs };
-    let often = match (failure.runs, of) {
+/// Prints one failure: its message, its details, and the command that replays it.
+fn print_failure(page: &mut Page, number: usize, failure: &FailureGroup, test: &TestReport) {
+    let total_runs = if failure.kind.says_nothing() { test.errors } else { test.runs };
+    let frequency = match (failure.runs, total_runs) {
         (1, 1) => String::new(),
-        (runs, of) => format!(" in {} of {} runs", count(runs), count(of)),
+        (runs, total) => format!(" in {} of {} runs", count(runs), count(total)),
     };
     let number = format!("  {number}. ");
     let indent = number.len();
     let title = page.painter.paint(TextStyle::Bad, &plain(&failure.title()));
-    page.line(&format!("{number}{title}{often}"));
+    page.line(&format!("{number}{title}{frequency}"));
     page.wrapped(indent, &failure.message);
-    circumstances(page, indent, failure, Brevity::unlimited(1));
-    page.verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
-    page.verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
-    let shrink = crate::replay::shrinking(&failure.replay);
-    page.verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
+    print_context(page, indent, failure, Brevity::unlimited(1));
+    page.labelled_verbatim(indent, "log", TextStyle::Plain, failure.log.as_deref());
+    page.labelled_verbatim(indent, "replay", TextStyle::Command, Some(&failure.replay));
+    let shrink = crate::replay::shrink_command(&failure.replay);
+    page.labelled_verbatim(indent, "shrink", TextStyle::Command, shrink.as_deref());
 }
 
-/// Where a failure happened, which code to look at, what led there, and what the run printed.
-pub(super) fn circumstances(
+/// Prints the context of a failure: its location and test step, the code to look at, the details,
+/// and the run's last output.
+pub(super) fn print_context(
     page: &mut Page,
     indent: usize,
     failure: &FailureGroup,
@@ -145,72 +150,93 @@ pub(super) fn circumstances(
 ) {
     let code = failure.property.as_deref().and_then(Property::named).map(Property::kept_by);
     let code = code.filter(|_| !failure.message.contains(LOOK_AT));
-    let (place, step) = (failure.location.as_deref(), failure.step.as_deref());
-    for (label, text) in [("at", place), ("look at", code), ("step", step)] {
+    let (location, step) = (failure.location.as_deref(), failure.step.as_deref());
+    for (label, text) in [("at", location), ("look at", code), ("step", step)] {
         if let Some(text) = text {
-            page.labelled(indent, LABEL, (label, TextStyle::Dim), text);
+            page.labelled(indent, LABEL_WIDTH, (label, TextStyle::Dim), text);
         }
     }
-    details(page, indent, failure, brevity.details);
-    // Each piece of a line is marked as what the submission said, and not we.
+    print_details(page, indent, failure, brevity.detail_lines);
+    // Reserve two columns for the `> ` prefix. It marks every wrapped line as output from the
+    // submission and not from the grader.
     let width = page.width.saturating_sub(indent + 2);
-    let most = if brevity.output < OUTPUT_LINES { brevity.output } else { usize::MAX };
+    let max_lines =
+        if brevity.output_lines < OUTPUT_LINES { brevity.output_lines } else { usize::MAX };
     let mut output: Vec<&String> = failure.output.iter().collect();
-    if most < usize::MAX {
-        // Servers often print the same.
+    if max_lines < usize::MAX {
+        // Remove duplicate lines to save space, because different servers often print the same
+        // line.
         let mut seen = BTreeSet::new();
         output.reverse();
         output.retain(|line| seen.insert(*line));
         output.reverse();
     }
-    let pieces: Vec<String> = output.into_iter().flat_map(|line| wrap(line, width)).collect();
-    let pieces = &pieces[pieces.len().saturating_sub(most)..];
-    if !pieces.is_empty() {
+    let wrapped_lines: Vec<String> =
+        output.into_iter().flat_map(|line| wrap(line, width)).collect();
+    let wrapped_lines = &wrapped_lines[wrapped_lines.len().saturating_sub(max_lines)..];
+    if !wrapped_lines.is_empty() {
         page.wrapped(indent, "the last output of the whole run:");
     }
-    for piece in pieces {
-        page.line(&format!("{:indent$}> {piece}", ""));
+    for line in wrapped_lines {
+        page.line(&format!("{:indent$}> {line}", ""));
     }
 }
 
-/// At most `most` lines of the details: the end of a history, the beginning of all else.
-fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) {
-    if most == 0 {
+/// Prints the failure's details, shortened to about `max_lines` lines. Keeps the last lines for a
+/// safety violation, whose details are an event history, and the first lines otherwise.
+fn print_details(page: &mut Page, indent: usize, failure: &FailureGroup, max_lines: usize) {
+    if max_lines == 0 {
         return;
     }
-    let width = page.width.saturating_sub(indent + 2 + HANG.len());
-    let hanging = |(i, line)| if i == 0 { line } else { format!("{HANG}{line}") };
-    let wrapped = |line: &String| wrap(line, width).into_iter().enumerate().map(hanging);
-    let mut lines: Vec<String> = failure.details.iter().flat_map(wrapped).collect();
-    let shown = match failure.kind {
-        FailureKind::Style => PLACES_SHOWN,
-        _ => DETAILS_SHOWN,
+    let width = page.width.saturating_sub(indent + 2 + HANGING_INDENT.len());
+    let indent_continuation =
+        |(i, line)| if i == 0 { line } else { format!("{HANGING_INDENT}{line}") };
+    let wrap_detail =
+        |line: &String| wrap(line, width).into_iter().enumerate().map(indent_continuation);
+    let mut lines: Vec<String> = failure.details.iter().flat_map(wrap_detail).collect();
+    let shown_lines = match failure.kind {
+        FailureKind::Style => MAX_STYLE_DETAIL_LINES,
+        _ => MAX_DETAIL_LINES,
     };
-    // The first detail may be a diagnosis, whose end names the code to look at.
-    let first = failure.details.first().map_or(0, |first| wrapped(first).count());
-    let shown = shown.min(most.max(first));
-    // A history's lines begin with their times. What a course's tester has said stays above.
-    let is_said = |line: &&String| line.starts_with(char::is_alphabetic);
-    // Other details are left out whole.
-    let is_whole = |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANG));
-    let shown = match failure.kind {
-        FailureKind::Safety if first > 0 && is_said(&&failure.details[0]) => shown,
-        FailureKind::Safety => {
-            let starts_whole = |shown: &usize| is_whole(&lines.len().saturating_sub(*shown));
-            (1..=shown).rev().find(starts_whole).unwrap_or(shown)
+    // Avoid cutting the first detail. It may be a diagnosis that ends with a hint about which code
+    // to look at.
+    let first_detail_lines =
+        failure.details.first().map_or(0, |detail| wrap_detail(detail).count());
+    let shown_lines = shown_lines.min(max_lines.max(first_detail_lines));
+    // Lines of an event history start with a timestamp. A first detail that starts with a letter is
+    // a message from the course's test code, and stays above the history.
+    let is_tester_message = |line: &&String| line.starts_with(char::is_alphabetic);
+    // Cut between two details if possible, so that a wrapped detail is not shown only in part.
+    let is_detail_start =
+        |line: &usize| lines.get(*line).is_none_or(|line| !line.starts_with(HANGING_INDENT));
+    let shown_lines = match failure.kind {
+        FailureKind::Safety
+            if first_detail_lines > 0 && is_tester_message(&&failure.details[0]) =>
+        {
+            shown_lines
         }
-        _ => (first.max(1)..=shown).rev().find(is_whole).unwrap_or(shown),
+        FailureKind::Safety => {
+            let starts_at_detail =
+                |line_count: &usize| is_detail_start(&lines.len().saturating_sub(*line_count));
+            (1..=shown_lines).rev().find(starts_at_detail).unwrap_or(shown_lines)
+        }
+        _ => (first_detail_lines.max(1)..=shown_lines)
+            .rev()
+            .find(is_detail_start)
+            .unwrap_or(shown_lines),
     };
-    // A line that counts one hidden line saves nothing.
-    let shown = if lines.len() == shown + 1 { lines.len() } else { shown };
-    let hidden = lines.len().saturating_sub(shown);
-    if hidden > 0 && failure.kind == FailureKind::Safety {
-        let said = failure.details.first().filter(is_said).map_or(0, |_| first);
-        let (said, left_out) = (said.min(shown), plural(hidden as u64, "earlier line"));
-        lines.splice(said..said + hidden, [format!("… {left_out}")]);
-    } else if hidden > 0 {
-        lines.truncate(shown);
-        lines.push(format!("… {}", plural(hidden as u64, "more line")));
+    // Do not omit a single line, because the note about the omission would also take one line.
+    let shown_lines = if lines.len() == shown_lines + 1 { lines.len() } else { shown_lines };
+    let omitted = lines.len().saturating_sub(shown_lines);
+    if omitted > 0 && failure.kind == FailureKind::Safety {
+        let message_lines =
+            failure.details.first().filter(is_tester_message).map_or(0, |_| first_detail_lines);
+        let (message_lines, left_out) =
+            (message_lines.min(shown_lines), plural(omitted as u64, "earlier line"));
+        lines.splice(message_lines..message_lines + omitted, [format!("… {left_out}")]);
+    } else if omitted > 0 {
+        lines.truncate(shown_lines);
+        lines.push(format!("… {}", plural(omitted as u64, "more line")));
     }
     let bar = page.painter.paint(TextStyle::Dim, "│");
     for line in lines {
@@ -219,8 +245,9 @@ fn details(page: &mut Page, indent: usize, failure: &FailureGroup, most: usize) 
 }
 
 impl Page {
-    /// As [`Page::labelled`], but never wrapped, for what is copied; nothing without a text.
-    pub(super) fn verbatim(
+    /// Prints a labelled line like [`Page::labelled`], but does not wrap it, so that the user can
+    /// copy the text. Prints nothing if `text` is `None`.
+    pub(super) fn labelled_verbatim(
         &mut self,
         indent: usize,
         label: &str,
@@ -228,69 +255,73 @@ impl Page {
         text: Option<&str>,
     ) {
         let Some(text) = text else { return };
-        let label = self.painter.paint(TextStyle::Dim, &format!("{label:LABEL$}"));
+        let label = self.painter.paint(TextStyle::Dim, &format!("{label:LABEL_WIDTH$}"));
         let text = self.painter.paint(style, &plain(text));
         self.line(&format!("{:indent$}{label}{text}", ""));
     }
 }
 
-/// The distinct warnings, each with its number of runs and its tests. Those of tests that failed
-/// come first, since they may name the cause.
+/// Returns the distinct warnings of `report`, each with its number of runs and the tests that
+/// produced it. Warnings from failed tests come first, because they may explain the failure.
 fn distinct_warnings(report: &Report) -> Vec<(&Warning, u64, Vec<&TestReport>)> {
-    let mut all: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
+    let mut warnings: Vec<(&Warning, u64, Vec<&TestReport>)> = Vec::new();
     for test in report.tests() {
         for warning @ Warning { message, runs, replay } in &test.warnings {
-            // One mistake violates a property in many tests, with other numbers in each.
-            let is_same = |known: &Warning| match replay {
-                Some(_) => shape(&known.message) == shape(message),
-                None => known.message == *message,
+            // Ignore the numbers when comparing warnings about violated properties. One mistake
+            // causes such a warning in many tests, with different numbers in each test.
+            let is_same = |other: &Warning| match replay {
+                Some(_) => shape(&other.message) == shape(message),
+                None => other.message == *message,
             };
-            match all.iter_mut().find(|(known, ..)| is_same(known)) {
+            match warnings.iter_mut().find(|(other, ..)| is_same(other)) {
                 Some((_, sum, tests)) => {
                     *sum += runs;
                     tests.push(test);
                 }
-                None => all.push((warning, *runs, vec![test])),
+                None => warnings.push((warning, *runs, vec![test])),
             }
         }
     }
-    all.sort_by_key(|(.., tests)| tests.iter().all(|test| test.failed == 0));
-    all
+    warnings.sort_by_key(|(.., tests)| tests.iter().all(|test| test.failed == 0));
+    warnings
 }
 
-/// The first `most` warnings, in two lines each at most, and the number of the others.
-pub(super) fn brief_warnings(page: &mut Page, report: &Report, most: usize) {
-    let all = distinct_warnings(report);
-    for (warning, ..) in all.iter().take(most) {
+/// Prints the first `max_warnings` warnings in at most two lines each, followed by the number of
+/// remaining warnings.
+pub(super) fn print_brief_warnings(page: &mut Page, report: &Report, max_warnings: usize) {
+    let warnings = distinct_warnings(report);
+    for (warning, ..) in warnings.iter().take(max_warnings) {
         for line in wrap_at_most(&format!("warning: {}", warning.message), page.width, 2) {
             page.line(&line);
         }
     }
-    if all.len() > most {
-        let what = if most > 0 { "more warning" } else { "warning" };
-        page.line(&format!("and {}", plural((all.len() - most) as u64, what)));
+    if warnings.len() > max_warnings {
+        let noun = if max_warnings > 0 { "more warning" } else { "warning" };
+        page.line(&format!("and {}", plural((warnings.len() - max_warnings) as u64, noun)));
     }
 }
 
-/// The warnings, each once, with the tests in which it was given.
-pub(super) fn warnings(page: &mut Page, report: &Report) {
-    let all = distinct_warnings(report);
-    if all.is_empty() {
+/// Prints each distinct warning once, with the tests that produced it.
+pub(super) fn print_warnings(page: &mut Page, report: &Report) {
+    let warnings = distinct_warnings(report);
+    if warnings.is_empty() {
         return;
     }
-    page.blank();
+    page.blank_line();
     page.styled(TextStyle::Doubtful, "warnings:");
-    for (Warning { message, replay, .. }, runs, tests) in all {
+    for (Warning { message, replay, .. }, runs, tests) in warnings {
         let runs = plural(runs, "run");
-        page.wrapped(2, &format!("{message} (in {runs} of {})", names_of(&tests)));
-        page.verbatim(2, "replay", TextStyle::Command, replay.as_deref());
+        page.wrapped(2, &format!("{message} (in {runs} of {})", format_test_names(&tests)));
+        page.labelled_verbatim(2, "replay", TextStyle::Command, replay.as_deref());
     }
 }
 
-/// `part2/re-election, as with seed 7, and 2 other tests`
-fn names_of(tests: &[&TestReport]) -> String {
+/// Formats the tests that produced a warning, for example `part2/re-election, as with seed 7, and 2
+/// other tests`.
+fn format_test_names(tests: &[&TestReport]) -> String {
     let Some((first, others)) = tests.split_first() else { return String::new() };
-    // With several warnings, that run may have given another one. A replay line has its own seed.
+    // Show `warned_seed` only if the test has exactly one warning, because otherwise that seed may
+    // belong to a different warning. A warning with a replay command already shows its seed.
     let seed = first
         .warned_seed
         .filter(|_| matches!(&first.warnings[..], [only] if only.replay.is_none()));

@@ -1,28 +1,28 @@
-//! A list of sessions as text.
+//! Renders a list of grading sessions as a table for the terminal.
 
 use super::text::{Painter, plain};
 use super::{Options, Page};
 use crate::model::Totals;
 use crate::table::{Align, Table};
-use crate::terminal::tables::style;
+use crate::terminal::tables::verdict_style;
 use crate::units::{count, duration};
 
-/// A session in a list.
+/// One row in the list of grading sessions.
 #[derive(Clone, Debug)]
 pub struct Row {
     /// Name of the session.
     pub id: String,
-    /// When it began, as a person reads it.
+    /// The session's start time, formatted for display.
     pub when: String,
     /// Name of the submission that was graded.
     pub submission: String,
-    /// Ids of the session's suites.
+    /// IDs of the suites that the session ran.
     pub suites: Vec<String>,
-    /// Totals of the session's report.
+    /// The totals from the session's report.
     pub totals: Totals,
 }
 
-/// The sessions, in the order given, ending in a newline.
+/// Renders the sessions as text in the given order, with a trailing newline.
 pub fn render(rows: &[Row], options: Options) -> String {
     let mut page = Page::new(options);
     if rows.is_empty() {
@@ -38,22 +38,32 @@ pub fn render(rows: &[Row], options: Options) -> String {
     let mut table = Table::new(columns);
     for row in rows {
         let (runs, took) = (count(row.totals.runs), duration(row.totals.wall_s));
-        table.row(vec![row.id.as_str().into(), row.when.as_str().into(), runs.into(), took.into()]);
+        table.push_row(vec![
+            row.id.as_str().into(),
+            row.when.as_str().into(),
+            runs.into(),
+            took.into(),
+        ]);
     }
-    let room = options.width.saturating_sub(table.width() + GAP);
+    let remaining_width = options.width.saturating_sub(table.width() + COLUMN_GAP);
     let mut lines = table.lines(page.painter()).into_iter();
-    page.line(&format!("{}{:GAP$}tests", lines.next().unwrap_or_default(), ""));
-    // What was graded is often the same for all, and long.
-    let mut last = None;
+    page.line(&format!("{}{:COLUMN_GAP$}tests", lines.next().unwrap_or_default(), ""));
+    // Print the submission and its suites as a heading, and only when they change. This text is
+    // long, and often the same for all sessions.
+    let mut last_heading = None;
     for (row, line) in rows.iter().zip(lines) {
-        let what = format!("{}: {}", row.submission, row.suites.join(", "));
-        if last.as_ref() != Some(&what) {
-            page.wrapped(0, &plain(&what));
-            last = Some(what);
+        let heading = format!("{}: {}", row.submission, row.suites.join(", "));
+        if last_heading.as_ref() != Some(&heading) {
+            page.wrapped(0, &plain(&heading));
+            last_heading = Some(heading);
         }
-        let tests = tests(&row.totals);
-        if tests.len() <= room {
-            page.line(&format!("{line}{:GAP$}{}", "", painted(&row.totals, page.painter())));
+        let tests = plain_verdict_counts(&row.totals);
+        if tests.len() <= remaining_width {
+            page.line(&format!(
+                "{line}{:COLUMN_GAP$}{}",
+                "",
+                styled_verdict_counts(&row.totals, page.painter())
+            ));
         } else {
             page.line(&line);
             page.wrapped(4, &tests);
@@ -62,20 +72,21 @@ pub fn render(rows: &[Row], options: Options) -> String {
     page.into_text()
 }
 
-/// Spaces before the last column, which may be too long for its line.
-const GAP: usize = 2;
+/// Number of spaces before the last column. That column is added separately, because it may not fit
+/// on the line.
+const COLUMN_GAP: usize = 2;
 
-/// `5 pass, 1 flaky`
-fn tests(totals: &Totals) -> String {
-    painted(totals, Painter { color: false })
+/// Formats the number of tests per verdict without colour, for example `5 pass, 1 flaky`.
+fn plain_verdict_counts(totals: &Totals) -> String {
+    styled_verdict_counts(totals, Painter { color: false })
 }
 
-fn painted(totals: &Totals, painter: Painter) -> String {
+fn styled_verdict_counts(totals: &Totals, painter: Painter) -> String {
     let verdicts = totals.verdicts();
-    let words: Vec<String> = verdicts
-        .map(|(tests, verdict, words)| {
-            painter.paint(style(verdict), &format!("{} {words}", count(tests)))
+    let parts: Vec<String> = verdicts
+        .map(|(tests, verdict, label)| {
+            painter.paint(verdict_style(verdict), &format!("{} {label}", count(tests)))
         })
         .collect();
-    if words.is_empty() { "none".to_owned() } else { words.join(", ") }
+    if parts.is_empty() { "none".to_owned() } else { parts.join(", ") }
 }

@@ -1,75 +1,83 @@
-//! The report in short: the tests that did not pass, each cause of failure once, and a line for the
-//! rest. In a window, the failures and all that follows them fit one screen.
+//! Renders the short terminal report. It lists the tests that did not pass, each cause of failure
+//! once, and one line for the passing suites. In a terminal window, the failures and everything
+//! after them are shortened to fit one screen.
 
 use std::path::Path;
 
 use super::brevity::Brevity;
-use super::causes::{self, Cause};
+use super::causes::{self, FailureCause};
 use super::text::{self, TextStyle};
-use super::{Options, Page, absent, closing, findings, iterations, run_tests, tables, unwritten};
-use super::{slowness, verdicts};
+use super::{
+    Options, Page, absent_suites_section, closing_section, findings, iterations, tables,
+    tests_with_runs, unwritten,
+};
+use super::{slow_suite_warning, verdicts_line};
 use crate::model::{Report, TestReport};
 use crate::remarks::Subject;
 use crate::sandbox::Sandbox;
 use crate::units::{percent, plural};
 use crate::verdict::TestVerdict;
 
-/// Where a short report is shown, and to whom.
+/// Options that describe where the short terminal report is displayed and what it includes.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Layout<'a> {
-    /// Rows that the failures and the last lines may take; `None` for a file or a CI log.
+    /// Maximum number of terminal rows for the failures and the closing lines. `None` means no
+    /// limit, as for a file or a CI log.
     pub rows: Option<usize>,
-    /// Whether to show only the failures and the line of verdicts.
+    /// Whether to show only the failures and the line that summarizes the verdicts.
     pub is_quiet: bool,
-    /// Whether the session was to stop at its first failure. If it did, the other runs are not
-    /// shown: they are too few to say anything.
+    /// Whether the session was configured to stop at its first failure. If the session did stop,
+    /// the other runs are not shown, because they are too few to be meaningful.
     pub fail_fast: bool,
-    /// Whether `grader replay` and `grader show` without a name find this report in the history.
+    /// Whether this report is the latest in the session history, so that `grader replay` and
+    /// `grader show` find it without a session name.
     pub is_latest: bool,
-    /// The reader's current folder, which commands need not name.
+    /// The user's current directory, which the printed commands can omit.
     pub folder: Option<&'a Path>,
 }
 
-/// The report in short, ending in a newline. The first `in_full` failures are shown with all that
-/// is known of them; the others with what went wrong, and how to repeat it.
+/// Renders the short report, with a trailing newline. The first `in_full` failures are shown with
+/// all their details. The other failures are shown with their message and replay command.
 pub fn render(report: &Report, options: Options, in_full: usize) -> String {
-    Summary::new(report, &Layout::default()).text(options, Brevity::unlimited(in_full))
+    Summary::new(report, &Layout::default()).render(options, Brevity::unlimited(in_full))
 }
 
-/// The failures, as in [`render`], and the line that says it all; that line alone where there are
-/// none.
+/// Renders only the failures, as [`render`] shows them, and the summary line. If there are no
+/// failures, renders only the summary line.
 pub fn quiet(report: &Report, options: Options, in_full: usize) -> String {
     let layout = Layout { is_quiet: true, ..Layout::default() };
-    Summary::new(report, &layout).text(options, Brevity::unlimited(in_full))
+    Summary::new(report, &layout).render(options, Brevity::unlimited(in_full))
 }
 
-/// The report in short, with as much of its failures as `layout` has room for.
+/// Renders the short report, and shortens the failures to fit the number of rows in `layout`.
 pub fn fitted(report: &Report, options: Options, layout: &Layout<'_>) -> String {
     let summary = Summary::new(report, layout);
     let Some(rows) = layout.rows.filter(|_| summary.has_failures) else {
-        return summary.text(options, Brevity::unlimited(usize::MAX));
+        return summary.render(options, Brevity::unlimited(usize::MAX));
     };
     let fits = |brevity: &Brevity| {
         let mut page = Page::new(Options { color: false, ..options });
-        // Otherwise the table may scroll away, since it can be of any length.
+        // Include the overview in the height only if the session stopped at its first failure.
+        // Otherwise the overview has a table of unbounded length, which may scroll off the screen.
         if summary.has_stopped {
-            summary.overview(&mut page);
+            summary.print_overview(&mut page);
         }
-        summary.findings(&mut page, *brevity);
-        text::rows(&page.text, page.width) <= rows
+        summary.print_findings(&mut page, *brevity);
+        text::count_rows(&page.text, page.width) <= rows
     };
-    let brevity = Brevity::steps().find(fits).or_else(|| Brevity::steps().last());
-    summary.text(options, brevity.unwrap_or(Brevity::unlimited(1)))
+    let brevity = Brevity::candidates().find(fits).or_else(|| Brevity::candidates().last());
+    summary.render(options, brevity.unwrap_or(Brevity::unlimited(1)))
 }
 
-/// With fewer runs, the rate at which a test may still fail tells nobody anything.
-const FEW: u64 = 10;
+/// Minimum number of runs for printing an upper bound on the failure rate. With fewer runs, the
+/// bound is too wide to be useful.
+const MIN_RUNS_FOR_RATE_BOUND: u64 = 10;
 
 struct Summary<'a> {
     report: &'a Report,
     layout: &'a Layout<'a>,
-    causes: Vec<Cause<'a>>,
+    causes: Vec<FailureCause<'a>>,
     has_failures: bool,
     /// Whether the session stopped at its first failure.
     has_stopped: bool,
@@ -77,99 +85,104 @@ struct Summary<'a> {
 
 impl<'a> Summary<'a> {
     fn new(report: &'a Report, layout: &'a Layout<'a>) -> Self {
-        let causes = causes::of(report);
+        let causes = causes::group_failures(report);
         let has_failures = !causes.is_empty() || report.totals.failed_runs > 0;
         let has_stopped = layout.fail_fast && report.totals.failed_runs > 0;
         Self { report, layout, causes, has_failures, has_stopped }
     }
 
-    fn text(&self, options: Options, brevity: Brevity) -> String {
+    fn render(&self, options: Options, brevity: Brevity) -> String {
         let mut page = Page::new(options);
-        self.overview(&mut page);
-        self.findings(&mut page, brevity);
+        self.print_overview(&mut page);
+        self.print_findings(&mut page, brevity);
         page.into_text()
     }
 
-    /// The tests that did not pass, the suites that did, and the code that is not written.
-    fn overview(&self, page: &mut Page) {
+    /// Prints the tests that did not pass, the suites that passed, and the code that is not
+    /// implemented yet.
+    fn print_overview(&self, page: &mut Page) {
         let report = self.report;
         if self.layout.is_quiet {
             return;
         }
         if !self.has_stopped {
-            let failed: Vec<&TestReport> = run_tests(report).filter(|test| is_news(test)).collect();
+            let failed: Vec<&TestReport> =
+                tests_with_runs(report).filter(|test| needs_table_row(test)).collect();
             if !failed.is_empty() {
-                page.table(2, &tables::verdicts(&failed, page.width - 2));
+                page.table(2, &tables::cross_suite_table(&failed, page.width - 2));
             }
-            self.passed(page);
-            absent(page, report);
+            self.print_passed_suites(page);
+            absent_suites_section(page, report);
             for suite in report.suites.iter().filter(|suite| suite.slow) {
-                slowness(page, suite, suite.clock.unwrap_or(report.clock));
+                slow_suite_warning(page, suite, suite.clock.unwrap_or(report.clock));
             }
         }
-        iterations::over_limit(page, report);
-        unwritten::section(page, report);
+        iterations::print_exceeded_limits(page, report);
+        unwritten::print_unimplemented(page, report);
     }
 
-    /// The failures, the warnings, the notes and the last lines.
-    fn findings(&self, page: &mut Page, brevity: Brevity) {
+    /// Prints the failures, the warnings, the notes and the closing summary.
+    fn print_findings(&self, page: &mut Page, brevity: Brevity) {
         let Self { report, layout, .. } = *self;
-        findings::unbuilt(page, report, brevity);
-        causes::section(page, report, &self.causes, layout, brevity);
+        findings::print_unbuilt_labs(page, report, brevity);
+        causes::print_causes(page, report, &self.causes, layout, brevity);
         if layout.is_quiet {
-            page.blank();
-            return page.line(&verdicts(page.painter(), report));
+            page.blank_line();
+            return page.line(&verdicts_line(page.painter(), report));
         }
         match layout.rows.filter(|_| self.has_failures) {
-            Some(_) => findings::brief_warnings(page, report, brevity.warnings),
-            None => findings::warnings(page, report),
+            Some(_) => findings::print_brief_warnings(page, report, brevity.warnings),
+            None => findings::print_warnings(page, report),
         }
-        page.blank();
+        page.blank_line();
         let mut notes = self.notes();
-        let hidden = notes.split_off(brevity.notes.min(notes.len())).len() as u64;
+        let omitted = notes.split_off(brevity.notes.min(notes.len())).len() as u64;
         for (style, note) in notes {
             page.styled(style, &note);
         }
-        if hidden > 0 {
-            page.line(&format!("and {}", plural(hidden, "note")));
+        if omitted > 0 {
+            page.line(&format!("and {}", plural(omitted, "note")));
         }
         let is_brief = self.has_stopped || (self.has_failures && layout.rows.is_some());
-        closing(page, report, !is_brief);
+        closing_section(page, report, !is_brief);
         if is_brief && !self.causes.is_empty() {
-            let how = if layout.is_latest { "`grader show -v`" } else { "-v" };
-            page.styled(TextStyle::Dim, &format!("{how} shows the full report"));
+            let command = if layout.is_latest { "`grader show -v`" } else { "-v" };
+            page.styled(TextStyle::Dim, &format!("{command} shows the full report"));
         }
     }
 
-    /// The notes on the session, without those that somebody with a failure to mend cannot use.
+    /// Returns the notes about the session. If there are failures, omits the notes that do not help
+    /// to fix them.
     fn notes(&self) -> Vec<(TextStyle, String)> {
         let report = self.report;
         let isolation = report.sandbox.as_ref().and_then(Sandbox::shared_process);
-        let was_not_run = |id: &String| report.tests().any(|of| of.id == *id && of.is_not_run());
-        let is_useful = |note: &String| match report.subject(note) {
+        let was_not_run =
+            |id: &String| report.tests().any(|test| test.id == *id && test.is_not_run());
+        let is_useful = |note: &String| match report.note_subject(note) {
             Subject::Tests(ids) if self.has_stopped && report.notes.contains(note) => {
                 ids.is_empty() || !ids.iter().all(was_not_run)
             }
             _ => !self.has_failures || isolation.as_ref() != Some(note),
         };
         let notes = report.remarks().filter(is_useful);
-        let notes = notes.map(|note| (TextStyle::Plain, report.labelled(&note)));
-        // Nobody needs protection from their own code.
+        let notes = notes.map(|note| (TextStyle::Plain, report.label_remark(&note)));
+        // Omit the sandbox warning after an early stop if users grade their own folder, because
+        // they need no protection from their own code.
         let path = report.submission.path.as_deref().map(Path::new);
-        let is_own = path.is_some() && path == self.layout.folder;
+        let is_users_own_code = path.is_some() && path == self.layout.folder;
         let sandbox = report.sandbox.as_ref().filter(|sandbox| !sandbox.is_whole());
-        let sandbox = sandbox.filter(|_| !(self.has_stopped && is_own));
+        let sandbox = sandbox.filter(|_| !(self.has_stopped && is_users_own_code));
         notes.chain(sandbox.map(|sandbox| (TextStyle::Doubtful, sandbox.words()))).collect()
     }
 
-    /// `passed: part1 (2 tests), …`: the suites in which every test passed. If nothing failed, also
-    /// how sure that is.
-    fn passed(&self, page: &mut Page) {
+    /// Prints the suites in which every test passed, for example `passed: part1 (2 tests), …`. If
+    /// nothing failed, also prints how reliable that result is.
+    fn print_passed_suites(&self, page: &mut Page) {
         let report = self.report;
         let has_passed = |test: &TestReport| test.verdict == TestVerdict::Pass;
         let suites = report.suites.iter().filter(|suite| suite.tests.iter().any(has_passed));
-        let suites =
-            suites.filter(|suite| suite.tests.iter().all(|of| has_passed(of) || of.is_absent()));
+        let suites = suites
+            .filter(|suite| suite.tests.iter().all(|test| has_passed(test) || test.is_absent()));
         let suites: Vec<String> = suites
             .map(|suite| {
                 let passed = suite.tests.iter().filter(|test| has_passed(test)).count();
@@ -179,24 +192,29 @@ impl<'a> Summary<'a> {
         if suites.is_empty() {
             return;
         }
-        page.blank();
+        page.blank_line();
         page.wrapped(0, &format!("passed: {}", suites.join(", ")));
-        // The fewer runs a test had, the less is known of it.
-        let least = run_tests(report).filter(|test| has_passed(test)).min_by_key(|test| test.runs);
-        let Some(test) = least.filter(|_| !self.has_failures) else { return };
-        let sure = match test.failure_rate.filter(|_| test.runs >= FEW) {
+        // Use the test with the fewest runs, because its failure rate is the most uncertain.
+        let least_run_test =
+            tests_with_runs(report).filter(|test| has_passed(test)).min_by_key(|test| test.runs);
+        let Some(test) = least_run_test.filter(|_| !self.has_failures) else { return };
+        let confidence_note = match test
+            .failure_rate
+            .filter(|_| test.runs >= MIN_RUNS_FOR_RATE_BOUND)
+        {
             Some(rate) => {
-                let most = percent(rate.high);
-                format!("each may still fail in up to {most} of its runs (95 % confidence)")
+                let upper_bound = percent(rate.high);
+                format!("each may still fail in up to {upper_bound} of its runs (95 % confidence)")
             }
             None => "so few runs say little: --count 50 finds what fails now and then".to_owned(),
         };
-        page.styled(TextStyle::Dim, &sure);
+        page.styled(TextStyle::Dim, &confidence_note);
     }
 }
 
-/// Whether a test has a row. The last lines count those that were not run.
-fn is_news(test: &TestReport) -> bool {
+/// Returns `true` if `test` gets a row in the table of tests that did not pass. Tests without runs
+/// get no row, because the closing summary counts them.
+fn needs_table_row(test: &TestReport) -> bool {
     test.runs > 0
         && !test.is_unbuilt()
         && !matches!(test.verdict, TestVerdict::Pass | TestVerdict::NotImplemented)

@@ -1,131 +1,145 @@
-//! The tables of a suite: the verdict on each test and the costs of its runs.
+//! Builds the terminal tables for a suite, which show the verdict of each test and the costs of its
+//! runs.
 //!
-//! In a wide window it is one table. In a narrower one the costs follow in a table of their own, in
-//! which the number of servers may stand beside the test's name; where even that is too wide,
-//! medians and ranges stand in two rows under the name.
+//! A wide window gets a single table. In a narrower window, the costs move to a second table, where
+//! the number of servers may follow the test's name. If that table is still too wide, the medians
+//! and ranges are placed in two rows below each test's name.
 
 use protocol::Clock;
 
 use super::text::{TextStyle, plain};
 use crate::interval::Rate;
 use crate::model::{SuiteReport, TestReport};
-use crate::table::{Align, Cell, NOTHING, Table};
+use crate::table::{Align, Cell, EMPTY_CELL, Table};
 use crate::units::{Scaled, count, plural};
 use crate::verdict::TestVerdict;
 
-/// The tables of `suite`, none wider than `width` where that can be done.
-pub(super) fn of(suite: &SuiteReport, clock: Clock, width: usize) -> Vec<Table> {
+/// Builds the tables for `suite`, and keeps them within `width` columns if possible.
+pub(super) fn suite_tables(suite: &SuiteReport, clock: Clock, width: usize) -> Vec<Table> {
     let tests: Vec<&TestReport> = suite.tests.iter().collect();
     if !suite.has_runs() {
-        return vec![flat("rule", &tests, name, check_headings(), check_cells)];
+        return vec![flat_table(
+            "rule",
+            &tests,
+            name_cell,
+            source_check_headings(),
+            source_check_cells,
+        )];
     }
     let measured: Vec<&TestReport> =
         suite.tests.iter().filter(|test| test.wall_s.is_some()).collect();
     let costs = cost_headings(clock);
-    let sized_costs = std::iter::once(SERVERS).chain(costs);
+    let servers_and_costs = std::iter::once(SERVERS_HEADING).chain(costs);
     let fits = |table: &Table| table.width() <= width;
 
-    let headings = verdict_headings().into_iter().chain(sized_costs.clone());
-    let full = flat("test", &tests, name, headings, |test| {
-        verdict_cells(test).into_iter().chain([servers(test)]).chain(cost_cells(test)).collect()
+    let headings = verdict_headings().into_iter().chain(servers_and_costs.clone());
+    let combined_table = flat_table("test", &tests, name_cell, headings, |test| {
+        verdict_cells(test)
+            .into_iter()
+            .chain([servers_cell(test)])
+            .chain(cost_cells(test))
+            .collect()
     })
     .without_empty_columns();
-    if fits(&full) && !measured.is_empty() {
-        return vec![full];
+    if fits(&combined_table) && !measured.is_empty() {
+        return vec![combined_table];
     }
-    let verdicts = verdict_table(&tests, name, width);
+    let verdicts = verdict_table(&tests, name_cell, width);
     if measured.is_empty() {
         return vec![verdicts];
     }
-    let wide = flat("cost of a run", &measured, name, sized_costs, |test| {
-        std::iter::once(servers(test)).chain(cost_cells(test)).collect()
+    let wide_table = flat_table("cost of a run", &measured, name_cell, servers_and_costs, |test| {
+        std::iter::once(servers_cell(test)).chain(cost_cells(test)).collect()
     });
-    let narrow = flat("cost of a run (servers)", &measured, name_with_servers, costs, cost_cells);
-    let costs = [wide, narrow].map(Table::without_empty_columns).into_iter().find(fits);
-    vec![verdicts, costs.unwrap_or_else(|| tall_costs(&measured, cost_headings(clock)))]
+    let narrow_table =
+        flat_table("cost of a run (servers)", &measured, name_with_servers, costs, cost_cells);
+    let costs = [wide_table, narrow_table].map(Table::without_empty_columns).into_iter().find(fits);
+    vec![verdicts, costs.unwrap_or_else(|| stacked_cost_table(&measured, cost_headings(clock)))]
 }
 
-/// The verdicts on tests of several suites.
-pub(super) fn verdicts(tests: &[&TestReport], width: usize) -> Table {
+/// Builds a table of verdicts for tests from several suites, labelled with their full IDs.
+pub(super) fn cross_suite_table(tests: &[&TestReport], width: usize) -> Table {
     verdict_table(tests, |test| plain(&test.id).into(), width)
 }
 
 fn verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell, width: usize) -> Table {
-    let table = flat("test", tests, label, verdict_headings(), verdict_cells);
+    let table = flat_table("test", tests, label, verdict_headings(), verdict_cells);
     let table = table.without_empty_columns();
-    if table.width() <= width { table } else { tall_verdicts(tests, label) }
+    if table.width() <= width { table } else { stacked_verdict_table(tests, label) }
 }
 
 type Heading = (&'static str, Align);
 
-/// Heading of [`servers`].
-const SERVERS: Heading = ("servers", Align::Right);
+/// The heading of the column that [`servers_cell`] fills.
+const SERVERS_HEADING: Heading = ("servers", Align::Right);
 
-/// One row for each test, which starts with its `label`.
-fn flat(
-    first: &'static str,
+/// Builds a table with one row per test. Each row starts with the cell that `label` returns.
+fn flat_table(
+    first_heading: &'static str,
     tests: &[&TestReport],
     label: fn(&TestReport) -> Cell,
     headings: impl IntoIterator<Item = Heading>,
     cells: impl Fn(&TestReport) -> Vec<Cell>,
 ) -> Table {
-    let mut table = Table::new([(first, Align::Left)].into_iter().chain(headings));
+    let mut table = Table::new([(first_heading, Align::Left)].into_iter().chain(headings));
     for test in tests {
-        table.row(std::iter::once(label(test)).chain(cells(test)).collect());
+        table.push_row(std::iter::once(label(test)).chain(cells(test)).collect());
     }
     table
 }
 
-/// The verdicts with each name on a line of its own.
-fn tall_verdicts(tests: &[&TestReport], label: fn(&TestReport) -> Cell) -> Table {
+/// Builds a table of verdicts for narrow windows, with each test's name on a separate line.
+fn stacked_verdict_table(tests: &[&TestReport], label: fn(&TestReport) -> Cell) -> Table {
     let mut table = Table::new([("test", Align::Left)].into_iter().chain(verdict_headings()));
     for test in tests {
-        table.span(label(test));
-        table.row(std::iter::once("".into()).chain(verdict_cells(test)).collect());
+        table.push_span(label(test));
+        table.push_row(std::iter::once("".into()).chain(verdict_cells(test)).collect());
     }
     table
 }
 
-/// The costs with each name on a line of its own, with its servers, and under it medians and ranges
-/// in two rows.
-fn tall_costs(tests: &[&TestReport], headings: [Heading; 6]) -> Table {
+/// Builds a table of costs for narrow windows. Each test has a line with its name and number of
+/// servers, followed by a row of medians and a row of ranges.
+fn stacked_cost_table(tests: &[&TestReport], headings: [Heading; 6]) -> Table {
     let mut table = Table::new([("cost of a run", Align::Left)].into_iter().chain(headings));
     for test in tests {
         let servers = match test.servers {
             0 => String::new(),
             servers => format!(" ({})", plural(servers.into(), "server")),
         };
-        table.span(format!("{}{servers}", plain(test.short_id())));
-        let costs = costs(test);
+        table.push_span(format!("{}{servers}", plain(test.short_id())));
+        let costs = scaled_costs(test);
         let row = |label: &str, style, figure: fn(&Scaled) -> String| {
-            let figures = costs.iter().map(|cost| cost.as_ref().map_or(NOTHING.to_owned(), figure));
+            let figures =
+                costs.iter().map(|cost| cost.as_ref().map_or(EMPTY_CELL.to_owned(), figure));
             let label = Cell::new(format!("  {label}"), TextStyle::Dim);
             std::iter::once(label).chain(figures.map(|figure| Cell::new(figure, style))).collect()
         };
-        table.row(row("median", TextStyle::Plain, Scaled::middle));
+        table.push_row(row("median", TextStyle::Plain, Scaled::middle));
         if costs.iter().flatten().any(|cost| !cost.is_constant()) {
-            table.row(row("min–max", TextStyle::Dim, Scaled::range));
+            table.push_row(row("min–max", TextStyle::Dim, Scaled::range));
         }
     }
     table.without_empty_columns()
 }
 
-fn name(test: &TestReport) -> Cell {
+fn name_cell(test: &TestReport) -> Cell {
     plain(test.short_id()).into()
 }
 
-/// The name with the number of servers, for want of a column.
+/// Returns a cell with the test's name and number of servers, for tables that have no room for a
+/// "servers" column.
 fn name_with_servers(test: &TestReport) -> Cell {
     match test.servers {
-        0 => name(test),
+        0 => name_cell(test),
         servers => format!("{} ({servers})", plain(test.short_id())).into(),
     }
 }
 
-/// How many servers a test has.
-fn servers(test: &TestReport) -> Cell {
+/// Returns a cell with the number of servers in the test's cluster.
+fn servers_cell(test: &TestReport) -> Cell {
     match test.servers {
-        0 => NOTHING.into(),
+        0 => EMPTY_CELL.into(),
         servers => servers.to_string().into(),
     }
 }
@@ -147,36 +161,37 @@ fn verdict_cells(test: &TestReport) -> Vec<Cell> {
         count(test.runs)
     };
     let failed_style = if test.failed > 0 { TextStyle::Bad } else { TextStyle::Plain };
-    let mark = test.real_clock_mark().map(|mark| format!(" ({mark})")).unwrap_or_default();
+    let mark = test.real_clock_note().map(|mark| format!(" ({mark})")).unwrap_or_default();
     vec![
         runs.into(),
         count(test.passed()).into(),
         Cell::new(count(test.failed), failed_style),
-        Cell::new(format!("{}{mark}", test.words()), style(test.verdict)),
-        test.measured_rate().map_or_else(|| NOTHING.to_owned(), Rate::brief).into(),
+        Cell::new(format!("{}{mark}", test.words()), verdict_style(test.verdict)),
+        test.measured_rate().map_or_else(|| EMPTY_CELL.to_owned(), Rate::brief).into(),
     ]
 }
 
-/// Headings of [`check_cells`].
-fn check_headings() -> [Heading; 3] {
+/// Returns the column headings for [`source_check_cells`].
+fn source_check_headings() -> [Heading; 3] {
     [("points", Align::Right), ("verdict", Align::Left), ("found", Align::Left)]
 }
 
-/// Cells for the result of a look at the sources, which has neither a rate nor a cost.
-fn check_cells(test: &TestReport) -> Vec<Cell> {
-    let found = match (test.verdict, &*test.failures) {
+/// Returns the cells for the result of a source code check, which has no failure rate or costs.
+fn source_check_cells(test: &TestReport) -> Vec<Cell> {
+    let finding = match (test.verdict, &*test.failures) {
         (TestVerdict::Fail, [failure, ..]) => plain(&failure.message),
         (TestVerdict::Pass, _) => "nothing".to_owned(),
-        _ => NOTHING.to_owned(),
+        _ => EMPTY_CELL.to_owned(),
     };
     vec![
         test.worth().to_string().into(),
-        Cell::new(test.words(), style(test.verdict)),
-        found.into(),
+        Cell::new(test.words(), verdict_style(test.verdict)),
+        finding.into(),
     ]
 }
 
-/// Headings of [`costs`]. Only simulated time is called virtual.
+/// Returns the column headings for [`scaled_costs`]. The first heading is "virtual" only on the
+/// simulated clock.
 fn cost_headings(clock: Clock) -> [Heading; 6] {
     let time = match clock {
         Clock::Sim => "virtual",
@@ -186,12 +201,13 @@ fn cost_headings(clock: Clock) -> [Heading; 6] {
 }
 
 fn cost_cells(test: &TestReport) -> Vec<Cell> {
-    let cells = costs(test).map(|cost| cost.map_or(NOTHING.to_owned(), |cost| cost.all()).into());
+    let cells =
+        scaled_costs(test).map(|cost| cost.map_or(EMPTY_CELL.to_owned(), |cost| cost.all()).into());
     cells.to_vec()
 }
 
-/// The costs of the runs of a test.
-fn costs(test: &TestReport) -> [Option<Scaled>; 6] {
+/// Returns the costs of a test's runs, scaled to readable units.
+fn scaled_costs(test: &TestReport) -> [Option<Scaled>; 6] {
     [
         test.virtual_s.map(Scaled::durations),
         test.wall_s.map(Scaled::durations),
@@ -202,8 +218,8 @@ fn costs(test: &TestReport) -> [Option<Scaled>; 6] {
     ]
 }
 
-/// The style of a verdict.
-pub(crate) fn style(verdict: TestVerdict) -> TextStyle {
+/// Returns the text style for a test's verdict.
+pub(crate) fn verdict_style(verdict: TestVerdict) -> TextStyle {
     match verdict {
         TestVerdict::Pass => TextStyle::Good,
         TestVerdict::Flaky | TestVerdict::Undetermined => TextStyle::Doubtful,

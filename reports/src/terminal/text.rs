@@ -1,37 +1,38 @@
-//! Text for a terminal: style, wrapping, and nothing that the terminal would obey.
+//! Styles and wraps text for a terminal, and sanitizes it so that it contains no control sequences.
 
 use anstyle::{AnsiColor, Style};
 pub(crate) use protocol::harmless::line as plain;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-/// Style of a piece of text, by its meaning. The words say it, too.
+/// The semantic style of a piece of terminal text. The text must convey the same meaning without
+/// colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TextStyle {
-    /// Nothing special.
+    /// Normal text without any styling.
     Plain,
-    /// A heading.
+    /// Bold text, for headings.
     Bold,
-    /// Of less importance.
+    /// Dimmed text, for less important information.
     Dim,
-    /// Passed.
+    /// Green text, for a pass.
     Good,
-    /// Neither good nor bad: flaky, slow, a warning.
+    /// Yellow text, for a flaky test, a slow suite or a warning.
     Doubtful,
-    /// Failed.
+    /// Red text, for a failure.
     Bad,
-    /// A command to copy.
+    /// Cyan text, for a command that the user can copy.
     Command,
 }
 
-/// Writes with or without colour.
+/// Applies text styles as ANSI escape codes if colour is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Painter {
-    /// Whether to colour.
+    /// Whether to emit ANSI colour codes.
     pub(crate) color: bool,
 }
 
 impl Painter {
-    /// `text` in `style`.
+    /// Returns `text` with the escape codes for `style`, or unchanged if colour is disabled.
     pub(crate) fn paint(self, style: TextStyle, text: &str) -> String {
         let ansi = match style {
             TextStyle::Plain => Style::new(),
@@ -46,32 +47,36 @@ impl Painter {
     }
 }
 
-/// `text` in lines of at most `width` columns (and at least one character), broken at spaces where
-/// there are any; lines of its own stay apart.
+/// Sanitizes `text` and wraps it into lines of at most `width` columns, breaking at spaces if
+/// possible. Existing line breaks are preserved. A wrapped line contains at least one character,
+/// even if that character is wider than `width`.
 pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     text.lines().flat_map(|line| wrap_line(plain(line).trim_end(), width)).collect()
 }
 
-/// `line`, which is plain, cut to `width` columns with an ellipsis if it is longer.
-pub(crate) fn shortened(line: &str, width: usize) -> String {
+/// Truncates `line` to `width` columns, with an ellipsis if it was too long. `line` must already be
+/// sanitized.
+pub(crate) fn truncate_to_width(line: &str, width: usize) -> String {
     if line.width() <= width {
         return line.to_owned();
     }
-    format!("{}…", line[..fitting(line, width - 1)].trim_end())
+    format!("{}…", line[..fitting_prefix_len(line, width - 1)].trim_end())
 }
 
-/// `text` [wrapped](wrap) into `most` lines, of which the last is cut if there would be more.
-pub(crate) fn wrap_at_most(text: &str, width: usize, most: usize) -> Vec<String> {
+/// [Wraps](wrap) `text` into at most `max_lines` lines. If the text needs more lines, the last line
+/// is truncated.
+pub(crate) fn wrap_at_most(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     let mut lines = wrap(text, width);
-    if lines.len() > most {
-        let rest = lines.split_off(most.saturating_sub(1)).join(" ");
-        lines.push(shortened(&rest, width));
+    if lines.len() > max_lines {
+        let rest = lines.split_off(max_lines.saturating_sub(1)).join(" ");
+        lines.push(truncate_to_width(&rest, width));
     }
     lines
 }
 
-/// The rows that `text` takes in a window `width` columns wide, which breaks longer lines.
-pub(crate) fn rows(text: &str, width: usize) -> usize {
+/// Returns the number of rows that `text` occupies in a terminal that is `width` columns wide and
+/// wraps longer lines.
+pub(crate) fn count_rows(text: &str, width: usize) -> usize {
     text.lines().map(|line| line.width().div_ceil(width).max(1)).sum()
 }
 
@@ -79,12 +84,12 @@ fn wrap_line(line: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = line;
     while rest.width() > width {
-        let limit = fitting(rest, width);
+        let limit = fitting_prefix_len(rest, width);
         let (end, next) = match rest[..limit].rfind(' ') {
-            // Not at the indent: that would give an empty line.
+            // Do not break inside the indentation, because that would produce an empty line.
             Some(space) if !rest[..space].trim().is_empty() => (space, space + 1),
             _ => {
-                let end = within_word(rest, limit);
+                let end = word_break_offset(rest, limit);
                 (end, end)
             }
         };
@@ -97,22 +102,23 @@ fn wrap_line(line: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Where a word that is broken at `limit` bytes is really broken: a line that begins with `::`
-/// might be obeyed by a CI service.
-fn within_word(text: &str, limit: usize) -> usize {
-    let places = text.char_indices().map(|(at, _)| at).skip(1).take_while(|&at| at <= limit);
-    let good = places.filter(|&at| !text[at..].starts_with("::"));
-    good.last().unwrap_or(limit)
+/// Returns the byte offset, at most `limit`, at which to break a long word. Avoids starting the
+/// next line with `::`, because a CI service might interpret that line as a command.
+fn word_break_offset(text: &str, limit: usize) -> usize {
+    let offsets =
+        text.char_indices().map(|(offset, _)| offset).skip(1).take_while(|&offset| offset <= limit);
+    let safe_offsets = offsets.filter(|&offset| !text[offset..].starts_with("::"));
+    safe_offsets.last().unwrap_or(limit)
 }
 
-/// Bytes of the longest start of `text` that takes at most `width` columns, and of at least one
-/// character.
-fn fitting(text: &str, width: usize) -> usize {
+/// Returns the length in bytes of the longest prefix of `text` that fits into `width` columns. The
+/// prefix includes at least the first character.
+fn fitting_prefix_len(text: &str, width: usize) -> usize {
     let mut columns = 0;
-    for (at, c) in text.char_indices() {
+    for (offset, c) in text.char_indices() {
         columns += c.width().unwrap_or(0);
-        if columns > width && at > 0 {
-            return at;
+        if columns > width && offset > 0 {
+            return offset;
         }
     }
     text.len()

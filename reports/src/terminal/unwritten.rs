@@ -1,4 +1,5 @@
-//! Code that is not written yet: each place once, with the tests that wait for it.
+//! Prints the locations of code that is not implemented yet. Each location is listed once, with the
+//! tests that reach it.
 
 use super::Page;
 use super::text::{TextStyle, plain};
@@ -6,68 +7,68 @@ use crate::model::{FailureGroup, Report, TestReport};
 use crate::units::plural;
 use crate::verdict::TestVerdict;
 
-/// Most places that are shown; they are in the order of the tests, so the first is what to write
-/// next.
-const PLACES_SHOWN: usize = 10;
+/// Maximum number of unimplemented locations that are shown. The locations are in test order, so
+/// the student should implement the first location next.
+const MAX_LOCATIONS_SHOWN: usize = 10;
 
-/// Most tests that are named at a place.
-const TESTS_NAMED: usize = 6;
+/// Maximum number of tests that are listed for one unimplemented location.
+const MAX_TESTS_LISTED: usize = 6;
 
-/// A place that runs reached.
-struct Place<'a> {
+/// A location of unimplemented code that test runs reached.
+struct UnimplementedCode<'a> {
     failure: &'a FailureGroup,
-    /// Ids of the tests that reached it in every one of their runs.
+    /// IDs of the tests that were stopped by this unimplemented code.
     tests: Vec<&'a str>,
 }
 
-/// Whether `test` was run and found nothing but code that is not written.
-pub(crate) fn is_unwritten(test: &TestReport) -> bool {
+/// Returns `true` if `test` was run, but its runs only reached code that is not implemented yet.
+pub(crate) fn hit_unimplemented_code(test: &TestReport) -> bool {
     test.verdict == TestVerdict::NotImplemented && test.runs > 0
 }
 
-/// The places of all tests.
-pub(super) fn section(page: &mut Page, report: &Report) {
-    let places = places(report);
-    if places.is_empty() {
+/// Prints the unimplemented code locations that the tests of `report` reached.
+pub(super) fn print_unimplemented(page: &mut Page, report: &Report) {
+    let stubs = collect_unimplemented(report);
+    if stubs.is_empty() {
         return;
     }
-    page.blank();
+    page.blank_line();
     page.styled(TextStyle::Bold, "not implemented yet, and the tests that reach it:");
-    for place in places.iter().take(PLACES_SHOWN) {
-        page.blank();
-        describe(page, place);
+    for stub in stubs.iter().take(MAX_LOCATIONS_SHOWN) {
+        page.blank_line();
+        print_location(page, stub);
     }
-    if let Some(more) = places.len().checked_sub(PLACES_SHOWN).filter(|more| *more > 0) {
-        page.blank();
+    if let Some(more) = stubs.len().checked_sub(MAX_LOCATIONS_SHOWN).filter(|more| *more > 0) {
+        page.blank_line();
         page.wrapped(2, &format!("and {}", plural(more as u64, "more place")));
     }
 }
 
-fn places(report: &Report) -> Vec<Place<'_>> {
-    let mut places: Vec<Place<'_>> = Vec::new();
-    for test in report.tests().filter(|test| is_unwritten(test)) {
+fn collect_unimplemented(report: &Report) -> Vec<UnimplementedCode<'_>> {
+    let mut stubs: Vec<UnimplementedCode<'_>> = Vec::new();
+    for test in report.tests().filter(|test| hit_unimplemented_code(test)) {
         for failure in &test.failures {
-            let same = |place: &&mut Place<'_>| {
-                let known = place.failure;
-                (&known.location, &known.message) == (&failure.location, &failure.message)
+            let is_same_location = |stub: &&mut UnimplementedCode<'_>| {
+                let other = stub.failure;
+                (&other.location, &other.message) == (&failure.location, &failure.message)
             };
-            match places.iter_mut().find(same) {
-                Some(place) => place.tests.push(&test.id),
-                None => places.push(Place { failure, tests: vec![&test.id] }),
+            match stubs.iter_mut().find(is_same_location) {
+                Some(stub) => stub.tests.push(&test.id),
+                None => stubs.push(UnimplementedCode { failure, tests: vec![&test.id] }),
             }
         }
     }
-    places
+    stubs
 }
 
-fn describe(page: &mut Page, place: &Place<'_>) {
-    let FailureGroup { message, location, .. } = place.failure;
-    let location = location.as_deref().map_or_else(String::new, |at| plain(at) + ": ");
+fn print_location(page: &mut Page, stub: &UnimplementedCode<'_>) {
+    let FailureGroup { message, location, .. } = stub.failure;
+    let location = location.as_deref().map_or_else(String::new, |location| plain(location) + ": ");
     page.wrapped(2, &format!("{location}{message}"));
-    let named = place.tests.iter().take(TESTS_NAMED).map(|id| plain(id));
-    let mut words = named.collect::<Vec<_>>().join(", ");
-    if let Some(more) = place.tests.len().checked_sub(TESTS_NAMED).filter(|more| *more > 0) {
-        words = format!("{words}, and {more} more");
+    let listed_ids = stub.tests.iter().take(MAX_TESTS_LISTED).map(|id| plain(id));
+    let mut text = listed_ids.collect::<Vec<_>>().join(", ");
+    if let Some(more) = stub.tests.len().checked_sub(MAX_TESTS_LISTED).filter(|more| *more > 0) {
+        text = format!("{text}, and {more} more");
     }
-    page.wrapped(4, &format!("{}: {words}", plural(place.tests.len() as u64, "test")));
+    page.wrapped(4, &format!("{}: {text}", plural(stub.tests.len() as u64, "test")));
 }

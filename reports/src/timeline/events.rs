@@ -1,100 +1,106 @@
-//! The events of a timeline, column by column: a hundred thousand of them have to fit in a page.
+//! Stores the events of a timeline in columns, so that a hundred thousand events fit into an HTML
+//! page.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::micros;
-use crate::account::words;
+use super::to_micros;
+use crate::plain_text::sanitize_line;
 use crate::trace::model::{Answer, Arrival, Event, EventKind, Level, Message, Reply, Request};
 use crate::trace::{model, words as spoken};
 
-/// The events in order. Each column but `texts` has one number an event.
+/// The events of a timeline in chronological order, stored in columns. Each vector except `texts`
+/// and `topics` has one entry per event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Events {
-    /// Microseconds since the event before; since the timeline's start for the first.
+    /// For each event, the microseconds since the previous event. The first value is relative to
+    /// the start of the timeline.
     pub after_us: Vec<u64>,
-    /// The server; -1 for what concerns all.
+    /// For each event, the ID of its server, or -1 if the event concerns the whole cluster.
     pub server: Vec<i32>,
-    /// Kind of the event.
+    /// The kind of each event.
     pub kind: Vec<Kind>,
-    /// Index of the event's words in `texts`, from 0.
+    /// For each event, the zero-based index of its description in `texts`.
     pub text: Vec<u32>,
-    /// For a message, to whom; -1 for everything else, and where that is not known.
+    /// For each message event, the ID of the receiver. The value is -1 for other events, or if the
+    /// receiver is unknown.
     pub peer: Vec<i32>,
-    /// For a message that arrives, microseconds until then; 0 for everything else.
+    /// For each message that arrives, its transit time in microseconds. The value is 0 for all
+    /// other events.
     pub takes_us: Vec<u64>,
-    /// Fate of a message; [`Fate::None`] for everything else.
+    /// For each message event, the delivery outcome. The value is [`Fate::None`] for other events.
     pub fate: Vec<Fate>,
-    /// Words, each once.
+    /// The distinct event descriptions, which `text` refers to by index.
     pub texts: Vec<String>,
-    /// For a line of the submission's log, the index of its topic in `topics`; -1 for everything
-    /// else. Files of earlier releases have neither.
+    /// For each log message from the submission, the index of its topic in `topics`. The value is
+    /// -1 for other events. Files from earlier releases contain neither `topic` nor `topics`.
     #[serde(default)]
     pub topic: Vec<i32>,
-    /// Topics of the submission's log (`target` in `tracing`), each once.
+    /// The distinct topics of the submission's log messages. A topic is a `target` in the `tracing`
+    /// crate.
     #[serde(default)]
     pub topics: Vec<String>,
 }
 
-/// Kind of an event. In the file it is a number, from 0, in this order.
+/// The kind of a timeline event. It is serialized as the zero-based index of the variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "u8", try_from = "u8")]
 pub enum Kind {
-    /// The test has reached a step.
+    /// The test started a new step.
     Step,
-    /// The test has changed something about the cluster or the network.
+    /// The test changed the cluster or the network, for example by crashing a server.
     Driven,
-    /// A server has a new role or a new leader.
+    /// A server changed its role or started to follow a new leader.
     Role,
-    /// A candidate asks for a vote.
+    /// A candidate requests a vote.
     AskVote,
-    /// A leader asks to append entries.
+    /// A leader sends log entries or a snapshot.
     Append,
-    /// A leader's heartbeat that brings news.
+    /// A leader sends a heartbeat that carries new information.
     Heartbeat,
-    /// A request that changes nothing: a heartbeat without news, or the same once more and
-    /// unanswered.
+    /// A request that changes nothing, such as a heartbeat without new information or an unanswered
+    /// retry.
     Idle,
-    /// Another request of the submission's.
+    /// Any other request that the submission sends.
     Ask,
-    /// A vote is granted.
+    /// A server grants its vote.
     Vote,
-    /// A vote is refused.
+    /// A server refuses its vote.
     NoVote,
-    /// Entries, or a heartbeat, are accepted.
+    /// A server accepts log entries or a heartbeat.
     Accept,
-    /// They are refused.
+    /// A server rejects log entries or a heartbeat.
     Refuse,
-    /// A heartbeat without news is accepted.
+    /// A server accepts a heartbeat, or repeats its previous reply to a periodic request.
     IdleAnswer,
-    /// Another answer.
+    /// Any other reply that the submission sends.
     Answer,
-    /// A call has ended for its caller.
+    /// An RPC returned to its caller, with a reply or with a failure.
     CallEnd,
     /// A server has accepted a client's command.
     Command,
-    /// A server has applied an entry.
+    /// A server has applied a log entry.
     Apply,
-    /// The test has seen that enough servers agree.
+    /// The test observed that enough servers agree.
     Agreed,
-    /// A line of the submission's log: an error.
+    /// A log message from the submission at level `error`.
     LogError,
-    /// A warning.
+    /// A log message from the submission at level `warn`.
     LogWarn,
-    /// An information.
+    /// A log message from the submission at level `info`.
     LogInfo,
-    /// For whoever debugs.
+    /// A log message from the submission at level `debug`.
     LogDebug,
-    /// In every detail.
+    /// A log message from the submission at level `trace`.
     LogTrace,
-    /// Anything else.
+    /// Any other kind of event.
     Other,
 }
 
 impl Kind {
-    /// All kinds, in the order of their numbers.
+    /// All event kinds, ordered by their serialized numbers.
     pub const ALL: [Self; 24] = [
         Self::Step,
         Self::Driven,
@@ -129,13 +135,14 @@ impl From<Kind> for u8 {
     }
 }
 
-/// A number that a later release may know.
+/// The error for a serialized enum number that this release does not recognize. A later release may
+/// have written the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Unknown {
-    /// Of the kind of an event.
+    /// The number is not a known event `Kind`.
     #[error("unknown kind of event: {0}")]
     Kind(u8),
-    /// Of a message's fate.
+    /// The number is not a known delivery outcome (`Fate`).
     #[error("unknown fate of a message: {0}")]
     Fate(u8),
 }
@@ -148,28 +155,28 @@ impl TryFrom<u8> for Kind {
     }
 }
 
-/// Fate of a message. In the file it is a number, from 0, in this order.
+/// The delivery outcome of a message. It is serialized as the zero-based index of the variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "u8", try_from = "u8")]
 pub enum Fate {
-    /// It is no message.
+    /// The event is not a message.
     None,
-    /// It arrives.
+    /// The message arrives at its receiver.
     Arrives,
-    /// It is lost on its way.
+    /// The message is lost in transit.
     Lost,
-    /// It reaches nobody: one of the two is disconnected or down.
+    /// The message cannot be delivered, because the sender or the receiver is disconnected or down.
     Unreachable,
-    /// One of the two is disconnected or crashed before there is an answer.
+    /// The sender or the receiver is disconnected or crashes before there is a reply.
     CutOff,
-    /// It arrives when nobody waits for it any more.
+    /// The message arrives after the caller has stopped waiting for it.
     TooLate,
-    /// It is on its way, or being handled, when the run ends.
+    /// The message is still in transit or being handled when the run ends.
     Open,
 }
 
 impl Fate {
-    /// All fates, in the order of their numbers.
+    /// All delivery outcomes, ordered by their serialized numbers.
     pub const ALL: [Self; 7] = [
         Self::None,
         Self::Arrives,
@@ -195,7 +202,7 @@ impl TryFrom<u8> for Fate {
     }
 }
 
-/// A message's way.
+/// The receiver, transit time and delivery outcome of a message.
 struct Transit {
     peer: i32,
     takes_us: u64,
@@ -206,62 +213,64 @@ impl Transit {
     const NONE: Self = Self { peer: -1, takes_us: 0, fate: Fate::None };
 }
 
-/// Names, each once.
+/// A table of distinct strings that gives each string an index.
 #[derive(Default)]
-struct Names {
-    names: Vec<String>,
-    places: BTreeMap<String, u32>,
+struct StringTable {
+    strings: Vec<String>,
+    indices: BTreeMap<String, u32>,
 }
 
-impl Names {
-    /// The place of `name` among them.
-    fn place(&mut self, name: String) -> u32 {
-        if let Some(place) = self.places.get(&name) {
-            return *place;
+impl StringTable {
+    /// Returns the index of `string`, and adds the string to the table if it is new.
+    fn intern(&mut self, string: String) -> u32 {
+        if let Some(index) = self.indices.get(&string) {
+            return *index;
         }
-        let place = self.names.len() as u32;
-        self.names.push(name.clone());
-        self.places.insert(name, place);
-        place
+        let index = self.strings.len() as u32;
+        self.strings.push(string.clone());
+        self.indices.insert(string, index);
+        index
     }
 }
 
 impl Events {
-    /// Those events, the first of which comes after `start_us`.
-    pub(super) fn of(events: &[Event], start_us: u64) -> Self {
-        let answered = answered(events);
+    /// Converts trace events to columns. The time of the first event is stored relative to
+    /// `start_us`.
+    pub(super) fn from_trace_events(events: &[Event], start_us: u64) -> Self {
+        let reply_times = reply_times_by_call(events);
         let mut columns = Self::default();
-        let (mut texts, mut topics) = (Names::default(), Names::default());
-        let mut before_us = start_us;
+        let (mut texts, mut topics) = (StringTable::default(), StringTable::default());
+        let mut previous_us = start_us;
         for event in events {
-            let at_us = micros(event.at_ns).max(before_us);
-            let way = way(event, &answered);
-            columns.after_us.push(at_us - before_us);
-            columns.server.push(number(event.server));
-            columns.kind.push(kind(&event.what));
-            columns.text.push(texts.place(words(&spoken::of_one(event))));
-            columns.peer.push(way.peer);
-            columns.takes_us.push(way.takes_us);
-            columns.fate.push(way.fate);
-            let topic = event.what.target().map(|topic| topics.place(words(topic)));
+            let at_us = to_micros(event.at_ns).max(previous_us);
+            let transit = message_transit(event, &reply_times);
+            columns.after_us.push(at_us - previous_us);
+            columns.server.push(encode_server(event.server));
+            columns.kind.push(timeline_kind(&event.what));
+            columns.text.push(texts.intern(sanitize_line(&spoken::describe_event(event))));
+            columns.peer.push(transit.peer);
+            columns.takes_us.push(transit.takes_us);
+            columns.fate.push(transit.fate);
+            let topic = event.what.target().map(|topic| topics.intern(sanitize_line(topic)));
             columns.topic.push(topic.map_or(-1, u32::cast_signed));
-            before_us = at_us;
+            previous_us = at_us;
         }
-        Self { texts: texts.names, topics: topics.names, ..columns }
+        Self { texts: texts.strings, topics: topics.strings, ..columns }
     }
 
-    /// How many there are.
+    /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.kind.len()
     }
 
-    /// Whether there is none.
+    /// Returns `true` if there are no events.
     pub fn is_empty(&self) -> bool {
         self.kind.is_empty()
     }
 
-    /// The flaw in columns that were read from a file; none when they fit together.
-    pub(super) fn flaw(&self) -> Option<String> {
+    /// Validates columns that were read from a file. Returns an error message, or `None` if the
+    /// columns are consistent.
+    pub(super) fn validation_error(&self) -> Option<String> {
         let lengths = [
             self.after_us.len(),
             self.server.len(),
@@ -275,17 +284,17 @@ impl Events {
         if lengths.into_iter().any(is_uneven) || (has_topics && is_uneven(self.topic.len())) {
             return Some("its columns differ in length".to_owned());
         }
-        let beyond = self.text.iter().find(|text| **text as usize >= self.texts.len());
-        beyond.map(|text| format!("text {text} is missing"))
+        let invalid_index = self.text.iter().find(|text| **text as usize >= self.texts.len());
+        invalid_index.map(|text| format!("text {text} is missing"))
     }
 }
 
-fn number(server: Option<model::Server>) -> i32 {
+fn encode_server(server: Option<model::Server>) -> i32 {
     server.and_then(|server| server.try_into().ok()).unwrap_or(-1)
 }
 
-/// When each call was answered, in nanoseconds, by the number of the call.
-fn answered(events: &[Event]) -> BTreeMap<u32, u64> {
+/// Returns the time at which each RPC was answered, in nanoseconds, keyed by the RPC's ID.
+fn reply_times_by_call(events: &[Event]) -> BTreeMap<u32, u64> {
     let answers = events.iter().filter_map(|event| match &event.what {
         EventKind::Answer(answer) => Some((answer.call, event.at_ns)),
         _ => None,
@@ -293,42 +302,42 @@ fn answered(events: &[Event]) -> BTreeMap<u32, u64> {
     answers.collect()
 }
 
-fn way(event: &Event, answered: &BTreeMap<u32, u64>) -> Transit {
+fn message_transit(event: &Event, reply_times: &BTreeMap<u32, u64>) -> Transit {
     match &event.what {
         EventKind::Request(request) => {
-            way_there(event, request, answered.get(&request.call).copied())
+            request_transit(event, request, reply_times.get(&request.call).copied())
         }
-        EventKind::Answer(answer) => way_back(answer),
+        EventKind::Answer(answer) => reply_transit(answer),
         _ => Transit::NONE,
     }
 }
 
-fn way_there(event: &Event, request: &Request, answered_ns: Option<u64>) -> Transit {
-    let takes_us = answered_ns.map_or(0, |ns| micros(ns).saturating_sub(micros(event.at_ns)));
+fn request_transit(event: &Event, request: &Request, answered_ns: Option<u64>) -> Transit {
+    let takes_us = answered_ns.map_or(0, |ns| to_micros(ns).saturating_sub(to_micros(event.at_ns)));
     let fate = match request.fate {
-        // It was cut off only later: it had been handled by then.
+        // A request that was answered must have arrived, even if its call was cut off later.
         _ if answered_ns.is_some() => Fate::Arrives,
         model::Fate::Answered | model::Fate::Open => Fate::Open,
         model::Fate::Lost | model::Fate::Held => Fate::Lost,
         model::Fate::Unreachable => Fate::Unreachable,
         model::Fate::CutOff | model::Fate::Rejected => Fate::CutOff,
     };
-    Transit { peer: number(Some(request.to)), takes_us, fate }
+    Transit { peer: encode_server(Some(request.to)), takes_us, fate }
 }
 
-fn way_back(answer: &Answer) -> Transit {
+fn reply_transit(answer: &Answer) -> Transit {
     let (takes_us, fate) = match answer.arrival {
-        Arrival::After(ns) => (micros(ns), Fate::Arrives),
+        Arrival::After(ns) => (to_micros(ns), Fate::Arrives),
         Arrival::Open => (0, Fate::Open),
         Arrival::Unwanted => return Transit::NONE,
         Arrival::Lost => (0, Fate::Lost),
         Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => (0, Fate::TooLate),
     };
-    Transit { peer: number(answer.from), takes_us, fate }
+    Transit { peer: encode_server(answer.from), takes_us, fate }
 }
 
-fn kind(what: &EventKind) -> Kind {
-    match what {
+fn timeline_kind(event: &EventKind) -> Kind {
+    match event {
         EventKind::Step(_) => Kind::Step,
         EventKind::Driven(_) => Kind::Driven,
         EventKind::Role(_) | EventKind::NamedRoles(_) => Kind::Role,
@@ -389,10 +398,11 @@ mod tests {
             let fields = fields.split(',').map(|field| field.trim().to_lowercase());
             fields.filter(|field| !field.is_empty()).collect::<Vec<_>>()
         };
-        let named = |(number, name): (usize, String)| format!("{}: {number}", name.to_lowercase());
-        let kinds = Kind::ALL.iter().map(|kind| format!("{kind:?}")).enumerate().map(named);
+        let format_entry =
+            |(number, name): (usize, String)| format!("{}: {number}", name.to_lowercase());
+        let kinds = Kind::ALL.iter().map(|kind| format!("{kind:?}")).enumerate().map(format_entry);
         assert_eq!(numbers("Kind"), kinds.collect::<Vec<_>>());
-        let fates = Fate::ALL.iter().map(|fate| format!("{fate:?}")).enumerate().map(named);
+        let fates = Fate::ALL.iter().map(|fate| format!("{fate:?}")).enumerate().map(format_entry);
         assert_eq!(numbers("Fate"), fates.collect::<Vec<_>>());
     }
 }

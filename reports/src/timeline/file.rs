@@ -1,4 +1,4 @@
-//! A timeline's file: JSON, compressed. A page carries the same bytes.
+//! Reads and writes timeline files, which contain gzipped JSON. HTML pages embed the same bytes.
 
 use std::io;
 use std::io::{Read, Write};
@@ -13,83 +13,90 @@ use flate2::write::GzEncoder;
 use serde::Deserialize;
 
 use super::{SCHEMA_NAME, SCHEMA_VERSION, Timeline};
-// Versions before 0.3 have it here.
+// Re-exported for compatibility, because versions before 0.3 have `ReadError` in this module.
 #[doc(hidden)]
 pub use crate::stored::ReadError;
-use crate::stored::Stored;
+use crate::stored::StoredFile;
 
-/// Most bytes that a file unpacks to. A full timeline of the longest words stays under it.
-const UNPACKED_CAP: u64 = 256 << 20;
+/// Maximum decompressed size of a timeline file, in bytes. A timeline with the maximum number of
+/// events and the longest descriptions stays below this limit.
+const MAX_UNPACKED_BYTES: u64 = 256 << 20;
 
-/// A timeline as it goes into a page: compressed, in letters.
+/// A timeline that is compressed and Base64-encoded for embedding in an HTML page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload(String);
 
 impl Payload {
-    /// Base64 of gzip of JSON.
+    /// Returns the encoded timeline, which is gzipped JSON in Base64.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The payload of a timeline.
+    /// Encodes `timeline` for embedding in an HTML page.
     pub fn of(timeline: &Timeline) -> Self {
-        Self(BASE64_STANDARD.encode(packed(timeline)))
+        Self(BASE64_STANDARD.encode(to_gzipped_json(timeline)))
     }
 
-    /// The payload of the timeline in a file.
+    /// Reads the timeline file at `path`, and encodes it for embedding in an HTML page.
     ///
     /// # Errors
     ///
-    /// When the file cannot be read or is no timeline that can be drawn.
+    /// Returns an error if the file cannot be read or does not contain a valid timeline.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
         Timeline::read(path).map(|timeline| Self::of(&timeline))
     }
 }
 
 impl Timeline {
-    /// The bytes of its file.
+    /// Serializes the timeline to the contents of a timeline file.
     pub fn to_bytes(&self) -> Vec<u8> {
-        packed(self)
+        to_gzipped_json(self)
     }
 
-    /// Reads a file. Fields that a later release added are ignored.
+    /// Reads a timeline file. Fields that a later release added are ignored.
     ///
     /// # Errors
     ///
-    /// When the file cannot be read, is no timeline, or is one of a later schema; the message names
-    /// the file.
+    /// Returns an error if the file cannot be read, is not a timeline, or has a newer schema
+    /// version. The error message includes the file's path.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
-        let bytes = files::bytes(path, UNPACKED_CAP, Links::Followed);
-        let file = Stored { kind: "timeline", path };
-        let bytes = bytes.map_err(|why| file.unreadable(why))?;
-        let json = unpacked(&bytes).map_err(|why| file.invalid(why))?;
-        let Head { schema } = serde_json::from_slice(&json).map_err(|why| file.invalid(why))?;
-        if file.version(&schema, SCHEMA_NAME, SCHEMA_VERSION)?.is_none() {
+        let bytes = files::bytes(path, MAX_UNPACKED_BYTES, Links::Followed);
+        let file = StoredFile { kind: "timeline", path };
+        let bytes = bytes.map_err(|error| file.unreadable(error))?;
+        let json = decompress(&bytes).map_err(|error| file.invalid(error))?;
+        let SchemaHeader { schema } =
+            serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        if file.parse_version(&schema, SCHEMA_NAME, SCHEMA_VERSION)?.is_none() {
             return Err(file.invalid(format!("its schema is {schema:?}")));
         }
-        let timeline: Self = serde_json::from_slice(&json).map_err(|why| file.invalid(why))?;
-        let flaw = timeline.events.flaw().or_else(|| timeline.logs.as_ref()?.flaw());
-        flaw.map_or(Ok(timeline), |flaw| Err(file.invalid(flaw)))
+        let timeline: Self = serde_json::from_slice(&json).map_err(|error| file.invalid(error))?;
+        let problem = timeline
+            .events
+            .validation_error()
+            .or_else(|| timeline.logs.as_ref()?.validation_error());
+        problem.map_or(Ok(timeline), |message| Err(file.invalid(message)))
     }
 }
 
-/// The part of a file that is looked at first.
+/// The `schema` field of a timeline file, which is parsed and checked before the rest of the file.
 #[derive(Deserialize)]
-struct Head {
+struct SchemaHeader {
     schema: String,
 }
 
-fn packed(timeline: &Timeline) -> Vec<u8> {
+fn to_gzipped_json(timeline: &Timeline) -> Vec<u8> {
     let json = serde_json::to_vec(timeline).expect("a timeline is always JSON");
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
     gzip.write_all(&json).and_then(|()| gzip.finish()).expect("a vector takes all")
 }
 
-fn unpacked(bytes: &[u8]) -> io::Result<Vec<u8>> {
+fn decompress(bytes: &[u8]) -> io::Result<Vec<u8>> {
     let mut json = Vec::new();
-    let read = GzDecoder::new(bytes).take(UNPACKED_CAP + 1).read_to_end(&mut json)?;
-    if read as u64 > UNPACKED_CAP {
-        return Err(io::Error::other(format!("it unpacks to more than {UNPACKED_CAP} bytes")));
+    let bytes_read = GzDecoder::new(bytes).take(MAX_UNPACKED_BYTES + 1).read_to_end(&mut json)?;
+    if bytes_read as u64 > MAX_UNPACKED_BYTES {
+        return Err(io::Error::other(format!(
+            "it unpacks to more than {MAX_UNPACKED_BYTES} bytes"
+        )));
     }
     Ok(json)
 }

@@ -1,98 +1,105 @@
-//! The logs of the servers (§5.3), as far as their messages and the test show them.
+//! Reconstructs the servers' Raft logs (§5.3) from their messages and from the test's observations.
 //!
-//! A candidate says how its log ends, a leader what it holds and has committed, a follower what it
-//! accepts. A server's storage is its own, so after a restart it is taken to have what it had
-//! before, until it shows something else.
+//! A vote request reveals the candidate's last entry. An append request reveals the leader's
+//! entries and commit index, and the reply reveals which entries the follower accepted. A server's
+//! storage is not visible. After a restart, the server is therefore assumed to have its previous
+//! log until its messages show otherwise.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::micros;
+use super::to_micros;
 use crate::trace::Trace;
 use crate::trace::model::{
     Answer, Driven, Event, EventKind, LogIndex, Message, Position, Reply, Request, Server, Term,
 };
 
-/// Entries that are looked at, over a whole run. A submission could otherwise claim a log that fits
-/// in no memory.
-const ROOM: usize = 4 << 20;
+/// Maximum number of log entries that are processed for one run. Without a limit, a submission
+/// could claim a log that does not fit in memory.
+const MAX_PROCESSED_ENTRIES: usize = 4 << 20;
 
-/// How the logs change, in order. Each column but `terms` has one number a change. A change says
-/// which entries stay, which come after them, and how far the server has got.
+/// The changes to the servers' Raft logs in chronological order, stored in columns. Each vector
+/// except `terms` has one entry per change. A change specifies how many entries are retained, which
+/// entries are appended, and the server's progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Logs {
-    /// Microseconds since the change before; since the timeline's start for the first.
+    /// For each change, the microseconds since the previous change. The first value is relative to
+    /// the start of the timeline.
     pub after_us: Vec<u64>,
-    /// The server.
+    /// For each change, the ID of the server whose log changed.
     pub server: Vec<Server>,
-    /// How many entries stay, from the first.
+    /// For each change, the number of entries at the start of the log that are retained.
     pub keeps: Vec<usize>,
-    /// How many entries come after them: that many of `terms`, which are taken in order.
+    /// For each change, the number of entries that are appended after the retained entries. Their
+    /// terms are the next values in `terms`.
     pub adds: Vec<usize>,
-    /// The last entry that the server has shown since it started; what comes after it is from
-    /// before.
+    /// For each change, the highest log index that the server has revealed since it last started.
+    /// Entries after this index are assumed from before the restart.
     pub shown: Vec<LogIndex>,
-    /// The commit index; 0 before the first.
+    /// For each change, the server's commit index, or 0 if nothing is committed yet.
     pub commit: Vec<LogIndex>,
-    /// The last entry that was applied; 0 before the first.
+    /// For each change, the index of the last entry that the server applied, or 0 if it has applied
+    /// no entry.
     pub applied: Vec<LogIndex>,
-    /// Terms of entries; 0 where it is not known.
+    /// The terms of all appended entries, in order. An unknown term is stored as 0.
     pub terms: Vec<Term>,
 }
 
 impl Logs {
-    /// How they change in a run from `start_us` on, which is when the event `first` happens; none
-    /// when there are too many entries, or when they travel unread.
-    pub(super) fn of(trace: &Trace, first: usize, start_us: u64) -> Option<Self> {
-        if entries_travel_unread(trace) {
+    /// Reconstructs the log changes of a run, starting at the event with index `first_event`, which
+    /// happens at `start_us`. Returns `None` if there are too many entries, or if entries are
+    /// replicated in messages that could not be parsed.
+    pub(super) fn from_trace(trace: &Trace, first_event: usize, start_us: u64) -> Option<Self> {
+        if has_unparsed_replication(trace) {
             return None;
         }
-        let mut reader = Reader {
-            room: ROOM,
-            groups: (0..trace.servers).map(|it| trace.group(it)).collect(),
-            ..Reader::default()
+        let mut tracker = LogTracker {
+            entry_budget: MAX_PROCESSED_ENTRIES,
+            groups: (0..trace.servers).map(|server| trace.group(server)).collect(),
+            ..LogTracker::default()
         };
         let mut logs = Self::default();
-        let mut before_us = start_us;
-        for (place, event) in trace.events.iter().enumerate() {
-            let told = reader.take(event);
-            if reader.room == 0 {
+        let mut previous_us = start_us;
+        for (index, event) in trace.events.iter().enumerate() {
+            let affected_server = tracker.process_event(event);
+            if tracker.entry_budget == 0 {
                 return None;
             }
-            let at_us = micros(event.at_ns).max(before_us);
-            let changed = match place.cmp(&first) {
+            let at_us = to_micros(event.at_ns).max(previous_us);
+            let changed = match index.cmp(&first_event) {
                 Ordering::Less => continue,
-                Ordering::Equal => reader.logs.keys().copied().collect(),
-                Ordering::Greater => Vec::from_iter(told),
+                Ordering::Equal => tracker.logs.keys().copied().collect(),
+                Ordering::Greater => Vec::from_iter(affected_server),
             };
             for server in changed {
-                let log = reader.logs.entry(server).or_default();
+                let log = tracker.logs.entry(server).or_default();
                 if log.has_changed() {
-                    logs.push(at_us - before_us, server, log);
-                    before_us = at_us;
+                    logs.push(at_us - previous_us, server, log);
+                    previous_us = at_us;
                 }
             }
         }
         Some(logs)
     }
 
-    /// Writes down how a log has changed.
-    fn push(&mut self, after_us: u64, server: Server, log: &mut Log) {
+    /// Appends a change with everything that changed in `log` since its last recorded state.
+    fn push(&mut self, after_us: u64, server: Server, log: &mut ServerLog) {
         self.after_us.push(after_us);
         self.server.push(server);
-        self.keeps.push(log.kept);
-        self.adds.push(log.terms.len() - log.kept);
-        self.terms.extend(&log.terms[log.kept..]);
-        self.shown.push(log.now.shown);
-        self.commit.push(log.now.commit);
-        self.applied.push(log.now.applied);
-        log.written();
+        self.keeps.push(log.unchanged_len);
+        self.adds.push(log.terms.len() - log.unchanged_len);
+        self.terms.extend(&log.terms[log.unchanged_len..]);
+        self.shown.push(log.progress.revealed);
+        self.commit.push(log.progress.commit);
+        self.applied.push(log.progress.applied);
+        log.mark_recorded();
     }
 
-    /// The flaw in columns that were read from a file; none when they fit together.
-    pub(super) fn flaw(&self) -> Option<String> {
+    /// Validates columns that were read from a file. Returns an error message, or `None` if the
+    /// columns are consistent.
+    pub(super) fn validation_error(&self) -> Option<String> {
         let changes = self.server.len();
         let lengths = [
             self.after_us.len(),
@@ -102,214 +109,224 @@ impl Logs {
             self.commit.len(),
             self.applied.len(),
         ];
-        let is_even = lengths.iter().all(|length| *length == changes);
+        let has_equal_lengths = lengths.iter().all(|length| *length == changes);
         let added = self.adds.iter().fold(0_usize, |sum, adds| sum.saturating_add(*adds));
-        let is_whole = is_even && added == self.terms.len();
-        (!is_whole).then(|| "the columns of its logs do not fit together".to_owned())
+        let is_consistent = has_equal_lengths && added == self.terms.len();
+        (!is_consistent).then(|| "the columns of its logs do not fit together".to_owned())
     }
 }
 
-/// Whether servers apply entries that no message was read to carry, beside messages that were not
-/// read.
-fn entries_travel_unread(trace: &Trace) -> bool {
-    let (mut applied, mut carried, mut has_unread) = (0, 0, false);
+/// Returns `true` if log entries seem to be replicated in messages that could not be parsed. This
+/// is the case if the trace has such messages, and servers apply entries that no parsed message
+/// carried.
+fn has_unparsed_replication(trace: &Trace) -> bool {
+    let (mut max_applied, mut max_carried, mut has_unparsed) = (0, 0, false);
     for event in &trace.events {
         match &event.what {
-            EventKind::Applied { index, .. } => applied = applied.max(*index),
+            EventKind::Applied { index, .. } => max_applied = max_applied.max(*index),
             EventKind::Request(Request { message, .. }) => match message {
                 Message::Append { last, .. } | Message::Snapshot { last, .. } => {
-                    carried = carried.max(last.index);
+                    max_carried = max_carried.max(last.index);
                 }
-                Message::Other { .. } => has_unread = true,
+                Message::Other { .. } => has_unparsed = true,
                 Message::Vote { .. } => {}
             },
             _ => {}
         }
     }
-    has_unread && applied > carried
+    has_unparsed && max_applied > max_carried
 }
 
-/// The log of one server.
+/// The reconstructed Raft log of one server.
 #[derive(Default)]
-struct Log {
-    /// Terms of the entries, from index 1; 0 where it is not known.
+struct ServerLog {
+    /// The term of each log entry, starting at index 1. An unknown term is stored as 0.
     terms: Vec<Term>,
-    now: Progress,
-    /// Entries, from the first, that are as they were written down.
-    kept: usize,
-    /// The length and the progress that were written down.
-    last: (usize, Progress),
+    progress: Progress,
+    /// Number of entries at the start of the log that are unchanged since the last recorded change.
+    unchanged_len: usize,
+    /// The log's length and the server's progress at the last recorded change.
+    last_recorded: (usize, Progress),
 }
 
-/// How far a server has got.
+/// The highest log indices that a server has revealed in messages, committed and applied.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Progress {
-    shown: LogIndex,
+    revealed: LogIndex,
     commit: LogIndex,
     applied: LogIndex,
 }
 
-impl Log {
-    /// This entry stands there. If it was another one, that is gone, and so is all after it.
-    fn has(&mut self, Position { index, term }: Position) {
-        let Some(place) = index.checked_sub(1).map(|place| place as usize) else { return };
-        match self.terms.get_mut(place) {
-            Some(known) if *known == term || term == 0 => {}
-            Some(unknown) if *unknown == 0 => {
-                *unknown = term;
-                self.kept = self.kept.min(place);
+impl ServerLog {
+    /// Records that the log has an entry with the given index and term. A conflicting entry at that
+    /// index is removed, together with all later entries.
+    fn set_entry(&mut self, Position { index, term }: Position) {
+        let Some(offset) = index.checked_sub(1).map(|offset| offset as usize) else { return };
+        match self.terms.get_mut(offset) {
+            Some(stored_term) if *stored_term == term || term == 0 => {}
+            Some(stored_term) if *stored_term == 0 => {
+                *stored_term = term;
+                self.unchanged_len = self.unchanged_len.min(offset);
             }
             _ => {
-                self.end(index - 1);
-                self.terms.resize(place, 0);
+                self.truncate(index - 1);
+                self.terms.resize(offset, 0);
                 self.terms.push(term);
             }
         }
-        self.now.shown = self.now.shown.max(index);
+        self.progress.revealed = self.progress.revealed.max(index);
     }
 
-    /// The log consists of entries of these terms.
-    fn begins_with(&mut self, terms: &[Term]) {
-        let same = self.terms.iter().zip(terms).take_while(|(own, term)| own == term).count();
-        self.end(same as LogIndex);
-        self.terms.extend(&terms[same..]);
+    /// Replaces the log with entries that have the given terms.
+    fn replace_entries(&mut self, terms: &[Term]) {
+        let common_len =
+            self.terms.iter().zip(terms).take_while(|(stored, term)| stored == term).count();
+        self.truncate(common_len as LogIndex);
+        self.terms.extend(&terms[common_len..]);
     }
 
-    /// There is nothing after `index`.
-    fn end(&mut self, index: LogIndex) {
+    /// Removes all entries after `index`.
+    fn truncate(&mut self, index: LogIndex) {
         self.terms.truncate(index as usize);
-        self.kept = self.kept.min(self.terms.len());
-        self.now.shown = self.now.shown.min(index);
+        self.unchanged_len = self.unchanged_len.min(self.terms.len());
+        self.progress.revealed = self.progress.revealed.min(index);
     }
 
-    /// The terms of some entries, from the one after `from`; 0 where it is not known.
-    fn terms(&self, from: LogIndex, count: u64) -> Vec<Term> {
-        let known = self.terms.iter().skip(from as usize).copied();
-        known.chain(std::iter::repeat(0)).take(count as usize).collect()
+    /// Returns the terms of the `count` entries that follow the index `from`. An unknown term is
+    /// returned as 0.
+    fn terms_after(&self, from: LogIndex, count: u64) -> Vec<Term> {
+        let known_terms = self.terms.iter().skip(from as usize).copied();
+        known_terms.chain(std::iter::repeat(0)).take(count as usize).collect()
     }
 
-    fn commit(&mut self, index: LogIndex) {
-        self.now.commit = self.now.commit.max(index);
+    fn advance_commit(&mut self, index: LogIndex) {
+        self.progress.commit = self.progress.commit.max(index);
     }
 
     fn has_changed(&self) -> bool {
-        self.kept < self.terms.len() || self.last != (self.terms.len(), self.now)
+        self.unchanged_len < self.terms.len()
+            || self.last_recorded != (self.terms.len(), self.progress)
     }
 
-    fn written(&mut self) {
-        self.kept = self.terms.len();
-        self.last = (self.kept, self.now);
+    fn mark_recorded(&mut self) {
+        self.unchanged_len = self.terms.len();
+        self.last_recorded = (self.unchanged_len, self.progress);
     }
 }
 
-/// The logs, as far as the run is told.
+/// Tracks the Raft logs of all servers while the events of a run are processed.
 #[derive(Default)]
-struct Reader {
-    logs: BTreeMap<Server, Log>,
-    /// Terms of the entries that are on their way, by the number of the call.
-    sent: BTreeMap<u32, Vec<Term>>,
-    /// The group of each server.
+struct LogTracker {
+    logs: BTreeMap<Server, ServerLog>,
+    /// The terms of the entries in each unanswered request, keyed by the RPC's ID.
+    terms_in_flight: BTreeMap<u32, Vec<Term>>,
+    /// The replica group of each server, indexed by server ID.
     groups: Vec<usize>,
-    /// Entries that may still be looked at.
-    room: usize,
+    /// Number of log entries that may still be processed before the limit is reached.
+    entry_budget: usize,
 }
 
-impl Reader {
-    /// Takes in an event. The server whose log it may have changed; none where it is about no log.
-    fn take(&mut self, event: &Event) -> Option<Server> {
+impl LogTracker {
+    /// Updates the tracked logs with `event`. Returns the server whose log may have changed, or
+    /// `None` if the event affects no log.
+    fn process_event(&mut self, event: &Event) -> Option<Server> {
         if let EventKind::Driven(Driven::Start(server)) = event.what {
-            self.logs.entry(server).or_default().now = Progress::default();
+            self.logs.entry(server).or_default().progress = Progress::default();
             return Some(server);
         }
         let server = event.server?;
         match &event.what {
             EventKind::Accepted { index, term, .. } => {
-                self.log(server, *index)?.has(Position { index: *index, term: *term });
+                self.reserve_log(server, *index)?
+                    .set_entry(Position { index: *index, term: *term });
             }
             EventKind::Applied { index, .. } => {
-                let log = self.log(server, 0)?;
-                log.now.applied = log.now.applied.max(*index);
-                log.commit(*index);
+                let log = self.reserve_log(server, 0)?;
+                log.progress.applied = log.progress.applied.max(*index);
+                log.advance_commit(*index);
             }
-            EventKind::Request(request) => self.asks(server, request)?,
-            EventKind::Answer(answer) => self.answers(server, answer)?,
+            EventKind::Request(request) => self.process_request(server, request)?,
+            EventKind::Answer(answer) => self.process_reply(server, answer)?,
             _ => return None,
         }
         Some(server)
     }
 
-    /// The log of a server, with room for entries up to `index`; none when there is none left.
-    fn log(&mut self, server: Server, index: LogIndex) -> Option<&mut Log> {
+    /// Returns the log of `server`, and charges the budget for growing the log up to `index`.
+    /// Returns `None` if the budget is exhausted.
+    fn reserve_log(&mut self, server: Server, index: LogIndex) -> Option<&mut ServerLog> {
         let log = self.logs.entry(server).or_default();
-        let new = (index as usize).saturating_sub(log.terms.len());
-        self.room = self.room.saturating_sub(new);
-        (self.room > 0).then_some(log)
+        let new_entries = (index as usize).saturating_sub(log.terms.len());
+        self.entry_budget = self.entry_budget.saturating_sub(new_entries);
+        (self.entry_budget > 0).then_some(log)
     }
 
-    /// The log of a server that says that it has an entry in `place`. If it has not shown all
-    /// before that, it is taken to begin like another log with this entry: both are the same up to
-    /// there (§5.3).
-    fn log_with(&mut self, server: Server, place: Position) -> Option<&mut Log> {
-        let before = (place.index as usize).saturating_sub(1);
-        let is_short = self.log(server, place.index)?.terms.len() < before;
-        let has_it = |log: &&Log| log.terms.get(before) == Some(&place.term);
+    /// Records that `server` has an entry at `position`, and returns the server's log. If earlier
+    /// entries are missing, they are copied from another log that has this entry. By the Log
+    /// Matching Property (§5.3), both logs are identical up to that entry.
+    fn log_with_entry(&mut self, server: Server, position: Position) -> Option<&mut ServerLog> {
+        let prefix_len = (position.index as usize).saturating_sub(1);
+        let is_short = self.reserve_log(server, position.index)?.terms.len() < prefix_len;
+        let has_entry = |log: &&ServerLog| log.terms.get(prefix_len) == Some(&position.term);
         let peers =
-            self.logs.iter().filter(|(it, _)| self.groups.get(**it) == self.groups.get(server));
-        let other = peers.map(|(_, log)| log).find(|log| is_short && has_it(log));
-        let begin = other.map(|log| log.terms[..before].to_vec());
+            self.logs.iter().filter(|(peer, _)| self.groups.get(**peer) == self.groups.get(server));
+        let matching_log = peers.map(|(_, log)| log).find(|log| is_short && has_entry(log));
+        let prefix = matching_log.map(|log| log.terms[..prefix_len].to_vec());
         let log = self.logs.get_mut(&server)?;
-        if let Some(begin) = begin {
-            log.begins_with(&begin);
+        if let Some(prefix) = prefix {
+            log.replace_entries(&prefix);
         }
-        log.has(place);
+        log.set_entry(position);
         Some(log)
     }
 
-    fn asks(&mut self, server: Server, request: &Request) -> Option<()> {
+    fn process_request(&mut self, server: Server, request: &Request) -> Option<()> {
         match request.message {
-            Message::Vote { last, .. } => self.log_with(server, last)?.end(last.index),
+            Message::Vote { last, .. } => self.log_with_entry(server, last)?.truncate(last.index),
             Message::Append { prev, entries, last, commit, .. } => {
-                self.room = self.room.saturating_sub(entries as usize);
-                self.log_with(server, prev)?;
-                let log = self.log_with(server, last)?;
-                log.commit(commit);
-                let terms = log.terms(prev.index, entries);
-                self.sent.insert(request.call, terms);
+                self.entry_budget = self.entry_budget.saturating_sub(entries as usize);
+                self.log_with_entry(server, prev)?;
+                let log = self.log_with_entry(server, last)?;
+                log.advance_commit(commit);
+                let terms = log.terms_after(prev.index, entries);
+                self.terms_in_flight.insert(request.call, terms);
             }
             Message::Snapshot { last, .. } => {
-                self.room = self.room.saturating_sub(last.index as usize);
-                let terms = self.log_with(server, last)?.terms(0, last.index);
-                self.sent.insert(request.call, terms);
+                self.entry_budget = self.entry_budget.saturating_sub(last.index as usize);
+                let terms = self.log_with_entry(server, last)?.terms_after(0, last.index);
+                self.terms_in_flight.insert(request.call, terms);
             }
             Message::Other { .. } => return None,
         }
         Some(())
     }
 
-    fn answers(&mut self, server: Server, answer: &Answer) -> Option<()> {
-        let terms = self.sent.remove(&answer.call)?;
-        let (asked, prev, last, commit) = match answer.message {
+    fn process_reply(&mut self, server: Server, answer: &Answer) -> Option<()> {
+        let terms = self.terms_in_flight.remove(&answer.call)?;
+        let (request_term, prev, last, commit) = match answer.message {
             Some(Message::Append { term, prev, last, commit, .. }) => (term, prev, last, commit),
-            // The picture keeps the entries that a snapshot stands for.
+            // Treat a snapshot like an append of all the entries that it covers, because the
+            // timeline still draws these entries.
             Some(Message::Snapshot { term, last, chunk: None }) => {
                 (term, Position::default(), last, last.index)
             }
             _ => return None,
         };
-        let log = self.log(server, prev.index.max(last.index))?;
+        let log = self.reserve_log(server, prev.index.max(last.index))?;
         match answer.reply {
             Reply::Append { success: true, .. } => {
-                log.has(prev);
+                log.set_entry(prev);
                 for (index, term) in (prev.index + 1..).zip(terms) {
-                    log.has(Position { index, term });
+                    log.set_entry(Position { index, term });
                 }
-                log.commit(commit.min(last.index));
+                log.advance_commit(commit.min(last.index));
             }
-            // It has no such entry, whatever it had before.
-            Reply::Append { term, .. } if term == asked => {
-                let place = prev.index.checked_sub(1)?;
-                if log.terms.get(place as usize) == Some(&prev.term) {
-                    log.end(place);
+            // A rejection in the request's term shows that the follower lacks the entry `prev`,
+            // even if the follower had that entry earlier.
+            Reply::Append { term, .. } if term == request_term => {
+                let offset = prev.index.checked_sub(1)?;
+                if log.terms.get(offset as usize) == Some(&prev.term) {
+                    log.truncate(offset);
                 }
             }
             _ => return None,

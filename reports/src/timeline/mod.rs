@@ -1,15 +1,17 @@
-//! One run as a picture shows it: servers as lanes, messages as arrows, what happened in between.
+//! The data for drawing one run as a timeline, with a lane for each server and an arrow for each
+//! message.
 //!
-//! A [`Timeline`] is made of a run's [`Trace`], kept in a small file, and drawn by the script of
-//! the HTML page. `docs/formats.md` sends readers of that file to the comments of these types.
+//! A [`Timeline`] is built from a run's [`Trace`], stored in a small file, and drawn by the script
+//! of the HTML page. `docs/formats.md` refers to the comments on these types as the documentation
+//! of the file format.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | this one | what a timeline holds |
-//! | `events` | the events, column by column |
-//! | `logs` | the logs of the servers, change by change |
-//! | `spans` | roles, crashes, partitions and modes of the network, from when to when |
-//! | [`mod@file`] | the file, and what of it goes into a page |
+//! | this module | the `Timeline` type and its parts |
+//! | `events` | the events, stored in columns |
+//! | `logs` | the changes to the servers' Raft logs |
+//! | `spans` | the time spans of roles, crashes, partitions and network modes |
+//! | [`mod@file`] | the timeline file, and its encoding for an HTML page |
 
 mod events;
 pub mod file;
@@ -20,200 +22,212 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::account::words;
+use crate::plain_text::sanitize_line;
 use crate::trace::Trace;
 use crate::trace::model::Operation;
 
 pub use events::{Events, Fate, Kind};
 pub use logs::Logs;
 
-/// Name of the file's schema, without its version.
+/// Name of the timeline file's schema, without the version.
 pub const SCHEMA_NAME: &str = "lab-timeline";
 
-/// Version of the schema. Within a version fields may be added; none is removed or changes its
-/// meaning.
+/// Version of the timeline file's schema. Within a version, fields may be added, but no field is
+/// removed or changes its meaning.
 pub const SCHEMA_VERSION: u32 = 1;
 
-/// Most events that a timeline keeps: the last of the run, where there are more.
+/// Maximum number of events in a timeline. If a run has more events, the earliest events are
+/// dropped.
 pub const EVENT_CAP: usize = 150_000;
 
-/// The events and states of one run. Times are virtual microseconds since the world began.
+/// The events and states of one run. All times are in microseconds of simulated time since the run
+/// started.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Timeline {
-    /// Name and version of the schema: `lab-timeline/1`.
+    /// Name and version of the schema, for example `lab-timeline/1`.
     pub schema: String,
-    /// Servers of the cluster, numbered from 0; none where the test has no cluster.
+    /// Number of servers in the cluster, or 0 if the test has no cluster. Servers are numbered from
+    /// 0.
     pub servers: usize,
-    /// When it begins: 0, or later where events were left out.
+    /// Start time of the timeline, in microseconds. This is 0 unless early events were dropped.
     pub start_us: u64,
-    /// When the run ended.
+    /// The time at which the run ended, in microseconds.
     pub end_us: u64,
-    /// Events before `start_us` that were left out, because there were too many.
+    /// Number of events before `start_us` that were dropped, because the run had too many events.
     pub left_out: usize,
-    /// Whether the trace that it was made of breaks off.
+    /// Whether the timeline was built from a truncated trace.
     pub is_cut: bool,
-    /// Why the run failed, what is most important first; none when it passed or when that is not
-    /// known.
+    /// Lines that explain why the run failed, most important first. `None` if the run passed or its
+    /// result is unknown.
     pub failure: Option<Vec<String>>,
-    /// When progress stopped; none unless the run failed for lack of it.
+    /// The time at which the run stopped making progress, in microseconds. `None` unless the run
+    /// failed for lack of progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stalled_us: Option<u64>,
-    /// The roles of the servers (§5.1), as far as traffic shows them; sorted by server and time.
-    pub roles: Vec<RoleSpan>,
-    /// When servers were crashed or disconnected; sorted by server and time.
-    pub absences: Vec<Absence>,
-    /// When the network was not as usual: links cut, messages lost, delayed, reordered; in order of
+    /// The Raft roles of the servers (§5.1), as inferred from their messages. Sorted by server and
     /// time.
+    pub roles: Vec<RoleSpan>,
+    /// The periods in which servers were crashed or disconnected, sorted by server and time.
+    pub absences: Vec<Absence>,
+    /// The periods with network faults, such as cut links and lost, delayed or reordered messages.
+    /// Sorted by time.
     pub network: Vec<NetworkSpan>,
-    /// The logs of the servers; none when they are too long, or in a file of an earlier release.
+    /// The changes to the servers' Raft logs. `None` if the logs are too long or cannot be
+    /// inferred, or if an earlier release wrote the file.
     #[serde(default)]
     pub logs: Option<Logs>,
-    /// Whether it is of another lab than Raft. Then it has no roles and logs to speak of, and its
-    /// events are drawn at equal distances.
+    /// Whether the run belongs to a lab other than Raft. Such a timeline has no meaningful Raft
+    /// roles or logs, and its events are drawn evenly spaced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_sequence: bool,
-    /// The numbers of the clients, whose lanes follow those of the servers.
+    /// The IDs of the clients. The clients' lanes are drawn after the servers' lanes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<u64>,
-    /// What each server and then each client is called besides its number; none where no lane has
-    /// such a name.
+    /// The display name of each server, followed by the display name of each client. Empty if no
+    /// lane has a name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
-    /// The operations of the clients.
+    /// The operations that the clients performed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<OperationSpan>,
-    /// Whether it shows a history from a file. Then each millisecond stands for a line.
+    /// Whether the timeline shows a history that was read from a file. In that case, one
+    /// millisecond represents one line of the file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_lines: bool,
-    /// How likely the failure was in the course of the run; only after `grader replay --why`.
+    /// How the probability of the failure changed during the run. Only `grader replay --why` sets
+    /// this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub risk: Option<Risk>,
-    /// The events, in order.
+    /// The events of the run, in chronological order.
     pub events: Events,
 }
 
-/// How often a run fails if it is continued from a moment on with other seeds.
+/// The failure probability over the course of a run. It is measured by continuing the run from a
+/// given time with different seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Risk {
-    /// The corners of a curve that never falls. Each has its time, the continuations that failed
-    /// at that level of the curve, and all at that level.
+    /// The corner points of a non-decreasing curve of the failure probability. Each point is
+    /// `[time_us, failed, total]`, where `failed` and `total` count the continued runs at that
+    /// level of the curve.
     pub points: Vec<[u64; 3]>,
-    /// The start and the end of each window in which the share of failures jumps; the main one
-    /// first.
+    /// The `[start, end]` times of each window in which the failure probability jumps, in
+    /// microseconds. The most important window comes first.
     pub windows: Vec<[u64; 2]>,
 }
 
-/// An operation of a client, from its call to its return.
+/// A client operation, with the times of its call and its return.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationSpan {
-    /// The client's number.
+    /// ID of the client that performed the operation.
     pub client: u64,
-    /// When it is called.
+    /// The time at which the operation was called, in microseconds.
     pub from_us: u64,
-    /// When it returns; none where its outcome is unknown.
+    /// The time at which the operation returned, in microseconds. `None` if its outcome is unknown.
     pub to_us: Option<u64>,
-    /// In words: `read x = "a"`.
+    /// A description of the operation, for example `read x = "a"`.
     pub text: String,
-    /// Whether it is one of those that show a violation.
+    /// Whether the operation is part of the evidence for a violation.
     pub is_blamed: bool,
 }
 
-/// A server's role for some time.
+/// A period during which a server has one role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoleSpan {
-    /// The server.
+    /// ID of the server that has the role.
     pub server: usize,
-    /// When it begins.
+    /// The time at which the server took the role, in microseconds.
     pub from_us: u64,
-    /// When it ends.
+    /// The time at which the server left the role, in microseconds.
     pub to_us: u64,
-    /// The role.
+    /// The server's Raft role during this period.
     pub role: RoleName,
-    /// Term of the role; 0 while none is known.
+    /// The server's term during this period, or 0 if the term is not known yet.
     pub term: u64,
-    /// The roles that its lab has given the server, such as `backup`; empty for none.
+    /// The lab-specific roles of the server, such as `backup`. Empty if the server has no such
+    /// role.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
 }
 
-/// A role (§5.1).
+/// The role of a Raft server (§5.1 of the Raft paper).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RoleName {
-    /// Follows a leader, or waits for one.
+    /// The server follows a leader, or waits to hear from a leader.
     Follower,
-    /// Asks for votes.
+    /// The server requests votes to become the leader.
     Candidate,
-    /// Leads.
+    /// The server is the leader of its term.
     Leader,
 }
 
-/// A server that is not there for some time.
+/// A period during which a server is crashed, disconnected or stopped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Absence {
-    /// The server.
+    /// ID of the unavailable server.
     pub server: usize,
-    /// When it goes.
+    /// The time at which the server became unavailable, in microseconds.
     pub from_us: u64,
-    /// When it is back, or the run ends.
+    /// The time at which the server became available again or the run ended, in microseconds.
     pub to_us: u64,
-    /// In which way.
+    /// The reason why the server is unavailable.
     pub why: AbsenceCause,
 }
 
-/// Why a server is not there.
+/// The reason why a server is unavailable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AbsenceCause {
-    /// It does not run.
+    /// The server has crashed and is not running.
     Crashed,
-    /// It runs, and nobody reaches it.
+    /// The server is running, but is disconnected from the network.
     Disconnected,
-    /// The test is over.
+    /// The server was stopped because the test is over.
     Stopped,
 }
 
-/// An unusual state of the network that lasts for some time.
+/// A period during which the network has faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NetworkSpan {
-    /// When it begins.
+    /// The time at which this network state began, in microseconds.
     pub from_us: u64,
-    /// When it ends.
+    /// The time at which this network state ended, in microseconds.
     pub to_us: u64,
-    /// In words: `partitioned: 0 2 | 1; unreliable`.
+    /// A description of the network's faults, for example `partitioned: 0 2 | 1; unreliable`.
     pub text: String,
-    /// The groups into which cut links part the servers; none where they do not part them cleanly,
-    /// or where it is something else than cut links.
+    /// The groups of servers in a network partition. `None` if no links are cut, or if the cut
+    /// links do not form a clean partition.
     pub groups: Option<Vec<Vec<usize>>>,
 }
 
 impl Timeline {
-    /// The timeline of a run.
+    /// Builds the timeline of a run from its trace.
     pub fn of(trace: &Trace) -> Self {
         let last_ns = trace.events.last().map_or(0, |event| event.at_ns);
         let end_ns = trace.end.as_ref().map_or(last_ns, |end| end.at_ns.max(last_ns));
         let left_out = trace.events.len().saturating_sub(EVENT_CAP);
         let start_ns = if left_out == 0 { 0 } else { trace.events[left_out].at_ns };
-        let (start_us, end_us) = (micros(start_ns), micros(end_ns));
+        let (start_us, end_us) = (to_micros(start_ns), to_micros(end_ns));
         let failure = trace.end.as_ref().and_then(|end| end.failure.as_ref());
-        let spans = spans::Spans::of(trace, start_us, end_us);
-        let operation = |it: &Operation| OperationSpan {
-            client: it.client as u64,
-            from_us: micros(it.from_ns),
-            to_us: it.to_ns.map(micros),
-            text: words(&it.text),
-            is_blamed: it.is_blamed,
+        let spans = spans::Spans::from_trace(trace, start_us, end_us);
+        let to_span = |op: &Operation| OperationSpan {
+            client: op.client as u64,
+            from_us: to_micros(op.from_ns),
+            to_us: op.to_ns.map(to_micros),
+            text: sanitize_line(&op.text),
+            is_blamed: op.is_blamed,
         };
-        let operations: Vec<_> = trace.operations.iter().map(operation).collect();
+        let operations: Vec<_> = trace.operations.iter().map(to_span).collect();
         let lanes = 0..trace.servers + trace.clients;
-        let names: Vec<_> = lanes.map(|lane| words(trace.name(lane))).collect();
-        // A lab's clients may be threads of its test, with any numbers.
-        let nodes = (trace.servers as u64..).take(trace.clients);
-        let others = operations.iter().map(|it| it.client).filter(|_| trace.clients == 0);
+        let names: Vec<_> = lanes.map(|lane| sanitize_line(trace.name(lane))).collect();
+        // If the trace has no client nodes, take the client IDs from the operations. Such clients
+        // are threads of the test, and can have arbitrary IDs.
+        let client_nodes = (trace.servers as u64..).take(trace.clients);
+        let thread_clients = operations.iter().map(|op| op.client).filter(|_| trace.clients == 0);
         Self {
             schema: schema_id(),
-            clients: nodes.chain(others.collect::<BTreeSet<_>>()).collect(),
+            clients: client_nodes.chain(thread_clients.collect::<BTreeSet<_>>()).collect(),
             names: if names.iter().all(String::is_empty) { Vec::new() } else { names },
             operations,
             is_in_lines: false,
@@ -224,29 +238,30 @@ impl Timeline {
             left_out,
             is_sequence: trace.has_objects(),
             is_cut: trace.is_cut,
-            failure: failure.map(|lines| lines.iter().map(|line| words(line)).collect()),
-            stalled_us: trace.stalled_ns.map(micros).filter(|at_us| *at_us >= start_us),
+            failure: failure.map(|lines| lines.iter().map(|line| sanitize_line(line)).collect()),
+            stalled_us: trace.stalled_ns.map(to_micros).filter(|at_us| *at_us >= start_us),
             roles: spans.roles,
             absences: spans.absences,
             network: spans.network,
-            logs: Logs::of(trace, left_out, start_us),
-            events: Events::of(&trace.events[left_out..], start_us),
+            logs: Logs::from_trace(trace, left_out, start_us),
+            events: Events::from_trace_events(&trace.events[left_out..], start_us),
         }
     }
 
-    /// The timeline of a history from a file. The times of `operations` are the numbers of lines.
+    /// Builds the timeline of a history that was read from a file. The times in `operations` are
+    /// line numbers.
     pub fn of_history(mut operations: Vec<OperationSpan>, failure: Option<&str>) -> Self {
-        for it in &mut operations {
-            (it.from_us, it.to_us) = (it.from_us * 1000, it.to_us.map(|line| line * 1000));
-            it.text = words(&it.text);
+        for op in &mut operations {
+            (op.from_us, op.to_us) = (op.from_us * 1000, op.to_us.map(|line| line * 1000));
+            op.text = sanitize_line(&op.text);
         }
-        let clients: BTreeSet<u64> = operations.iter().map(|it| it.client).collect();
-        let counted = operations.iter().filter(|it| it.is_blamed || failure.is_none());
+        let clients: BTreeSet<u64> = operations.iter().map(|op| op.client).collect();
+        let relevant_ops = operations.iter().filter(|op| op.is_blamed || failure.is_none());
         Self {
             schema: schema_id(),
-            start_us: operations.iter().map(|it| it.from_us).min().unwrap_or(0),
-            end_us: counted.map(|it| it.to_us.unwrap_or(it.from_us)).max().unwrap_or(0),
-            failure: failure.map(|sentence| vec![words(sentence)]),
+            start_us: operations.iter().map(|op| op.from_us).min().unwrap_or(0),
+            end_us: relevant_ops.map(|op| op.to_us.unwrap_or(op.from_us)).max().unwrap_or(0),
+            failure: failure.map(|sentence| vec![sanitize_line(sentence)]),
             clients: clients.into_iter().collect(),
             operations,
             is_in_lines: true,
@@ -255,12 +270,13 @@ impl Timeline {
     }
 }
 
-/// The value of [`Timeline::schema`] that this crate writes.
+/// Returns the value that this crate writes to [`Timeline::schema`].
 pub fn schema_id() -> String {
     format!("{SCHEMA_NAME}/{SCHEMA_VERSION}")
 }
 
-/// Whole microseconds, rounded as times are in texts.
-fn micros(ns: u64) -> u64 {
+/// Converts nanoseconds to the nearest microsecond, which matches the rounding of times in
+/// messages.
+fn to_micros(ns: u64) -> u64 {
     (ns + 500) / 1_000
 }

@@ -1,15 +1,15 @@
-//! States that last: roles, crashes, disconnections, partitions and modes of the network.
+//! Computes the time spans of a run's roles, crashes, disconnections, partitions and network modes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Absence, AbsenceCause, NetworkSpan, RoleName, RoleSpan, micros};
-use crate::account::words;
+use super::{Absence, AbsenceCause, NetworkSpan, RoleName, RoleSpan, to_micros};
+use crate::plain_text::sanitize_line;
 use crate::trace::Trace;
 use crate::trace::cluster::Cluster;
 use crate::trace::model::{Driven, EventKind, NetworkMode, Role};
-use crate::trace::words::list;
+use crate::trace::words::format_servers;
 
-/// All of them.
+/// All time spans of a run: server roles, server downtime and network faults.
 #[derive(Default)]
 pub(super) struct Spans {
     pub(super) roles: Vec<RoleSpan>,
@@ -17,26 +17,27 @@ pub(super) struct Spans {
     pub(super) network: Vec<NetworkSpan>,
 }
 
-/// A state that lasts until further notice.
+/// A span that has started but has not ended yet.
 struct OpenSpan<T> {
     since_us: u64,
     state: T,
 }
 
-/// States by what they are about.
-struct States<K, T> {
+/// Tracks the state of each key (such as a server) over time, and records a span for each state.
+struct SpanTracker<K, T> {
     open: BTreeMap<K, OpenSpan<T>>,
     closed: Vec<Span<K, T>>,
 }
 
-impl<K: Ord + Clone, T: PartialEq> States<K, T> {
+impl<K: Ord + Clone, T: PartialEq> SpanTracker<K, T> {
     fn new() -> Self {
         Self { open: BTreeMap::new(), closed: Vec::new() }
     }
 
-    /// The state of `key` is now this one, or none.
+    /// Sets the state of `key` from the time `at_us` on, and closes the previous span if the state
+    /// changed. A `state` of `None` opens no new span.
     fn set(&mut self, key: K, at_us: u64, state: Option<T>) {
-        let is_same = self.open.get(&key).map(|lasting| &lasting.state) == state.as_ref();
+        let is_same = self.open.get(&key).map(|span| &span.state) == state.as_ref();
         if is_same {
             return;
         }
@@ -48,9 +49,10 @@ impl<K: Ord + Clone, T: PartialEq> States<K, T> {
         }
     }
 
-    /// The states that lasted for some time between `start_us` and `end_us`, and those that began
-    /// at the very end, since a run may fail because of them; sorted by key and time.
-    fn end(mut self, start_us: u64, end_us: u64) -> Vec<Span<K, T>> {
+    /// Closes all open spans, and returns the spans between `start_us` and `end_us`, sorted by key
+    /// and time. Empty spans are dropped unless they begin at `end_us`, because such a state may
+    /// have caused the run's failure.
+    fn finish(mut self, start_us: u64, end_us: u64) -> Vec<Span<K, T>> {
         for (key, OpenSpan { since_us, state }) in std::mem::take(&mut self.open) {
             self.closed.push((key, since_us, end_us, state));
         }
@@ -64,35 +66,40 @@ impl<K: Ord + Clone, T: PartialEq> States<K, T> {
 }
 
 impl Spans {
-    /// Those of a run between two moments.
-    pub(super) fn of(trace: &Trace, start_us: u64, end_us: u64) -> Self {
+    /// Computes the spans of `trace` between `start_us` and `end_us`.
+    pub(super) fn from_trace(trace: &Trace, start_us: u64, end_us: u64) -> Self {
         let mut cluster = Cluster::default();
-        let mut roles = States::new();
-        let mut absences = States::new();
-        let mut network = States::new();
+        let mut roles = SpanTracker::new();
+        let mut absences = SpanTracker::new();
+        let mut network = SpanTracker::new();
         let mut modes = BTreeSet::new();
         let mut names: BTreeMap<usize, &str> = BTreeMap::new();
         for event in &trace.events {
-            let at_us = micros(event.at_ns);
+            let at_us = to_micros(event.at_ns);
             match (&event.what, event.server) {
                 (EventKind::Role(role), Some(server)) => {
-                    roles.set(server, at_us, Some((named(*role), names.get(&server).copied())));
+                    roles.set(
+                        server,
+                        at_us,
+                        Some((role_and_term(*role), names.get(&server).copied())),
+                    );
                 }
                 (EventKind::Answer(answer), Some(server)) => {
-                    if let Some(&OpenSpan { state: ((_, known), name), .. }) =
+                    if let Some(&OpenSpan { state: ((_, known_term), name), .. }) =
                         roles.open.get(&server)
-                        && let Some(role) = answer.later_role(known)
+                        && let Some(role) = answer.role_in_later_term(known_term)
                     {
-                        roles.set(server, at_us, Some((named(role), name)));
+                        roles.set(server, at_us, Some((role_and_term(role), name)));
                     }
                 }
                 (EventKind::NamedRoles(name), Some(server)) => {
                     names.insert(server, name);
-                    let state = roles.open.get(&server).map(|it| (it.state.0, Some(name.as_str())));
+                    let state =
+                        roles.open.get(&server).map(|span| (span.state.0, Some(name.as_str())));
                     roles.set(server, at_us, state);
                 }
                 (EventKind::Driven(driven), _) => {
-                    cluster.drive(driven);
+                    cluster.apply_action(driven);
                     match driven {
                         Driven::Start(server) if *server < trace.servers => {
                             let name = names.get(server).copied();
@@ -101,29 +108,29 @@ impl Spans {
                         Driven::Crash(server) | Driven::Stop(server) => {
                             roles.set(*server, at_us, None);
                         }
-                        Driven::Network { mode, on } => switch(&mut modes, *mode, *on),
+                        Driven::Network { mode, on } => update_modes(&mut modes, *mode, *on),
                         _ => {}
                     }
-                    if let Some((server, why)) = absence(&cluster, driven) {
-                        absences.set(server, at_us, why);
+                    if let Some((server, cause)) = absence_after(&cluster, driven) {
+                        absences.set(server, at_us, cause);
                     }
-                    network.set((), at_us, state(&cluster, trace.servers, &modes));
+                    network.set((), at_us, network_state(&cluster, trace.servers, &modes));
                 }
                 _ => {}
             }
         }
         Self {
-            roles: roles.end(start_us, end_us).into_iter().map(role_span).collect(),
-            absences: absences.end(start_us, end_us).into_iter().map(absence_span).collect(),
-            network: network.end(start_us, end_us).into_iter().map(network_span).collect(),
+            roles: roles.finish(start_us, end_us).into_iter().map(role_span).collect(),
+            absences: absences.finish(start_us, end_us).into_iter().map(absence_span).collect(),
+            network: network.finish(start_us, end_us).into_iter().map(network_span).collect(),
         }
     }
 }
 
-/// A state with what it is about, from when to when.
+/// A completed span, as the tuple `(key, from_us, to_us, state)`.
 type Span<K, T> = (K, u64, u64, T);
 
-fn named(role: Role) -> (RoleName, u64) {
+fn role_and_term(role: Role) -> (RoleName, u64) {
     match role {
         Role::Follower { term, .. } => (RoleName::Follower, term),
         Role::Candidate { term } => (RoleName::Candidate, term),
@@ -131,15 +138,25 @@ fn named(role: Role) -> (RoleName, u64) {
     }
 }
 
-/// A role of Raft's with its term, and the roles of the lab's own.
-type Roles<'a> = ((RoleName, u64), Option<&'a str>);
+/// A server's Raft role with its term, and the server's lab-specific roles, if any.
+type RoleState<'a> = ((RoleName, u64), Option<&'a str>);
 
-fn role_span((server, from_us, to_us, ((role, term), name)): Span<usize, Roles<'_>>) -> RoleSpan {
-    RoleSpan { server, from_us, to_us, role, term, name: name.map(words).unwrap_or_default() }
+fn role_span(
+    (server, from_us, to_us, ((role, term), name)): Span<usize, RoleState<'_>>,
+) -> RoleSpan {
+    RoleSpan {
+        server,
+        from_us,
+        to_us,
+        role,
+        term,
+        name: name.map(sanitize_line).unwrap_or_default(),
+    }
 }
 
-/// The server that the test has acted on, if it was one, and why it is away now, if it is.
-fn absence(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceCause>)> {
+/// Returns the server that the test action `driven` affects, and the reason if that server is
+/// unavailable afterwards. Returns `None` if the action does not target a single server.
+fn absence_after(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceCause>)> {
     let (Driven::Start(server)
     | Driven::Crash(server)
     | Driven::Stop(server)
@@ -148,48 +165,53 @@ fn absence(cluster: &Cluster, driven: &Driven) -> Option<(usize, Option<AbsenceC
     else {
         return None;
     };
-    let why = match driven {
+    let cause = match driven {
         Driven::Stop(_) => Some(AbsenceCause::Stopped),
-        _ if !cluster.runs(server) => Some(AbsenceCause::Crashed),
+        _ if !cluster.is_running(server) => Some(AbsenceCause::Crashed),
         _ if !cluster.is_connected(server) => Some(AbsenceCause::Disconnected),
         _ => None,
     };
-    Some((server, why))
+    Some((server, cause))
 }
 
 fn absence_span((server, from_us, to_us, why): Span<usize, AbsenceCause>) -> Absence {
     Absence { server, from_us, to_us, why }
 }
 
-/// An unusual state of the network: in words, and the groups into which cut links part the servers.
-type Network = (String, Option<Vec<Vec<usize>>>);
+/// The state of a faulty network: a description, and the groups of servers if there is a partition.
+type NetworkState = (String, Option<Vec<Vec<usize>>>);
 
-/// Keeps account of the modes that are not as usual.
-fn switch(modes: &mut BTreeSet<String>, mode: NetworkMode, on: bool) {
+/// Updates `modes`, the set of network modes that differ from the default, after `mode` is switched
+/// on or off.
+fn update_modes(modes: &mut BTreeSet<String>, mode: NetworkMode, on: bool) {
     let (mode, is_unusual) =
         if mode == NetworkMode::Reliable { ("unreliable", !on) } else { (mode.name(), on) };
     if is_unusual {
-        modes.insert(words(mode));
+        modes.insert(sanitize_line(mode));
     } else {
         modes.remove(mode);
     }
 }
 
-fn state(cluster: &Cluster, servers: usize, modes: &BTreeSet<String>) -> Option<Network> {
+fn network_state(
+    cluster: &Cluster,
+    servers: usize,
+    modes: &BTreeSet<String>,
+) -> Option<NetworkState> {
     let mut parts = Vec::new();
-    let groups = cluster.groups(servers).filter(|_| cluster.has_cuts());
+    let groups = cluster.partition_groups(servers).filter(|_| cluster.has_cuts());
     match &groups {
         Some(groups) => {
-            let groups: Vec<String> = groups.iter().map(|group| list(group)).collect();
+            let groups: Vec<String> = groups.iter().map(|group| format_servers(group)).collect();
             parts.push(format!("partitioned: {}", groups.join(" | ")));
         }
         None if cluster.has_cuts() => parts.push("some links are cut".to_owned()),
         None => {}
     }
-    parts.extend(modes.iter().cloned().chain(cluster.faults().map(|fault| words(&fault))));
+    parts.extend(modes.iter().cloned().chain(cluster.faults().map(|fault| sanitize_line(&fault))));
     (!parts.is_empty()).then(|| (parts.join("; "), groups))
 }
 
-fn network_span(((), from_us, to_us, (text, groups)): Span<(), Network>) -> NetworkSpan {
+fn network_span(((), from_us, to_us, (text, groups)): Span<(), NetworkState>) -> NetworkSpan {
     NetworkSpan { from_us, to_us, text, groups }
 }

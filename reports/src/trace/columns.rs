@@ -1,7 +1,7 @@
-//! A trace as text: one column a server, time down the side.
+//! Renders a trace as text, with one column per server and timestamps on the left.
 //!
-//! Each column has a lifeline that shows the server's role by its shape, and by colour where there
-//! is colour. What the test does, and its steps, run across all columns.
+//! Each column has a vertical line (a lifeline) whose shape and colour show the server's role. The
+//! test's actions and steps span all columns.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -11,116 +11,119 @@ use unicode_width::UnicodeWidthStr;
 use super::cluster::Cluster;
 use super::digest;
 use super::model::{Driven, End, EventKind, Role, Server, Trace};
-use super::rows::{self, Place, Row};
+use super::rows::{self, Placement, Row};
 use super::select::Selection;
-use super::words::{self, list};
+use super::words::{self, format_servers};
 use crate::terminal::Options;
 use crate::terminal::text::{Painter, TextStyle, plain, wrap};
 
-/// Narrower columns would hold no word.
-const LEAST_TEXT: usize = 8;
-/// Nor would lines across.
-const LEAST_ACROSS: usize = 20;
-/// Columns at least this wide leave room for microseconds.
-const ROOMY_TEXT: usize = 20;
-/// Lifeline and a space.
-const BEFORE_TEXT: usize = 2;
-/// Narrower columns have no room for a space after the text.
-const ROOM_FOR_GAP: usize = 11;
-/// Characters of one event that are shown; a trace has them all.
-const MOST_TEXT: usize = 2000;
-/// Lines after which a step shows the heading again.
-const HEADING_EVERY: usize = 30;
+/// Minimum text width of a server's column, in characters. A narrower column could not fit a word.
+const MIN_COLUMN_WIDTH: usize = 8;
+/// Minimum text width of a row that spans all columns, in characters.
+const MIN_SPANNING_WIDTH: usize = 20;
+/// Timestamps are printed with microseconds if the server columns remain wider than this number of
+/// characters.
+const WIDE_COLUMN_WIDTH: usize = 20;
+/// Width of a server's lifeline character plus the following space.
+const LIFELINE_WIDTH: usize = 2;
+/// Minimum column width at which a space is left after the column's text.
+const MIN_WIDTH_FOR_GAP: usize = 11;
+/// Maximum number of characters shown for one event. The trace file contains the full text.
+const MAX_EVENT_CHARS: usize = 2000;
+/// The column headings are repeated at the next test step after this many lines of output.
+const HEADING_INTERVAL: usize = 30;
 
-/// Writes what `selection` selects of `trace`. In a window too narrow for its servers lines are
-/// longer than it.
+/// Writes the events of `trace` that match `selection` to `out`. If the window is too narrow for
+/// all server columns, the lines exceed its width.
 ///
 /// # Errors
-/// Those of `out`.
+/// Returns an error if writing to `out` fails.
 pub fn write(
     trace: &Trace,
     selection: &Selection,
     options: Options,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let rows = rows::rows(&digest::entries(trace, selection));
-    let mut page = Page::new(trace, selection, options, out);
-    page.legend(trace)?;
+    let rows = rows::build_rows(&digest::group_events(trace, selection));
+    let mut writer = ColumnWriter::new(trace, selection, options, out);
+    writer.write_legend(trace)?;
     if selection.from_ns > 0 {
-        page.catch_up(trace.events.partition_point(|event| event.at_ns < selection.from_ns));
+        writer.advance_to(trace.events.partition_point(|event| event.at_ns < selection.from_ns));
     }
-    page.heading()?;
+    writer.write_heading()?;
     for row in &rows {
-        page.row(row)?;
+        writer.write_row(row)?;
     }
-    page.end(trace)
+    writer.write_outcome(trace)
 }
 
-/// State of a server at some moment, as far as it is known.
+/// The known state of a server at one point in the trace.
 #[derive(Clone, Copy, Debug)]
-struct Now {
-    runs: bool,
-    connected: bool,
+struct ServerState {
+    is_running: bool,
+    is_connected: bool,
     role: Option<Role>,
 }
 
-impl Now {
+impl ServerState {
     fn lifeline(self) -> (TextStyle, &'static str) {
         match self.role {
-            _ if !self.runs => (TextStyle::Dim, "·"),
+            _ if !self.is_running => (TextStyle::Dim, "·"),
             Some(role @ Role::Leader { .. }) => {
-                (words::style_of(role), if self.connected { "┃" } else { "┇" })
+                (words::role_style(role), if self.is_connected { "┃" } else { "┇" })
             }
-            Some(role @ Role::Candidate { .. }) => (words::style_of(role), "?"),
-            _ => (TextStyle::Dim, if self.connected { "│" } else { "┊" }),
+            Some(role @ Role::Candidate { .. }) => (words::role_style(role), "?"),
+            _ => (TextStyle::Dim, if self.is_connected { "│" } else { "┊" }),
         }
     }
 
-    /// `server 0: leader, t3, cut off`, after the `name` of its column.
-    fn words(self, name: &str) -> (TextStyle, String) {
+    /// Returns the style and text of the heading for the server called `name`, for example
+    /// `server 0: leader, t3, cut off`.
+    fn heading(self, name: &str) -> (TextStyle, String) {
         let (style, role) = match self.role {
-            _ if !self.runs => (TextStyle::Dim, ": down".to_owned()),
+            _ if !self.is_running => (TextStyle::Dim, ": down".to_owned()),
             None => (TextStyle::Bold, String::new()),
             Some(role) => {
-                let (word, term) = (words::word(role), role.term());
-                (words::style_of(role), format!(": {word}, t{term}"))
+                let (word, term) = (words::role_name(role), role.term());
+                (words::role_style(role), format!(": {word}, t{term}"))
             }
         };
-        let cut_off = if self.runs && !self.connected { ", cut off" } else { "" };
+        let cut_off = if self.is_running && !self.is_connected { ", cut off" } else { "" };
         (style, format!("{name}{role}{cut_off}"))
     }
 }
 
-struct Page<'a> {
+struct ColumnWriter<'a> {
     trace: &'a Trace,
-    /// Clients share one column, which has the number of the first.
+    /// The server ID of each displayed column. All clients share one column, which uses the ID of
+    /// the first client.
     columns: Vec<Server>,
     first_client: Option<Server>,
     painter: Painter,
     width: usize,
-    /// Columns of the window for the time.
-    time: usize,
-    /// Digits of a second.
+    /// Width of the timestamp column, in characters.
+    time_width: usize,
+    /// Number of decimal places in a timestamp, which is printed in seconds.
     decimals: usize,
-    /// Columns of the window for a server's text.
-    text: usize,
-    /// And after it.
+    /// Width of the text in each server's column, in characters.
+    text_width: usize,
+    /// Number of spaces after the text in each server's column.
     gap: usize,
     cluster: Cluster,
-    /// The last role that each server showed in its life.
+    /// The last known role of each server since that server last started.
     roles: Vec<Option<Role>>,
-    /// The roles that its lab has given each server.
+    /// The lab-specific roles of each server, such as `backup`.
     named_roles: BTreeMap<Server, &'a str>,
-    /// Events that the lifelines know of.
-    seen: usize,
-    /// The time of the row before; empty when something else stands between.
-    told: String,
-    /// Lines since the last heading.
-    lines: usize,
+    /// Number of trace events that have been applied to the tracked server states.
+    applied_events: usize,
+    /// The timestamp of the previous row. Empty if the previous row spanned all columns.
+    last_timestamp: String,
+    /// Number of lines written since the column headings were last printed.
+    lines_since_heading: usize,
     out: &'a mut dyn Write,
 }
 
-impl<'a> Page<'a> {
+impl<'a> ColumnWriter<'a> {
     fn new(
         trace: &'a Trace,
         selection: &Selection,
@@ -135,34 +138,34 @@ impl<'a> Page<'a> {
         let end_ns = trace.end.as_ref().map(|end| end.at_ns);
         let last_ns = end_ns.max(trace.events.last().map(|event| event.at_ns)).unwrap_or(0);
         let digits = (last_ns / 1_000_000_000).to_string().len();
-        let text = |decimals: usize| {
-            let left = options.width.saturating_sub(digits + 1 + decimals + 1);
-            (left / columns.len().max(1)).saturating_sub(BEFORE_TEXT)
+        let column_width = |decimals: usize| {
+            let available = options.width.saturating_sub(digits + 1 + decimals + 1);
+            (available / columns.len().max(1)).saturating_sub(LIFELINE_WIDTH)
         };
-        let decimals = if text(6) > ROOMY_TEXT { 6 } else { 3 };
-        let column = text(decimals).max(LEAST_TEXT);
-        let gap = usize::from(column >= ROOM_FOR_GAP);
+        let decimals = if column_width(6) > WIDE_COLUMN_WIDTH { 6 } else { 3 };
+        let column = column_width(decimals).max(MIN_COLUMN_WIDTH);
+        let gap = usize::from(column >= MIN_WIDTH_FOR_GAP);
         Self {
             trace,
             painter: Painter { color: options.color },
             width: options.width,
-            time: digits + 1 + decimals,
+            time_width: digits + 1 + decimals,
             decimals,
-            text: column - gap,
+            text_width: column - gap,
             gap,
             cluster: Cluster::default(),
             roles: vec![None; trace.servers],
             named_roles: BTreeMap::new(),
             columns,
             first_client,
-            seen: 0,
-            told: String::new(),
-            lines: 0,
+            applied_events: 0,
+            last_timestamp: String::new(),
+            lines_since_heading: 0,
             out,
         }
     }
 
-    fn legend(&mut self, trace: &Trace) -> io::Result<()> {
+    fn write_legend(&mut self, trace: &Trace) -> io::Result<()> {
         if self.columns.is_empty() {
             return Ok(());
         }
@@ -172,11 +175,11 @@ impl<'a> Page<'a> {
             "┃ leader, ? candidate, │ follower, ┇ ┊ the same, but cut off, · down; → sends; t3: \
              term 3; 4 (t2): index 4, of term 2; [I] the submission's log, level info"
         };
-        let named = trace.lanes.iter().filter(|(_, lane)| !lane.name.is_empty());
-        let named: Vec<_> =
-            named.map(|(server, lane)| format!("{server}: {}", lane.name)).collect();
-        let width = self.width.max(LEAST_ACROSS);
-        let names = (!named.is_empty()).then(|| wrap(&plain(&named.join(", ")), width));
+        let named_lanes = trace.lanes.iter().filter(|(_, lane)| !lane.name.is_empty());
+        let lane_labels: Vec<_> =
+            named_lanes.map(|(server, lane)| format!("{server}: {}", lane.name)).collect();
+        let width = self.width.max(MIN_SPANNING_WIDTH);
+        let names = (!lane_labels.is_empty()).then(|| wrap(&plain(&lane_labels.join(", ")), width));
         for line in wrap(legend, width).into_iter().chain(names.into_iter().flatten()) {
             let line = self.painter.paint(TextStyle::Dim, &line);
             writeln!(self.out, "{line}")?;
@@ -184,85 +187,106 @@ impl<'a> Page<'a> {
         Ok(())
     }
 
-    /// The role of each server.
-    fn heading(&mut self) -> io::Result<()> {
-        self.lines = 0;
+    /// Writes the column headings, which show each server's name and current role.
+    fn write_heading(&mut self) -> io::Result<()> {
+        self.lines_since_heading = 0;
         let cells: Vec<(TextStyle, Vec<String>)> = self
             .columns
             .iter()
             .map(|server| {
-                let (style, text) = match self.seen {
+                let (style, text) = match self.applied_events {
                     _ if Some(*server) == self.first_client => (TextStyle::Bold, "clients".into()),
-                    0 => (TextStyle::Bold, self.name(*server)),
-                    _ => self.now(*server).words(&self.name(*server)),
+                    0 => (TextStyle::Bold, self.server_label(*server)),
+                    _ => self.server_state(*server).heading(&self.server_label(*server)),
                 };
-                (style, wrap(&text, self.text))
+                (style, wrap(&text, self.text_width))
             })
             .collect();
         let height = cells.iter().map(|(_, lines)| lines.len()).max().unwrap_or(0);
         for i in 0..height {
-            let mut line = Line::new(self.painter);
-            line.skip(self.time + 1);
+            let mut line = LineBuilder::new(self.painter);
+            line.skip(self.time_width + 1);
             for (style, lines) in &cells {
-                line.skip(BEFORE_TEXT);
-                line.cell(*style, lines.get(i).map_or("", String::as_str), self.text + self.gap);
+                line.skip(LIFELINE_WIDTH);
+                line.push_cell(
+                    *style,
+                    lines.get(i).map_or("", String::as_str),
+                    self.text_width + self.gap,
+                );
             }
             writeln!(self.out, "{}", line.text)?;
         }
         Ok(())
     }
 
-    /// `server 1`, or `server 1 (backup)` with its role or else its name.
-    fn name(&self, server: Server) -> String {
-        let roles = self.named_roles.get(&server).copied().filter(|it| !it.is_empty());
+    /// Returns the label of a server's column, such as `server 1` or `server 1 (backup)`. The
+    /// parentheses contain the server's lab-specific role, or its display name if it has no such
+    /// role.
+    fn server_label(&self, server: Server) -> String {
+        let roles = self.named_roles.get(&server).copied().filter(|roles| !roles.is_empty());
         match roles.unwrap_or(self.trace.name(server)) {
             "" => format!("server {server}"),
             name => format!("server {server} ({})", plain(name)),
         }
     }
 
-    fn row(&mut self, row: &Row) -> io::Result<()> {
-        self.catch_up(row.seen);
-        let Row { at_ns, place, style, text, .. } = row;
+    fn write_row(&mut self, write_row: &Row) -> io::Result<()> {
+        self.advance_to(write_row.event_count);
+        let Row { at_ns, placement: place, style, text, .. } = write_row;
         match place {
-            Place::Columns(servers) => {
+            Placement::Columns(servers) => {
                 let (clients, servers): (Vec<Server>, Vec<Server>) = servers
                     .iter()
-                    .partition(|it| self.first_client.is_some_and(|first| **it >= first));
+                    .partition(|server| self.first_client.is_some_and(|first| **server >= first));
                 if let Some(column) = self.first_client.filter(|_| !clients.is_empty()) {
-                    self.cells(*at_ns, &[column], *style, &format!("{} {text}", list(&clients)))?;
+                    self.write_in_columns(
+                        *at_ns,
+                        &[column],
+                        *style,
+                        &format!("{} {text}", format_servers(&clients)),
+                    )?;
                 }
-                let (shown, hidden): (Vec<Server>, Vec<Server>) =
+                let (visible, hidden): (Vec<Server>, Vec<Server>) =
                     servers.iter().partition(|server| self.columns.contains(server));
                 for server in hidden {
-                    self.across(*at_ns, *style, &format!("server {server}: {text}"))?;
+                    self.write_spanning(*at_ns, *style, &format!("server {server}: {text}"))?;
                 }
-                if shown.is_empty() { Ok(()) } else { self.cells(*at_ns, &shown, *style, text) }
+                if visible.is_empty() {
+                    Ok(())
+                } else {
+                    self.write_in_columns(*at_ns, &visible, *style, text)
+                }
             }
-            Place::Driven => self.across(*at_ns, *style, &format!("{text}{}", self.who_is_there())),
-            Place::Across => self.across(*at_ns, *style, text),
-            Place::Quiet => self.aside(text),
-            Place::Step => {
-                self.across(*at_ns, *style, text)?;
-                if self.lines >= HEADING_EVERY { self.heading() } else { Ok(()) }
+            Placement::TestAction => {
+                self.write_spanning(*at_ns, *style, &format!("{text}{}", self.describe_cluster()))
+            }
+            Placement::Spanning => self.write_spanning(*at_ns, *style, text),
+            Placement::Quiet => self.write_note(text),
+            Placement::Step => {
+                self.write_spanning(*at_ns, *style, text)?;
+                if self.lines_since_heading >= HEADING_INTERVAL {
+                    self.write_heading()
+                } else {
+                    Ok(())
+                }
             }
         }
     }
 
-    /// Lets the lifelines know of the first `seen` events.
-    fn catch_up(&mut self, seen: usize) {
-        let news = self.seen.min(seen)..seen;
-        for event in &self.trace.events[news] {
+    /// Updates the tracked server states to reflect the first `event_count` events of the trace.
+    fn advance_to(&mut self, event_count: usize) {
+        let new_events = self.applied_events.min(event_count)..event_count;
+        for event in &self.trace.events[new_events] {
             let (server, role) = match (&event.what, event.server) {
                 (EventKind::Driven(driven), _) => {
-                    self.cluster.drive(driven);
+                    self.cluster.apply_action(driven);
                     let Driven::Start(server) = driven else { continue };
                     (*server, None)
                 }
                 (EventKind::Role(role), Some(server)) => (server, Some(*role)),
                 (EventKind::Answer(answer), Some(server)) => {
-                    let known = self.now(server).role.map_or(0, Role::term);
-                    let Some(role) = answer.later_role(known) else { continue };
+                    let known_term = self.server_state(server).role.map_or(0, Role::term);
+                    let Some(role) = answer.role_in_later_term(known_term) else { continue };
                     (server, Some(role))
                 }
                 (EventKind::NamedRoles(roles), Some(server)) => {
@@ -271,31 +295,32 @@ impl<'a> Page<'a> {
                 }
                 _ => continue,
             };
-            if let Some(place) = self.roles.get_mut(server) {
-                *place = role;
+            if let Some(slot) = self.roles.get_mut(server) {
+                *slot = role;
             }
         }
-        self.seen = self.seen.max(seen);
+        self.applied_events = self.applied_events.max(event_count);
     }
 
-    fn now(&self, server: Server) -> Now {
-        Now {
-            runs: self.cluster.runs(server),
-            connected: self.cluster.is_connected(server),
+    fn server_state(&self, server: Server) -> ServerState {
+        ServerState {
+            is_running: self.cluster.is_running(server),
+            is_connected: self.cluster.is_connected(server),
             role: self.roles.get(server).copied().flatten(),
         }
     }
 
-    /// ` (connected: 0 2; cut off: 1; down: 3 4)`; nothing when no server runs.
-    fn who_is_there(&self) -> String {
+    /// Describes the state of the cluster, for example ` (connected: 0 2; cut off: 1; down: 3 4)`.
+    /// Returns an empty string if no server is running.
+    fn describe_cluster(&self) -> String {
         let count = self.roles.len();
-        let those = |is: fn(Now) -> bool| -> Vec<Server> {
-            (0..count).filter(|server| is(self.now(*server))).collect()
+        let select = |predicate: fn(ServerState) -> bool| -> Vec<Server> {
+            (0..count).filter(|server| predicate(self.server_state(*server))).collect()
         };
         let groups = [
-            ("connected", those(|now| now.runs && now.connected)),
-            ("cut off", those(|now| now.runs && !now.connected)),
-            ("down", those(|now| !now.runs)),
+            ("connected", select(|state| state.is_running && state.is_connected)),
+            ("cut off", select(|state| state.is_running && !state.is_connected)),
+            ("down", select(|state| !state.is_running)),
         ];
         if groups[2].1.len() == count {
             return String::new();
@@ -303,15 +328,16 @@ impl<'a> Page<'a> {
         let mut texts: Vec<String> = groups
             .iter()
             .filter(|(_, servers)| !servers.is_empty())
-            .map(|(what, servers)| match servers.len() {
-                all if all == count => format!("all {what}"),
-                _ => format!("{what}: {}", list(servers)),
+            .map(|(label, servers)| match servers.len() {
+                len if len == count => format!("all {label}"),
+                _ => format!("{label}: {}", format_servers(servers)),
             })
             .collect();
         if self.cluster.has_cuts() {
-            texts.push(match self.cluster.groups(count) {
+            texts.push(match self.cluster.partition_groups(count) {
                 Some(groups) => {
-                    let groups: Vec<String> = groups.iter().map(|group| list(group)).collect();
+                    let groups: Vec<String> =
+                        groups.iter().map(|group| format_servers(group)).collect();
                     format!("partitioned: {}", groups.join(" | "))
                 }
                 None => "some links cut".to_owned(),
@@ -320,132 +346,136 @@ impl<'a> Page<'a> {
         format!(" ({})", texts.join("; "))
     }
 
-    /// The same words in the columns of `servers`, beside the lifelines of the others.
-    fn cells(
+    /// Writes `text` into the column of each server in `servers`. The other columns show only their
+    /// lifelines.
+    fn write_in_columns(
         &mut self,
         at_ns: u64,
         servers: &[Server],
         style: TextStyle,
         text: &str,
     ) -> io::Result<()> {
-        for (i, words) in wrap(&clipped(text), self.text).iter().enumerate() {
-            let mut line = Line::new(self.painter);
-            let time = if i == 0 { self.time_unless_told(at_ns) } else { String::new() };
-            line.cell(TextStyle::Dim, &time, self.time + 1);
+        for (i, fragment) in wrap(&clip_text(text), self.text_width).iter().enumerate() {
+            let mut line = LineBuilder::new(self.painter);
+            let time = if i == 0 { self.format_time_if_new(at_ns) } else { String::new() };
+            line.push_cell(TextStyle::Dim, &time, self.time_width + 1);
             for column in &self.columns {
-                let (life, glyph) = self.now(*column).lifeline();
-                line.cell(life, glyph, BEFORE_TEXT);
-                let words = if servers.contains(column) { words.as_str() } else { "" };
-                line.cell(style, words, self.text + self.gap);
+                let (lifeline_style, glyph) = self.server_state(*column).lifeline();
+                line.push_cell(lifeline_style, glyph, LIFELINE_WIDTH);
+                let fragment = if servers.contains(column) { fragment.as_str() } else { "" };
+                line.push_cell(style, fragment, self.text_width + self.gap);
             }
-            self.put(&line)?;
+            self.write_line(&line)?;
         }
         Ok(())
     }
 
-    /// Words across all columns.
-    fn across(&mut self, at_ns: u64, style: TextStyle, text: &str) -> io::Result<()> {
+    /// Writes a row with a timestamp and with `text` spanning all columns.
+    fn write_spanning(&mut self, at_ns: u64, style: TextStyle, text: &str) -> io::Result<()> {
         const RULE: &str = "──";
-        self.told.clear();
-        let width = self.width.saturating_sub(self.time + RULE.width() + 2).max(LEAST_ACROSS);
-        for (i, words) in wrap(&clipped(text), width).iter().enumerate() {
-            let mut line = Line::new(self.painter);
-            let (time, rule) = if i == 0 { (self.time(at_ns), RULE) } else { (String::new(), "") };
-            line.cell(TextStyle::Dim, &time, self.time + 1);
-            line.cell(TextStyle::Dim, rule, RULE.width() + 1);
-            line.cell(style, words, 0);
-            self.put(&line)?;
+        self.last_timestamp.clear();
+        let width =
+            self.width.saturating_sub(self.time_width + RULE.width() + 2).max(MIN_SPANNING_WIDTH);
+        for (i, fragment) in wrap(&clip_text(text), width).iter().enumerate() {
+            let mut line = LineBuilder::new(self.painter);
+            let (time, rule) =
+                if i == 0 { (self.format_time(at_ns), RULE) } else { (String::new(), "") };
+            line.push_cell(TextStyle::Dim, &time, self.time_width + 1);
+            line.push_cell(TextStyle::Dim, rule, RULE.width() + 1);
+            line.push_cell(style, fragment, 0);
+            self.write_line(&line)?;
         }
         Ok(())
     }
 
-    /// Words across all columns, without a time.
-    fn aside(&mut self, text: &str) -> io::Result<()> {
-        self.told.clear();
-        let width = self.width.saturating_sub(self.time + 1).max(LEAST_ACROSS);
-        for words in wrap(&clipped(text), width) {
-            let mut line = Line::new(self.painter);
-            line.skip(self.time + 1);
-            line.cell(TextStyle::Dim, &words, 0);
-            self.put(&line)?;
+    /// Writes dimmed `text` across all columns, without a timestamp.
+    fn write_note(&mut self, text: &str) -> io::Result<()> {
+        self.last_timestamp.clear();
+        let width = self.width.saturating_sub(self.time_width + 1).max(MIN_SPANNING_WIDTH);
+        for fragment in wrap(&clip_text(text), width) {
+            let mut line = LineBuilder::new(self.painter);
+            line.skip(self.time_width + 1);
+            line.push_cell(TextStyle::Dim, &fragment, 0);
+            self.write_line(&line)?;
         }
         Ok(())
     }
 
-    fn end(&mut self, trace: &Trace) -> io::Result<()> {
+    fn write_outcome(&mut self, trace: &Trace) -> io::Result<()> {
         if trace.is_cut {
-            let words = "the trace ends here: the process was killed, the disk was full, or the \
+            let note = "the trace ends here: the process was killed, the disk was full, or the \
                          trace is too long to show in full";
-            self.aside(words)?;
+            self.write_note(note)?;
         }
         let Some(End { at_ns, failure }) = &trace.end else { return Ok(()) };
         match failure.as_deref() {
-            None => self.across(*at_ns, TextStyle::Good, "PASSED"),
+            None => self.write_spanning(*at_ns, TextStyle::Good, "PASSED"),
             Some([first, details @ ..]) => {
-                self.across(*at_ns, TextStyle::Bad, &format!("FAILED: {first}"))?;
-                details.iter().try_for_each(|detail| self.aside(detail))
+                self.write_spanning(*at_ns, TextStyle::Bad, &format!("FAILED: {first}"))?;
+                details.iter().try_for_each(|detail| self.write_note(detail))
             }
-            Some([]) => self.across(*at_ns, TextStyle::Bad, "FAILED"),
+            Some([]) => self.write_spanning(*at_ns, TextStyle::Bad, "FAILED"),
         }
     }
 
-    fn time(&self, at_ns: u64) -> String {
-        let second = 10_u64.pow(self.decimals as u32);
-        let unit_ns = 1_000_000_000 / second;
-        // Rounded, as in the failure's own words.
+    fn format_time(&self, at_ns: u64) -> String {
+        let units_per_second = 10_u64.pow(self.decimals as u32);
+        let unit_ns = 1_000_000_000 / units_per_second;
+        // Round to the nearest unit, so that the timestamp matches the times in failure messages.
         let units = at_ns.saturating_add(unit_ns / 2) / unit_ns;
-        let (s, fraction) = (units / second, units % second);
+        let (s, fraction) = (units / units_per_second, units % units_per_second);
         let time = format!("{s}.{fraction:0decimals$}", decimals = self.decimals);
-        format!("{time:>width$}", width = self.time)
+        format!("{time:>width$}", width = self.time_width)
     }
 
-    /// The time; nothing when the row before has told it.
-    fn time_unless_told(&mut self, at_ns: u64) -> String {
-        let time = self.time(at_ns);
-        if self.told == time {
+    /// Formats the timestamp `at_ns`. Returns an empty string if the previous row shows the same
+    /// timestamp.
+    fn format_time_if_new(&mut self, at_ns: u64) -> String {
+        let time = self.format_time(at_ns);
+        if self.last_timestamp == time {
             return String::new();
         }
-        self.told.clone_from(&time);
+        self.last_timestamp.clone_from(&time);
         time
     }
 
-    fn put(&mut self, line: &Line) -> io::Result<()> {
-        self.lines += 1;
+    fn write_line(&mut self, line: &LineBuilder) -> io::Result<()> {
+        self.lines_since_heading += 1;
         writeln!(self.out, "{}", line.text)
     }
 }
 
-/// The start of a very long text. Nothing in it breaks a line.
-fn clipped(text: &str) -> String {
-    match text.char_indices().nth(MOST_TEXT) {
+/// Truncates `text` if it is very long, and sanitizes it so that it contains no line breaks.
+fn clip_text(text: &str) -> String {
+    match text.char_indices().nth(MAX_EVENT_CHARS) {
         None => plain(text),
         Some((end, _)) => format!("{}…", plain(&text[..end])),
     }
 }
 
-/// A line being filled; no spaces at the end.
-struct Line {
+/// Builds one line of output from padded cells, without trailing spaces.
+struct LineBuilder {
     painter: Painter,
     text: String,
-    /// Spaces to come before the next word.
-    pending: usize,
+    /// Number of spaces to insert before the next non-empty cell.
+    pending_spaces: usize,
 }
 
-impl Line {
+impl LineBuilder {
     fn new(painter: Painter) -> Self {
-        Self { painter, text: String::new(), pending: 0 }
+        Self { painter, text: String::new(), pending_spaces: 0 }
     }
 
     fn skip(&mut self, columns: usize) {
-        self.pending += columns;
+        self.pending_spaces += columns;
     }
 
-    /// `text`, and spaces until it takes `columns`.
-    fn cell(&mut self, style: TextStyle, text: &str, columns: usize) {
+    /// Appends `text`, padded with spaces to a width of `columns`.
+    fn push_cell(&mut self, style: TextStyle, text: &str, columns: usize) {
         if !text.is_empty() {
-            self.text.extend(std::iter::repeat_n(' ', std::mem::take(&mut self.pending)));
+            self.text.extend(std::iter::repeat_n(' ', std::mem::take(&mut self.pending_spaces)));
             self.text.push_str(&self.painter.paint(style, text));
         }
-        self.pending += columns.saturating_sub(text.width());
+        self.pending_spaces += columns.saturating_sub(text.width());
     }
 }

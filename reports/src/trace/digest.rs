@@ -1,90 +1,91 @@
-//! Events that belong together, as one entry: a request to everybody, a row of applies, what the
-//! test does to the cluster at one moment, and requests that change nothing.
+//! Groups related trace events into single entries. Examples are a request that is sent to all
+//! peers, a series of applied commands, simultaneous test actions, and requests that change
+//! nothing.
 
 use std::collections::BTreeMap;
 
 use super::model::{Driven, Event, EventKind, Fate, LogIndex, Message, Request, Server, Trace};
 use super::select::Selection;
 
-/// Events that are shown as one.
+/// A group of trace events that is displayed as one entry.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Entry<'a> {
-    /// Virtual nanoseconds, of the first event.
+    /// The time of the entry's first event, in nanoseconds of simulated time.
     pub(super) at_ns: u64,
-    /// How many events of the trace have happened by then: up to the first one, and of what the
-    /// test does up to the last one.
-    pub(super) seen: usize,
-    /// The events.
-    pub(super) what: DigestEntry<'a>,
+    /// Number of trace events up to and including the entry's first event. For a group of test
+    /// actions, the count extends to the last action.
+    pub(super) event_count: usize,
+    /// The events that this entry represents.
+    pub(super) content: DigestEntry<'a>,
 }
 
-/// See the module.
+/// The content of a displayed entry, which is a single event or a group of related events.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum DigestEntry<'a> {
-    /// An event by itself.
-    One(&'a Event),
-    /// A server sends the same to some.
+    /// A single event that is not grouped with other events.
+    Single(&'a Event),
+    /// A server sends the same request to one or more receivers.
     Request {
-        /// The sender.
+        /// ID of the server that sends the request.
         from: Server,
-        /// The message.
+        /// The content of the request.
         message: &'a Message,
-        /// The receivers, each with the fate of its request.
+        /// The receivers, each with the delivery outcome of its request.
         to: Vec<(Server, Fate)>,
     },
-    /// A server applies some entries.
+    /// A server applies one or more consecutive log entries.
     Applies {
-        /// The server.
+        /// ID of the server that applies the entries.
         server: Server,
-        /// The index of the first.
+        /// Log index of the first applied entry.
         first: LogIndex,
-        /// The commands.
+        /// The applied commands, in log order.
         commands: Vec<&'a str>,
     },
-    /// Actions of the test at one moment.
-    Driven(Vec<&'a Driven>),
-    /// Nothing else happens for a while.
+    /// Actions that the test performs on the cluster at about the same time.
+    TestActions(Vec<&'a Driven>),
+    /// A period without any displayed events.
     Quiet {
-        /// How long, in virtual nanoseconds.
-        ns: u64,
-        /// Requests since they were told last, by sender.
-        idle: BTreeMap<Server, Idle>,
+        /// Length of the quiet period, in nanoseconds of simulated time.
+        duration_ns: u64,
+        /// Counts of the idle requests since the previous quiet period, by sender.
+        idle: BTreeMap<Server, IdleCounts>,
     },
 }
 
-/// Requests that changed nothing.
+/// Counts of one server's idle requests, which are requests that changed nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Idle {
-    /// Heartbeats.
+pub(super) struct IdleCounts {
+    /// Number of heartbeats without new information.
     pub(super) heartbeats: u64,
-    /// Heartbeats and repeats that got no answer.
+    /// Number of heartbeats and repeated requests that got no reply.
     pub(super) unanswered: u64,
-    /// Requests that were sent before and get no new answer.
+    /// Number of requests that repeat an earlier request and get no new reply.
     pub(super) repeats: u64,
 }
 
-/// Events of one entry happen within so many nanoseconds.
-const TOGETHER_NS: u64 = 10_000_000;
-/// From here on a pause is told if there were such requests.
-const PAUSE_NS: u64 = 100_000_000;
-/// From here on it is told anyway.
+/// Maximum time between the first and the last event of one entry, in nanoseconds.
+const GROUPING_WINDOW_NS: u64 = 10_000_000;
+/// Minimum length of a quiet period that is shown if there were idle requests, in nanoseconds.
+const MIN_PAUSE_NS: u64 = 100_000_000;
+/// Minimum length of a quiet period that is shown even without idle requests, in nanoseconds.
 const LONG_PAUSE_NS: u64 = 1_000_000_000;
 
-/// The entries of what `selection` selects.
-pub(super) fn entries<'a>(trace: &'a Trace, selection: &'a Selection) -> Vec<Entry<'a>> {
+/// Groups the events of `trace` that match `selection` into entries.
+pub(super) fn group_events<'a>(trace: &'a Trace, selection: &'a Selection) -> Vec<Entry<'a>> {
     let mut digest = Digest {
         events: &trace.events,
         selection,
-        taken: vec![false; trace.events.len()],
+        is_merged: vec![false; trace.events.len()],
         entries: Vec::new(),
-        step: None,
+        pending_step: None,
         last_ns: None,
         idle: BTreeMap::new(),
         idle_in_step: Vec::new(),
     };
-    for (place, event) in trace.events.iter().enumerate() {
-        if !digest.taken[place] && selection.shows(event) {
-            digest.take(place);
+    for (index, event) in trace.events.iter().enumerate() {
+        if !digest.is_merged[index] && selection.includes(event) {
+            digest.process_event(index);
         }
     }
     digest.finish(trace)
@@ -93,42 +94,45 @@ pub(super) fn entries<'a>(trace: &'a Trace, selection: &'a Selection) -> Vec<Ent
 struct Digest<'a> {
     events: &'a [Event],
     selection: &'a Selection,
-    /// The events that stand in an entry already.
-    taken: Vec<bool>,
+    /// For each event, whether the event has already been merged into an earlier entry.
+    is_merged: Vec<bool>,
     entries: Vec<Entry<'a>>,
-    /// A step in which nothing was seen yet. A test may go through very many.
-    step: Option<usize>,
-    /// When the last entry was.
+    /// Index of the current test step, if the step has no displayed event yet. Its entry is
+    /// delayed, because a test may go through very many empty steps.
+    pending_step: Option<usize>,
+    /// The time of the most recent entry, in nanoseconds.
     last_ns: Option<u64>,
-    idle: BTreeMap<Server, Idle>,
-    /// The idle requests since `step` began, with their senders. They belong after its line.
+    idle: BTreeMap<Server, IdleCounts>,
+    /// The idle requests since `pending_step` began, with their senders. These requests are counted
+    /// after the step's entry has been added.
     idle_in_step: Vec<(Server, &'a Request)>,
 }
 
 impl<'a> Digest<'a> {
-    fn take(&mut self, place: usize) {
-        let event = &self.events[place];
+    fn process_event(&mut self, index: usize) {
+        let event = &self.events[index];
         match &event.what {
             EventKind::Step(_) => {
                 self.count_idle();
-                self.step = Some(place);
+                self.pending_step = Some(index);
             }
-            EventKind::Request(request) if self.selection.only_counts(event) => {
+            EventKind::Request(request) if self.selection.is_only_counted(event) => {
                 self.idle_in_step.push((event.server.unwrap_or_default(), request));
             }
             _ => {
-                self.push_step();
-                let (told, last) = self.told(place);
-                let seen = if matches!(told, DigestEntry::Driven(_)) { last } else { place } + 1;
-                self.push(place, seen, told);
+                self.flush_pending_step();
+                let (content, last) = self.group_from(index);
+                let event_count =
+                    if matches!(content, DigestEntry::TestActions(_)) { last } else { index } + 1;
+                self.push(index, event_count, content);
             }
         }
     }
 
-    /// Adds the step in which nothing was seen yet, if there is one.
-    fn push_step(&mut self) {
-        if let Some(step) = self.step.take() {
-            self.push(step, step + 1, DigestEntry::One(&self.events[step]));
+    /// Adds the entry for `pending_step`, if there is a pending step.
+    fn flush_pending_step(&mut self) {
+        if let Some(step) = self.pending_step.take() {
+            self.push(step, step + 1, DigestEntry::Single(&self.events[step]));
         }
         self.count_idle();
     }
@@ -146,123 +150,126 @@ impl<'a> Digest<'a> {
     }
 
     fn finish(mut self, trace: &Trace) -> Vec<Entry<'a>> {
-        self.push_step();
+        self.flush_pending_step();
         if let Some(end) = &trace.end {
-            // What lies beyond the selection was not quiet.
+            // End the final quiet period at the end of the selected time range, because later
+            // events are only hidden.
             let until_ns = self.selection.to_ns.map_or(end.at_ns, |to_ns| to_ns.min(end.at_ns));
-            self.pause(until_ns, self.events.len());
+            self.push_pause(until_ns, self.events.len());
         }
         self.entries
     }
 
-    fn push(&mut self, place: usize, seen: usize, what: DigestEntry<'a>) {
-        let at_ns = self.events[place].at_ns;
-        self.pause(at_ns, place);
+    fn push(&mut self, index: usize, event_count: usize, content: DigestEntry<'a>) {
+        let at_ns = self.events[index].at_ns;
+        self.push_pause(at_ns, index);
         self.last_ns = Some(at_ns);
-        self.entries.push(Entry { at_ns, seen, what });
+        self.entries.push(Entry { at_ns, event_count, content });
     }
 
-    /// Tells that nothing was seen since the last entry, if that is long ago.
-    fn pause(&mut self, now_ns: u64, seen: usize) {
+    /// Adds a `Quiet` entry if enough time has passed between the previous entry and `now_ns`.
+    fn push_pause(&mut self, now_ns: u64, event_count: usize) {
         let Some(last_ns) = self.last_ns else { return };
-        let ns = now_ns.saturating_sub(last_ns);
-        if ns >= LONG_PAUSE_NS || ns >= PAUSE_NS && !self.idle.is_empty() {
+        let duration_ns = now_ns.saturating_sub(last_ns);
+        if duration_ns >= LONG_PAUSE_NS || duration_ns >= MIN_PAUSE_NS && !self.idle.is_empty() {
             let idle = std::mem::take(&mut self.idle);
-            let what = DigestEntry::Quiet { ns, idle };
-            self.entries.push(Entry { at_ns: last_ns, seen, what });
+            let content = DigestEntry::Quiet { duration_ns, idle };
+            self.entries.push(Entry { at_ns: last_ns, event_count, content });
         }
     }
 
-    /// The event with those that belong to it, and where the last of them stands.
-    fn told(&mut self, place: usize) -> (DigestEntry<'a>, usize) {
-        let event = &self.events[place];
-        let mut last = place;
-        let told = match (&event.what, event.server) {
+    /// Groups the event at `first_index` with the related events that follow it. Returns the group
+    /// and the index of its last event.
+    fn group_from(&mut self, first_index: usize) -> (DigestEntry<'a>, usize) {
+        let event = &self.events[first_index];
+        let mut last = first_index;
+        let content = match (&event.what, event.server) {
             (EventKind::Driven(driven), _) => {
-                let mut all = vec![driven];
-                last = self.gather(place, |_, what| match what {
+                let mut actions = vec![driven];
+                last = self.gather(first_index, |_, kind| match kind {
                     EventKind::Driven(driven) => {
-                        all.push(driven);
-                        Gather::Take
+                        actions.push(driven);
+                        MergeDecision::Merge
                     }
-                    EventKind::Log { .. } => Gather::Pass,
-                    _ => Gather::Stop,
+                    EventKind::Log { .. } => MergeDecision::Skip,
+                    _ => MergeDecision::Stop,
                 });
-                DigestEntry::Driven(all)
+                DigestEntry::TestActions(actions)
             }
             (EventKind::Request(request), Some(from)) => {
                 let mut to = vec![(request.to, request.fate)];
-                last = self.gather(place, |server, what| match what {
-                    _ if server != Some(from) => Gather::Pass,
-                    EventKind::Request(more)
-                        if more.message == request.message
-                            && to.iter().all(|(known, _)| *known != more.to) =>
+                last = self.gather(first_index, |server, kind| match kind {
+                    _ if server != Some(from) => MergeDecision::Skip,
+                    EventKind::Request(other)
+                        if other.message == request.message
+                            && to.iter().all(|(receiver, _)| *receiver != other.to) =>
                     {
-                        to.push((more.to, more.fate));
-                        Gather::Take
+                        to.push((other.to, other.fate));
+                        MergeDecision::Merge
                     }
-                    EventKind::Log { .. } => Gather::Pass,
-                    _ => Gather::Stop,
+                    EventKind::Log { .. } => MergeDecision::Skip,
+                    _ => MergeDecision::Stop,
                 });
                 to.sort_by_key(|(server, _)| *server);
                 DigestEntry::Request { from, message: &request.message, to }
             }
             (EventKind::Applied { index, command }, Some(applier)) => {
                 let mut commands = vec![command.as_str()];
-                last = self.gather(place, |server, what| match what {
-                    _ if server != Some(applier) => Gather::Pass,
-                    EventKind::Applied { index: more, command }
-                        if *more == index.saturating_add(commands.len() as u64) =>
+                last = self.gather(first_index, |server, kind| match kind {
+                    _ if server != Some(applier) => MergeDecision::Skip,
+                    EventKind::Applied { index: next_index, command }
+                        if *next_index == index.saturating_add(commands.len() as u64) =>
                     {
                         commands.push(command);
-                        Gather::Take
+                        MergeDecision::Merge
                     }
-                    EventKind::Log { .. } => Gather::Pass,
-                    _ => Gather::Stop,
+                    EventKind::Log { .. } => MergeDecision::Skip,
+                    _ => MergeDecision::Stop,
                 });
                 DigestEntry::Applies { server: applier, first: *index, commands }
             }
-            _ => DigestEntry::One(event),
+            _ => DigestEntry::Single(event),
         };
-        (told, last)
+        (content, last)
     }
 
-    /// Takes events after `place`, as long as they are near and `which` does not stop. Where the
-    /// last of them stands.
+    /// Merges later events into the entry that starts at `index`, until the grouping window ends or
+    /// `classify` returns `Stop`. Returns the index of the last merged event.
     fn gather(
         &mut self,
-        place: usize,
-        mut which: impl FnMut(Option<Server>, &'a EventKind) -> Gather,
+        index: usize,
+        mut classify: impl FnMut(Option<Server>, &'a EventKind) -> MergeDecision,
     ) -> usize {
-        let mut last = place;
-        let until_ns = self.events[place].at_ns.saturating_add(TOGETHER_NS);
-        let near = self.events.iter().enumerate().skip(place + 1);
-        for (at, event) in near.take_while(|(_, event)| event.at_ns <= until_ns) {
-            let counts = self.selection.only_counts(event);
-            if self.taken[at] || counts || !self.selection.shows(event) {
+        let mut last = index;
+        let until_ns = self.events[index].at_ns.saturating_add(GROUPING_WINDOW_NS);
+        let later_events = self.events.iter().enumerate().skip(index + 1);
+        for (event_index, event) in later_events.take_while(|(_, event)| event.at_ns <= until_ns) {
+            let is_count_only = self.selection.is_only_counted(event);
+            if self.is_merged[event_index] || is_count_only || !self.selection.includes(event) {
                 continue;
             }
-            match which(event.server, &event.what) {
-                Gather::Take => {
-                    self.taken[at] = true;
-                    last = at;
+            match classify(event.server, &event.what) {
+                MergeDecision::Merge => {
+                    self.is_merged[event_index] = true;
+                    last = event_index;
                 }
-                // An event after a crash or a cut must not be shown before it.
-                Gather::Pass if matches!(event.what, EventKind::Driven(_)) => break,
-                Gather::Pass => {}
-                Gather::Stop => break,
+                // Stop at a test action, because an event that follows a crash or a cut link must
+                // not be shown before that action.
+                MergeDecision::Skip if matches!(event.what, EventKind::Driven(_)) => break,
+                MergeDecision::Skip => {}
+                MergeDecision::Stop => break,
             }
         }
         last
     }
 }
 
-/// Decision on an event that is looked at.
-enum Gather {
-    /// It belongs to the entry.
-    Take,
-    /// It does not.
-    Pass,
-    /// Nor does anything after it.
+/// The decision whether to merge an event into the entry that is being built.
+enum MergeDecision {
+    /// Merge the event into the entry.
+    Merge,
+    /// Leave the event out of the entry, and continue with the next event.
+    Skip,
+    /// Leave this event and all later events out of the entry.
     Stop,
 }

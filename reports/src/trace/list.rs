@@ -1,39 +1,41 @@
-//! A trace as a list, which takes less room than columns: one line for each row of the log.
+//! Converts a trace to a list with one line per row. This format is more compact than the view with
+//! one column per server.
 
-use super::rows::{self, Place, Row};
+use super::rows::{self, Placement, Row};
 use super::{Selection, Trace, digest, words};
 
-/// One row of the log.
+/// One line in the list view of a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Item {
-    /// Virtual nanoseconds.
+    /// The time of the event, in nanoseconds of simulated time.
     pub at_ns: u64,
-    /// Who does what: `server 2 votes for 1 in t3`.
+    /// A description of the event, for example `server 2 votes for 1 in t3`.
     pub text: String,
-    /// Whether the test changes the cluster or the network with it.
+    /// Whether the line describes a test action that changes the cluster or the network.
     pub is_fault: bool,
 }
 
-/// Returns the rows that `selection` selects of `trace`, in the order of time and without pauses.
+/// Returns the rows of `trace` that match `selection`, in chronological order. Quiet periods are
+/// omitted.
 pub fn items(trace: &Trace, selection: &Selection) -> Vec<Item> {
-    let item = |Row { at_ns, place, text, .. }| {
-        let is_fault = place == Place::Driven;
-        let who = match place {
-            Place::Quiet => return None,
-            Place::Columns(lanes) if trace.clients > 0 && lanes[0] >= trace.servers => {
-                format!("client {}", words::list(&lanes))
+    let to_item = |Row { at_ns, placement: place, text, .. }| {
+        let is_fault = place == Placement::TestAction;
+        let subject = match place {
+            Placement::Quiet => return None,
+            Placement::Columns(lanes) if trace.clients > 0 && lanes[0] >= trace.servers => {
+                format!("client {}", words::format_servers(&lanes))
             }
-            Place::Columns(mut servers) => {
+            Placement::Columns(mut servers) => {
                 servers.sort_unstable();
-                format!("server {}", words::list(&servers))
+                format!("server {}", words::format_servers(&servers))
             }
-            Place::Step | Place::Driven | Place::Across => "──".to_owned(),
+            Placement::Step | Placement::TestAction | Placement::Spanning => "──".to_owned(),
         };
-        Some(Item { at_ns, text: format!("{who} {text}"), is_fault })
+        Some(Item { at_ns, text: format!("{subject} {text}"), is_fault })
     };
-    let rows = rows::rows(&digest::entries(trace, selection));
-    let mut items: Vec<Item> = rows.into_iter().filter_map(item).collect();
+    let rows = rows::build_rows(&digest::group_events(trace, selection));
+    let mut items: Vec<Item> = rows.into_iter().filter_map(to_item).collect();
     items.sort_by_key(|item| item.at_ns);
     items
 }

@@ -1,28 +1,28 @@
-//! The events of one run: its full trace, read into a model and shown in columns.
+//! Parses the full trace of one run into a model, and displays it with one column per server.
 //!
 //! ```text
-//! trace file ─► line    one JSON object
-//!            ─► read    events of servers and messages; calls joined by their number; roles
-//!            ─► select  what is to be seen
-//!            ─► digest  what belongs together in one entry; idle heartbeats counted
-//!            ─► rows    each in words; what servers do alike is one row
-//!            ─► columns one column a server
+//! trace file ─► line    one JSON object per line
+//!            ─► read    builds events, joins the lines of each RPC, and infers roles
+//!            ─► select  filters the events
+//!            ─► digest  groups related events into entries, and counts idle heartbeats
+//!            ─► rows    formats the entries, and merges identical entries of several servers
+//!            ─► columns prints one column per server
 //! ```
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | [`model`] | the events of a run |
-//! | `read` | from lines to events |
-//! | `cluster` | who runs and who can reach whom |
-//! | `roles` | who leads, as far as traffic shows |
-//! | `progress` | when a run stopped making progress |
-//! | `pings` | messages of any lab that only repeat themselves |
-//! | [`select`] | which events are shown |
-//! | `digest` | events that belong together, as one |
-//! | `rows` | entries as rows of text |
-//! | `words` | an event in words |
-//! | [`columns`] | the text for a person |
-//! | `list` | the same rows, one line each |
+//! | [`model`] | the types for the events of a run |
+//! | `read` | parses trace lines into events |
+//! | `cluster` | tracks which servers are running and connected |
+//! | `roles` | infers each server's Raft role from its messages |
+//! | `progress` | finds the time at which a run stopped making progress |
+//! | `pings` | detects repeated identical RPCs in any lab |
+//! | [`select`] | filters the events to show |
+//! | `digest` | groups related events into one entry |
+//! | `rows` | converts entries to rows of text |
+//! | `words` | formats an event as text |
+//! | [`columns`] | prints the rows with one column per server |
+//! | `list` | returns the same rows as a list, one line per row |
 
 pub(crate) mod cluster;
 pub mod columns;

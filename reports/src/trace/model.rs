@@ -1,4 +1,4 @@
-//! The events of a run, in order, each with its time and its server.
+//! The data model of a trace: the events of one run in order, each with its time and its server.
 
 use std::collections::BTreeMap;
 
@@ -8,160 +8,168 @@ pub use protocol::trace::log::Level;
 use protocol::trace::log::Target;
 pub use raft_trace::{Message, Position, Reply};
 
-/// A server's number, from 0.
+/// The zero-based ID of a server.
 pub type Server = usize;
-/// A term; the first is 1.
+/// A Raft term. The first term is 1.
 pub type Term = u64;
-/// A place in a log; the first is 1, and 0 is before it.
+/// An index into a Raft log. The first entry has index 1, and 0 is the position before the first
+/// entry.
 pub type LogIndex = u64;
 
-/// A run.
+/// The parsed trace of one run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Trace {
-    /// Servers of the cluster; 0 where the test has none.
+    /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: usize,
-    /// Clients of the cluster, which are numbered after the servers.
+    /// Number of clients of the cluster. Client IDs follow the server IDs.
     pub clients: usize,
-    /// The groups and names of servers and clients, where the trace tells them.
+    /// The replica group and display name of each server and client for which the trace specifies
+    /// them.
     pub lanes: BTreeMap<Server, Lane>,
-    /// The operations of the clients, in the order of their calls.
+    /// The clients' operations, in the order in which they were called.
     pub operations: Vec<Operation>,
-    /// The events, in order.
+    /// The events of the run, in chronological order.
     pub events: Vec<Event>,
-    /// Whether the trace went on: it ends in the middle of a line, since its process was killed or
-    /// the disk is full, or it has more events than are shown.
+    /// Whether the trace is truncated. This happens if it has too many events to show, or if it
+    /// ends in the middle of a line because the process was killed or the disk was full.
     pub is_cut: bool,
-    /// How the run ended; none while that is not known.
+    /// How the run ended, or `None` if that is not known.
     pub end: Option<End>,
-    /// When progress stopped, in virtual nanoseconds; none unless the run failed for lack of it.
+    /// The time at which the run stopped making progress, in nanoseconds of simulated time. `None`
+    /// unless the run failed for lack of progress.
     pub stalled_ns: Option<u64>,
-    /// The lines that threads passed, as far as the run's probe has watched them.
+    /// The source lines that threads executed, if a diagnostic probe (`protocol::probe`) recorded
+    /// them.
     #[doc(hidden)]
     pub thread_steps: Vec<ThreadStep>,
 }
 
 impl Trace {
-    /// Whether its servers are objects of some lab's contract, and so no Rafts.
+    /// Returns `true` if the traced servers implement the contract of a lab other than Raft.
     pub fn has_objects(&self) -> bool {
-        let is_told =
+        let is_contract_event =
             |event: &Event| matches!(&event.what, EventKind::Other { kind, .. } if kind.is_empty());
         let is_raft = |event: &Event| {
             matches!(&event.what, EventKind::Request(Request { message: Message::Vote { .. }, .. }))
         };
-        let is_lab = !self.lanes.is_empty() || self.events.iter().any(is_told);
+        let is_lab = !self.lanes.is_empty() || self.events.iter().any(is_contract_event);
         is_lab && !self.events.iter().any(is_raft)
     }
 
-    /// The number of the group of `server`; 0 where there is only one.
+    /// Returns the ID of the replica group that `server` belongs to. Returns 0 if there is only one
+    /// group.
     pub fn group(&self, server: Server) -> usize {
         self.lanes.get(&server).map_or(0, |lane| lane.group)
     }
 
-    /// What `server` is called besides its number; empty where that says all.
+    /// Returns the display name of `server`, or an empty string if the server has only an ID.
     pub fn name(&self, server: Server) -> &str {
         self.lanes.get(&server).map_or("", |lane| &lane.name)
     }
 }
 
-/// What a trace tells of a server or a client.
+/// The replica group and display name of a server or client in a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lane {
-    /// Servers with the same number replicate one log.
+    /// ID of the replica group. Servers in the same group replicate the same log.
     pub group: usize,
-    /// What it is called besides its number: `shardkv 100 #2`.
+    /// The display name of the server or client, for example `shardkv 100 #2`.
     pub name: String,
 }
 
-/// An operation of a client.
+/// An operation that a client performed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
-    /// The client.
+    /// ID of the client that performed the operation.
     pub client: Server,
-    /// When it is called, in virtual nanoseconds.
+    /// The time at which the operation was called, in nanoseconds of simulated time.
     pub from_ns: u64,
-    /// When it returns, if it does.
+    /// The time at which the operation returned, or `None` if it never returned.
     pub to_ns: Option<u64>,
-    /// The operation in words.
+    /// A human-readable description of the operation.
     pub text: String,
-    /// Whether it is one of those that show a violation.
+    /// Whether the operation is part of the evidence for a violation.
     pub is_blamed: bool,
 }
 
-/// How a run ended.
+/// The end time and the result of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct End {
-    /// Virtual nanoseconds.
+    /// The time at which the run ended, in nanoseconds of simulated time.
     pub at_ns: u64,
-    /// Why it failed, what is most important first; none when it passed.
+    /// Lines that explain why the run failed, most important first. `None` if the run passed.
     pub failure: Option<Vec<String>>,
 }
 
-/// Something that happened.
+/// One event in the trace of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// Virtual nanoseconds since the world began.
+    /// The time of the event, in nanoseconds of simulated time since the run started.
     pub at_ns: u64,
-    /// The server in whose column it stands; none for what concerns all.
+    /// The server on which the event happened, or `None` if the event concerns the whole cluster.
     pub server: Option<Server>,
-    /// The event itself.
+    /// The kind of the event, with its data.
     pub what: EventKind,
 }
 
-/// An event, by its kind.
+/// The kind of a trace event, with the data for that kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EventKind {
-    /// The test has reached a step.
+    /// The test started a new step.
     Step(String),
-    /// The test has changed something about the cluster or the network.
+    /// The test changed the cluster or the network, for example by crashing a server.
     Driven(Driven),
-    /// A server has a new role or a new leader.
+    /// A server changed its role or started to follow a new leader.
     Role(Role),
-    /// A server has these roles of its lab's from now on; empty for none.
+    /// A server's lab-specific roles, such as `backup`, changed. The string is empty if the server
+    /// has no such role.
     NamedRoles(String),
     /// A server sends a request.
     Request(Request),
-    /// A server has handled a request.
+    /// A server has handled a request and produced a reply.
     Answer(Answer),
-    /// An answer has come, or its caller is told that none comes.
+    /// An RPC returned to its caller, with a reply or with a failure.
     CallEnd(CallEnd),
     /// A server has accepted a client's command.
     Accepted {
-        /// Where it is to stand.
+        /// The log index that the leader assigned to the command.
         index: LogIndex,
-        /// The leader's term.
+        /// The term of the leader that accepted the command.
         term: Term,
-        /// The command.
+        /// The accepted command, as text.
         command: String,
     },
     /// A server has applied a command.
     Applied {
-        /// Where it stands.
+        /// The log index of the applied command.
         index: LogIndex,
-        /// The command.
+        /// The applied command, as text.
         command: String,
     },
-    /// A server has written so much to its stable storage: `310 bytes`.
+    /// A server wrote to its stable storage. The string gives the size, for example `310 bytes`.
     Saved(String),
-    /// The test has seen that enough servers agree.
+    /// The test observed that enough servers agree.
     Agreed(String),
-    /// A line of the submission's log.
+    /// A log message from the submission.
     Log {
-        /// How severe it is.
+        /// The severity of the log message.
         level: Level,
-        /// `target: message field=value`.
+        /// The log message, in the format `target: message field=value`.
         text: String,
     },
-    /// Anything else, by the name of its kind: what a submission put into the trace.
+    /// Any other event, such as a custom event that the submission added to the trace.
     Other {
-        /// The name; empty for a call or an event of a lab's contract.
+        /// The name of the event's kind. Empty for a call or an event that a lab's contract
+        /// defines.
         kind: String,
-        /// Text of the event.
+        /// The text of the event.
         text: String,
     },
 }
 
 impl EventKind {
-    /// The target, as `tracing` calls it, of a line of the submission's log; else `None`.
+    /// Returns the `tracing` target of a log message from the submission. Returns `None` for other
+    /// events.
     pub fn target(&self) -> Option<&str> {
         match self {
             Self::Log { text, .. } => Target::read(text).map(|(Target(target), _)| target),
@@ -170,70 +178,71 @@ impl EventKind {
     }
 }
 
-/// An action of a test on a cluster or its network.
+/// An action that a test performs on the cluster or its network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Driven {
-    /// A server is started.
+    /// The test starts a server.
     Start(Server),
-    /// A server is crashed.
+    /// The test crashes a server.
     Crash(Server),
-    /// A server is stopped, because the test is over.
+    /// The test stops a server, because the test is over.
     Stop(Server),
-    /// A server is connected.
+    /// The test connects a server to the network.
     Connect(Server),
-    /// A server is disconnected.
+    /// The test disconnects a server from the network.
     Disconnect(Server),
-    /// Calls of a server no longer reach another.
+    /// The test cuts the link from one server to another server, in that direction only.
     Cut {
-        /// The one.
+        /// The server whose outgoing calls are blocked.
         from: Server,
-        /// The other.
+        /// The server that the blocked calls cannot reach.
         to: Server,
     },
-    /// Nothing is cut any more.
+    /// The test restores all cut links.
     Mend,
-    /// A fault begins or ends that lasts: a hold, a pause, a drift, duplicates, lost replies.
+    /// A lasting fault begins or ends. Such faults are held requests, pauses, clock drift,
+    /// duplicated requests and lost replies.
     Fault {
-        /// The number that its beginning and its end share.
+        /// ID of the fault. The events for the beginning and the end of a fault have the same ID.
         number: u32,
-        /// Whether it begins.
+        /// `true` if the fault begins, and `false` if it ends.
         begins: bool,
-        /// What is done, in words.
+        /// A human-readable description of the fault.
         text: String,
     },
-    /// A mode of the network is switched.
+    /// The test switches a network mode on or off.
     Network {
-        /// Which.
+        /// The network mode that is switched.
         mode: NetworkMode,
-        /// To what.
+        /// Whether the mode is switched on.
         on: bool,
     },
 }
 
-/// A server's role (§5.1), as far as it can be seen.
+/// A server's Raft role (§5.1), as inferred from the trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Follows; whom, if that is known.
+    /// The server is a follower.
     Follower {
-        /// The term.
+        /// The follower's current term.
         term: Term,
-        /// The leader of the term.
+        /// The leader of the follower's term, if known.
         leader: Option<Server>,
     },
-    /// Asks for votes.
+    /// The server is a candidate that requests votes.
     Candidate {
-        /// The term.
+        /// The term in which the candidate requests votes.
         term: Term,
     },
-    /// Leads.
+    /// The server is the leader.
     Leader {
-        /// The term.
+        /// The term in which the server is the leader.
         term: Term,
     },
 }
 
 impl Role {
-    /// The role's term.
+    /// Returns the term in which the server has this role.
     pub fn term(self) -> Term {
         match self {
             Self::Follower { term, .. } | Self::Candidate { term } | Self::Leader { term } => term,
@@ -241,117 +250,123 @@ impl Role {
     }
 }
 
-/// A request, and what becomes of it.
+/// An RPC request and its delivery outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// The number of the call, from 0.
+    /// The zero-based ID of the RPC.
     pub call: u32,
-    /// The server that is asked.
+    /// The server that the request is sent to.
     pub to: Server,
-    /// The message.
+    /// The content of the request.
     pub message: Message,
-    /// Fate of the request.
+    /// The delivery outcome of the request.
     pub fate: Fate,
-    /// Whether it changes nothing: a heartbeat without news, or a repeat without a new answer.
+    /// Whether the request changes nothing. This applies to a heartbeat without new information,
+    /// and to a repeated request without a new reply.
     pub is_idle: bool,
 }
 
-/// Fate of a request.
+/// The delivery outcome of an RPC request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It is on its way, or being handled, when the run ends.
+    /// The request is still in transit or being handled when the run ends.
     Open,
-    /// It is answered, whether or not the answer arrives.
+    /// The receiver replied to the request. The reply may or may not reach the caller.
     Answered,
-    /// It is lost on its way.
+    /// The request is lost in transit.
     Lost,
-    /// The network holds it, and its call fails. It may arrive later.
+    /// The network holds the request back, so the call fails. The request may still arrive later.
     Held,
-    /// It reaches nobody: one of the two is disconnected or down.
+    /// The request cannot be delivered, because the sender or the receiver is disconnected or down.
     Unreachable,
-    /// One of the two is disconnected or crashed before there is an answer.
+    /// The sender or the receiver is disconnected or crashes before there is a reply.
     CutOff,
-    /// It arrives, but no handler takes it: the method is unknown, or has other arguments.
+    /// The request arrives, but no handler accepts it, because the method is unknown or expects
+    /// different arguments.
     Rejected,
 }
 
 impl Fate {
-    /// Whether the request is known to bring its caller no answer.
+    /// Returns `true` if the caller is known to get no reply to the request.
     pub fn has_failed(self) -> bool {
         matches!(self, Self::Lost | Self::Held | Self::Unreachable | Self::CutOff | Self::Rejected)
     }
 }
 
-/// An answer, and what becomes of it.
+/// An RPC reply and its delivery outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The number of the call.
+    /// ID of the RPC that this reply belongs to.
     pub call: u32,
-    /// The server that asked; none when that is not known.
+    /// The server that sent the request, or `None` if that server is not known.
     pub from: Option<Server>,
-    /// The message that is answered; none when that is not known.
+    /// The request that is being answered, or `None` if the request is not known.
     pub message: Option<Message>,
-    /// The reply.
+    /// The content of the reply.
     pub reply: Reply,
-    /// When it arrives.
+    /// Whether and when the reply reaches the caller.
     pub arrival: Arrival,
-    /// Whether it only accepts a heartbeat, or answers a ping as before.
+    /// Whether the reply only accepts a heartbeat, or repeats the previous reply to a periodic
+    /// request.
     pub is_idle: bool,
 }
 
 impl Answer {
-    /// The role of the server that gives this answer, if it shows a later term than `known`.
-    pub(crate) fn later_role(&self, known: Term) -> Option<Role> {
+    /// Returns a follower role for the replying server if the reply's term is later than
+    /// `known_term`. Otherwise returns `None`.
+    pub(crate) fn role_in_later_term(&self, known_term: Term) -> Option<Role> {
         let (Reply::Vote { term, .. } | Reply::Append { term, .. }) = self.reply else {
             return None;
         };
-        (term > known).then_some(Role::Follower { term, leader: None })
+        (term > known_term).then_some(Role::Follower { term, leader: None })
     }
 }
 
-/// Arrival of an answer: whether it arrives, and when.
+/// Whether and when an RPC reply reaches the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Arrival {
-    /// It is on its way when the run ends.
+    /// The reply is still in transit when the run ends.
     Open,
-    /// It arrives, so many virtual nanoseconds later.
+    /// The reply arrives after this many nanoseconds of simulated time.
     After(u64),
-    /// It is lost.
+    /// The reply is lost in transit.
     Lost,
-    /// Nobody waits for it any more.
+    /// The reply is discarded, because the caller has stopped waiting for it.
     Discarded,
-    /// It has no caller: it answers a request that was held for so many virtual nanoseconds.
+    /// No caller waits for the reply, because the network held the request back. The value is the
+    /// delay in nanoseconds of simulated time.
     OfHeld(u64),
-    /// It has no caller: it answers a duplicate of a request of so many virtual nanoseconds ago.
+    /// No caller waits for the reply, because the request was a duplicate. The value is the age of
+    /// the original request in nanoseconds of simulated time.
     OfDuplicate(u64),
-    /// It is never sent, since the message wants no reply.
+    /// No reply is sent, because the request is a one-way message.
     Unwanted,
 }
 
-/// How a call ends for its caller.
+/// The outcome of an RPC, as the caller sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CallEnd {
-    /// The number of the call.
+    /// ID of the RPC that ended.
     pub call: u32,
-    /// The server that was asked.
+    /// The server that the request was sent to.
     pub to: Server,
-    /// Why there is no answer; none when there is one.
+    /// The reason why the RPC failed, or `None` if the caller received a reply.
     pub failed: Option<Failed>,
-    /// How long the call took, in virtual nanoseconds.
+    /// Duration of the RPC, in nanoseconds of simulated time.
     pub took_ns: u64,
 }
 
-/// Why a call has failed.
+/// The reason why an RPC failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failed {
-    /// The request was lost.
+    /// The network lost the request.
     RequestLost,
-    /// The network holds the request.
+    /// The network is holding the request back.
     RequestHeld,
-    /// The answer was lost.
+    /// The network lost the reply.
     ReplyLost,
-    /// The request reached nobody.
+    /// The request could not reach the receiver.
     Unreachable,
-    /// One of the two was disconnected or crashed meanwhile.
+    /// The caller or the receiver was disconnected or crashed during the call.
     CutOff,
 }

@@ -1,20 +1,24 @@
-//! Recognises the pings of any lab: the same request with the same reply, again and again.
+//! Detects pings in any lab. A ping is an RPC that keeps repeating the same request and getting the
+//! same reply.
 
 use std::collections::BTreeMap;
 
 use super::model::{Message, Reply, Server};
 use super::words::method_name;
 
-/// So many equal exchanges in a row are shown. The second may be a retry, which matters.
-const SHOWN: u32 = 2;
+/// Number of identical consecutive RPCs that are shown before further repeats are treated as pings.
+/// The second RPC is shown because it may be a retry, which is important.
+const MAX_REPEATS_SHOWN: u32 = 2;
 
-/// The latest exchange of each sender, receiver and method, and how often it came in a row.
+/// Stores the latest request and reply for each sender, receiver and method, and how many times in
+/// a row that pair occurred.
 #[derive(Default)]
-pub(super) struct Pings(BTreeMap<(Server, Server, String), ([String; 2], u32)>);
+pub(super) struct PingDetector(BTreeMap<(Server, Server, String), ([String; 2], u32)>);
 
-impl Pings {
-    /// Notes that `to` has answered `message` of `from`, and returns whether that is a ping.
-    pub(super) fn note(
+impl PingDetector {
+    /// Records that the server `to` answered `message` from the server `from`. Returns `true` if
+    /// this RPC is a repeated ping.
+    pub(super) fn record(
         &mut self,
         from: Server,
         to: Server,
@@ -28,10 +32,11 @@ impl Pings {
         let exchange = [request.clone(), reply.clone()];
         *times = if *latest == exchange { *times + 1 } else { 1 };
         *latest = exchange;
-        *times > SHOWN
+        *times > MAX_REPEATS_SHOWN
     }
 
-    /// Forgets the exchanges of `server`, since they are news again after its restart.
+    /// Forgets the RPCs to and from `server`, so that they are shown again after the server
+    /// restarts.
     pub(super) fn forget(&mut self, server: Server) {
         self.0.retain(|(from, to, _), _| *from != server && *to != server);
     }

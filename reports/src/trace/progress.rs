@@ -1,18 +1,22 @@
-//! The moment at which a run of Raft stopped making progress.
+//! Finds the time at which a Raft run stopped making progress.
 
 use super::cluster::Cluster;
 use super::model::{Driven, EventKind, Server, Trace};
 
-/// Tests wait longer than this before they give up.
-const PATIENCE_NS: u64 = 1_500_000_000;
-/// A test that is over takes its cluster apart within this time.
+/// Minimum time without progress for a run to be considered stalled, in nanoseconds. Tests wait
+/// longer than this before they fail.
+const MIN_STALL_NS: u64 = 1_500_000_000;
+/// Maximum time that a finished test needs to shut down its cluster, in nanoseconds.
 const TEARDOWN_NS: u64 = 100_000_000;
 
 impl Trace {
-    /// Returns when the run last made progress, in virtual nanoseconds: when its test last took a
-    /// step or changed the cluster, or all connected servers last applied something. If a command
-    /// was accepted after that, it is the time of the first. Returns `None` if the run ended soon
-    /// after, has not ended, or has no Raft.
+    /// Returns the time at which the run last made progress, in nanoseconds of simulated time.
+    /// Progress means that the test took a step or changed the cluster, or that all servers
+    /// connected to a majority applied a command. If commands were accepted after that time,
+    /// returns the time of the first such command instead.
+    ///
+    /// Returns `None` if the run ended soon after its last progress, has not ended, or does not use
+    /// Raft.
     pub fn last_progress_ns(&self) -> Option<u64> {
         let end_ns = self.end.as_ref().filter(|_| self.servers > 0 && !self.is_cut)?.at_ns;
         let is_raft = self.events.iter().any(|event| matches!(event.what, EventKind::Role(_)));
@@ -20,7 +24,7 @@ impl Trace {
             return None;
         }
         let (mut cluster, mut applied_ns) = (Cluster::default(), vec![0; self.servers]);
-        let mut driven_ns = 0;
+        let mut last_action_ns = 0;
         let events = || {
             self.events.iter().take_while(|event| event.at_ns < end_ns.saturating_sub(TEARDOWN_NS))
         };
@@ -28,10 +32,10 @@ impl Trace {
             match (&event.what, event.server) {
                 (EventKind::Driven(Driven::Stop(_)), _) => {}
                 (EventKind::Driven(driven), _) => {
-                    cluster.drive(driven);
-                    driven_ns = event.at_ns;
+                    cluster.apply_action(driven);
+                    last_action_ns = event.at_ns;
                 }
-                (EventKind::Step(_) | EventKind::Agreed(_), _) => driven_ns = event.at_ns,
+                (EventKind::Step(_) | EventKind::Agreed(_), _) => last_action_ns = event.at_ns,
                 (EventKind::Applied { .. }, Some(server)) if server < self.servers => {
                     applied_ns[server] = event.at_ns;
                 }
@@ -40,11 +44,13 @@ impl Trace {
         }
         let has_majority = |server: &Server| {
             let peers = (0..self.servers).filter(|peer| self.group(*peer) == self.group(*server));
-            2 * peers.clone().filter(|peer| cluster.reaches(*server, *peer)).count() > peers.count()
+            2 * peers.clone().filter(|peer| cluster.can_reach(*server, *peer)).count()
+                > peers.count()
         };
-        let slowest = (0..self.servers).filter(has_majority).map(|server| applied_ns[server]).min();
-        let since_ns = driven_ns.max(slowest?);
-        let is_long_ago = |at_ns: &u64| end_ns.saturating_sub(*at_ns) >= PATIENCE_NS;
+        let slowest_ns =
+            (0..self.servers).filter(has_majority).map(|server| applied_ns[server]).min();
+        let since_ns = last_action_ns.max(slowest_ns?);
+        let is_long_ago = |at_ns: &u64| end_ns.saturating_sub(*at_ns) >= MIN_STALL_NS;
         let accepted = events().filter(|event| matches!(event.what, EventKind::Accepted { .. }));
         let accepted_ns = accepted.map(|event| event.at_ns).find(|at_ns| *at_ns >= since_ns);
         accepted_ns.filter(is_long_ago).or(Some(since_ns).filter(is_long_ago))
@@ -59,13 +65,14 @@ mod tests {
 
     const SECOND_NS: u64 = 1_000_000_000;
 
-    /// Three connected servers, these events at whole seconds, and an end after 12 s.
-    fn run(events: Vec<(u64, Option<Server>, EventKind)>) -> Trace {
+    /// Builds a trace with three connected servers that ends after 12 s. The times in `events` are
+    /// in seconds.
+    fn trace_with(events: Vec<(u64, Option<Server>, EventKind)>) -> Trace {
         let starts = (0..3).flat_map(|server| [Driven::Start(server), Driven::Connect(server)]);
-        let all = starts.map(|driven| (0, None, EventKind::Driven(driven))).chain(events);
+        let all_events = starts.map(|driven| (0, None, EventKind::Driven(driven))).chain(events);
         let event = |(s, server, what)| Event { at_ns: s * SECOND_NS, server, what };
         let end = Some(End { at_ns: 12 * SECOND_NS, failure: Some(Vec::new()) });
-        Trace { servers: 3, events: all.map(event).collect(), end, ..Trace::default() }
+        Trace { servers: 3, events: all_events.map(event).collect(), end, ..Trace::default() }
     }
 
     #[test]
@@ -74,10 +81,10 @@ mod tests {
             |s, server| (s, Some(server), EventKind::Applied { index: s, command: String::new() });
         let disconnects = |server| (1, None, EventKind::Driven(Driven::Disconnect(server)));
         let applied = || [applies(2, 2), applies(11, 0), applies(11, 1)];
-        assert_eq!(run(applied().into()).last_progress_ns(), Some(2 * SECOND_NS));
+        assert_eq!(trace_with(applied().into()).last_progress_ns(), Some(2 * SECOND_NS));
         let without_the_slow_one = [disconnects(2)].into_iter().chain(applied());
-        assert_eq!(run(without_the_slow_one.collect()).last_progress_ns(), None);
-        assert_eq!(run(vec![disconnects(1), disconnects(2)]).last_progress_ns(), None);
+        assert_eq!(trace_with(without_the_slow_one.collect()).last_progress_ns(), None);
+        assert_eq!(trace_with(vec![disconnects(1), disconnects(2)]).last_progress_ns(), None);
     }
 
     #[test]
@@ -86,7 +93,8 @@ mod tests {
         let (from, message, arrival) = (Some(2), None, Arrival::Open);
         let answer = Answer { call: 0, from, message, reply, arrival, is_idle: false };
         let follows = EventKind::Role(Role::Follower { term: 1, leader: Some(1) });
-        let trace = run(vec![(1, Some(0), follows), (3, Some(0), EventKind::Answer(answer))]);
+        let trace =
+            trace_with(vec![(1, Some(0), follows), (3, Some(0), EventKind::Answer(answer))]);
         let spans = Timeline::of(&trace).roles.into_iter().filter(|span| span.server == 0);
         let terms: Vec<_> = spans.map(|span| (span.from_us / 1_000_000, span.term)).collect();
         assert_eq!(terms, [(0, 0), (1, 1), (3, 5)]);

@@ -1,8 +1,9 @@
-//! From the lines of a trace to the events of a run.
+//! Parses the lines of a trace file into the events of a run.
 //!
-//! A call is several lines with one number: the request, the answer, and how it ended for its
-//! caller. They are joined here, so that a request knows its fate. What a line does not say in the
-//! way that is expected is shown as it is, never an error: a trace may be from another version.
+//! An RPC consists of several lines with the same ID: the request, the reply, and the outcome for
+//! the caller. This module joins these lines, so that each request stores its delivery outcome. A
+//! line with unexpected content is shown as it is and causes no error, because a different version
+//! may have written the trace.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -18,98 +19,101 @@ use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Lane, Level, Message,
     Operation, Reply, Request, Role, Server, Trace,
 };
-use super::pings::Pings;
-use super::roles::Roles;
+use super::pings::PingDetector;
+use super::roles::RoleTracker;
 
-/// Why a trace cannot be read.
+/// An error that occurs while reading a trace file.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// The file cannot be read.
+    /// The trace file cannot be opened or read.
     #[error("cannot read the trace {file}: {reason}")]
     Io {
-        /// The file.
+        /// Path of the trace file.
         file: String,
-        /// Why not.
+        /// The underlying I/O error.
         reason: io::Error,
     },
-    /// A line is no event.
+    /// A line of the trace file cannot be parsed as an event.
     #[error("{file} is not a trace: line {line} is not an event ({reason})")]
     Line {
-        /// The file.
+        /// Path of the trace file.
         file: String,
-        /// The line's number, from 1.
+        /// The number of the invalid line, starting at 1.
         line: u64,
-        /// Why not.
+        /// The underlying JSON parse error.
         reason: serde_json::Error,
     },
 }
 
-/// Bytes of a line that are read. The runtime writes no longer ones; what has no end is no event.
-const MOST_LINE: u64 = 1 << 20;
+/// Maximum length of a trace line, in bytes. The runtime never writes longer lines, so a longer
+/// line is not a valid event.
+const MAX_LINE_BYTES: u64 = 1 << 20;
 
-/// Bytes of memory that the events of a trace may take, about.
-const ROOM: usize = 64 << 20;
+/// Approximate limit on the memory that the events of one trace may use, in bytes.
+const MAX_TRACE_BYTES: usize = 64 << 20;
 
-/// Bytes that an event takes besides its text.
+/// Estimated memory use of one event without its text, in bytes.
 const EVENT_BYTES: usize = 160;
 
 impl Trace {
-    /// Reads the trace file that a run wrote. A last line that breaks off is left out and noted; so
-    /// is all that is more than a reader can look at, some hundred thousand events.
+    /// Reads the trace file of a run. An incomplete last line is dropped, and so are the events
+    /// beyond the memory limit (a few hundred thousand events). In both cases, `is_cut` is set.
     ///
     /// # Errors
-    /// When the file cannot be read, or a line of it is no event.
+    /// Returns an error if the file cannot be read, or if a line is not a valid event.
     pub fn read(file: &Path) -> Result<Self, ReadError> {
         let name = file.display().to_string();
         match File::open(file) {
-            Ok(open) => Self::from_lines(BufReader::new(open), &name),
+            Ok(handle) => Self::from_lines(BufReader::new(handle), &name),
             Err(reason) => Err(ReadError::Io { file: name, reason }),
         }
     }
 
-    /// The same from any source, which errors call `name`.
+    /// Reads a trace from any buffered reader. `name` identifies the source in error messages.
     ///
     /// # Errors
-    /// As [`read`](Self::read).
+    /// Returns the same errors as [`read`](Self::read).
     pub fn from_lines(mut lines: impl BufRead, name: &str) -> Result<Self, ReadError> {
-        let mut reader = Reader::default();
+        let mut builder = TraceBuilder::default();
         let mut buffer = Vec::new();
-        let mut room = ROOM;
+        let mut remaining_bytes = MAX_TRACE_BYTES;
         for number in 1.. {
             buffer.clear();
-            let read = lines.by_ref().take(MOST_LINE).read_until(b'\n', &mut buffer);
+            let read = lines.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut buffer);
             let file = || name.to_owned();
             if read.map_err(|reason| ReadError::Io { file: file(), reason })? == 0 {
                 break;
             }
-            let is_whole = buffer.ends_with(b"\n");
+            let has_newline = buffer.ends_with(b"\n");
             match read_line(&buffer) {
                 Ok(None) => {}
                 Ok(Some(line)) => {
                     let bytes = EVENT_BYTES + line.text.len();
-                    let Some(left) = room.checked_sub(bytes) else {
-                        reader.trace.is_cut = true;
+                    let Some(rest) = remaining_bytes.checked_sub(bytes) else {
+                        builder.trace.is_cut = true;
                         break;
                     };
-                    room = left;
-                    reader.take(&line);
+                    remaining_bytes = rest;
+                    builder.add_line(&line);
                 }
-                Err(_) if !is_whole => reader.trace.is_cut = true,
+                Err(_) if !has_newline => builder.trace.is_cut = true,
                 Err(reason) => return Err(ReadError::Line { file: file(), line: number, reason }),
             }
-            if !is_whole {
-                // The end of the file, or of what a line may be.
-                reader.trace.is_cut |= buffer.len() as u64 == MOST_LINE;
+            if !has_newline {
+                // A missing newline means that the file has ended, or that the line has reached the
+                // length limit.
+                builder.trace.is_cut |= buffer.len() as u64 == MAX_LINE_BYTES;
                 break;
             }
         }
-        Ok(reader.trace)
+        Ok(builder.trace)
     }
 }
 
 type Line = protocol::trace::Line<String>;
 
-/// Reads a line and makes its texts harmless; `None` for an event of the runtime.
+/// Parses one trace line and sanitizes its strings. Returns `None` for an internal event of the
+/// `labrt` runtime.
 fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
     if protocol::trace::line::is_of_the_runtime(bytes) {
         return Ok(None);
@@ -121,41 +125,45 @@ fn read_line(bytes: &[u8]) -> Result<Option<Line>, serde_json::Error> {
     Ok(Some(line))
 }
 
-/// A column takes memory, so a number that no cluster has gets none.
-const MOST_SERVERS: u32 = 1000;
+/// Upper limit for server IDs. Each server needs memory for its column, so unrealistically large
+/// IDs are ignored.
+const MAX_SERVERS: u32 = 1000;
 
-/// The trace, as far as it is told.
+/// Builds a `Trace` line by line, and stores the state that is needed to interpret later lines.
 #[derive(Default)]
-struct Reader {
+struct TraceBuilder {
     trace: Trace,
     cluster: Cluster,
-    roles: Roles,
-    pings: Pings,
-    calls: BTreeMap<u32, Call>,
-    /// The last message that a server sent to another one, in its present role.
-    asked: BTreeMap<(Server, Server), Message>,
+    roles: RoleTracker,
+    pings: PingDetector,
+    calls: BTreeMap<u32, CallState>,
+    /// The last request for each `(sender, receiver)` pair. A sender's entries are cleared when it
+    /// becomes the leader.
+    last_requests: BTreeMap<(Server, Server), Message>,
 }
 
-/// Where the events of a call stand.
-struct Call {
+/// The state of one RPC, including the indices of its request and reply in the list of events.
+struct CallState {
     sent_ns: u64,
-    request: usize,
-    answer: Option<usize>,
-    /// For a request that arrives late or again: what becomes of its answer.
-    copy: Option<Arrival>,
+    request_index: usize,
+    answer_index: Option<usize>,
+    /// The delivery outcome to use for the reply if the request is a delayed or duplicated copy.
+    /// `None` for an ordinary request.
+    copy_arrival: Option<Arrival>,
     is_one_way: bool,
 }
 
-impl Reader {
-    fn take(&mut self, line: &Line) {
-        if self.tell(line).is_none() {
+impl TraceBuilder {
+    fn add_line(&mut self, line: &Line) {
+        if self.interpret_line(line).is_none() {
             let (kind, text) = (line.kind.clone(), line.text.clone());
-            self.push(line.ns, of_label(&line.label), EventKind::Other { kind, text });
+            self.push(line.ns, server_from_label(&line.label), EventKind::Other { kind, text });
         }
     }
 
-    /// Tells what the line means; `None` when that is not known.
-    fn tell(&mut self, line: &Line) -> Option<()> {
+    /// Interprets `line` and adds its events to the trace. Returns `None` if the line is not
+    /// recognized.
+    fn interpret_line(&mut self, line: &Line) -> Option<()> {
         let text = &*line.text;
         let event = TraceEvent::of(line.code)?;
         match event {
@@ -166,43 +174,45 @@ impl Reader {
             TraceEvent::Apply => {
                 let Applied { index, command } = Applied::read(text)?;
                 let command = command.to_owned();
-                self.push(line.ns, server(line), EventKind::Applied { index, command });
+                self.push(line.ns, line_server(line), EventKind::Applied { index, command });
             }
             TraceEvent::Accept => {
                 let Accepted { index, term, command } = Accepted::read(text)?;
                 let command = command.to_owned();
-                self.push(line.ns, server(line), EventKind::Accepted { index, term, command });
+                self.push(line.ns, line_server(line), EventKind::Accepted { index, term, command });
             }
-            TraceEvent::Save => self.push(line.ns, server(line), EventKind::Saved(text.to_owned())),
+            TraceEvent::Save => {
+                self.push(line.ns, line_server(line), EventKind::Saved(text.to_owned()));
+            }
             TraceEvent::Agree => self.push(line.ns, None, EventKind::Agreed(text.to_owned())),
             TraceEvent::Leader => {
-                let leader = server(line)?;
-                let role = self.roles.leads(leader, line.data);
-                self.tell_role(line.ns, leader, role);
+                let leader = line_server(line)?;
+                let role = self.roles.on_leader_claim(leader, line.data);
+                self.record_role(line.ns, leader, role);
             }
             TraceEvent::Roles => {
-                self.push(line.ns, server(line), EventKind::NamedRoles(text.to_owned()));
+                self.push(line.ns, line_server(line), EventKind::NamedRoles(text.to_owned()));
             }
             TraceEvent::OneWay => self.calls.get_mut(&line.object)?.is_one_way = true,
-            TraceEvent::Request => self.tell_request(line)?,
-            TraceEvent::Answer => self.tell_answer(line)?,
-            TraceEvent::Rejected => self.tell_rejection(line)?,
+            TraceEvent::Request => self.record_request(line)?,
+            TraceEvent::Answer => self.record_answer(line)?,
+            TraceEvent::Rejected => self.record_rejection(line)?,
             TraceEvent::ThreadStep => {
                 let step = ThreadStep::new(line.ns, line.label.clone(), text.into(), line.object);
                 self.trace.thread_steps.push(step);
             }
             TraceEvent::Log => {
                 let (level, text) = (Level::of(line.object)?, text.to_owned());
-                self.push(line.ns, of_label(&line.label), EventKind::Log { level, text });
+                self.push(line.ns, server_from_label(&line.label), EventKind::Log { level, text });
             }
             TraceEvent::Told => {
                 let (kind, text) = (String::new(), text.to_owned());
-                self.push(line.ns, server(line), EventKind::Other { kind, text });
+                self.push(line.ns, line_server(line), EventKind::Other { kind, text });
             }
             TraceEvent::Snapshot | TraceEvent::Invoke | TraceEvent::Return => {
-                self.tell_operation(event, line);
+                self.record_operation(event, line);
                 let (kind, text) = (line.kind.clone(), text.to_owned());
-                self.push(line.ns, server(line), EventKind::Other { kind, text });
+                self.push(line.ns, line_server(line), EventKind::Other { kind, text });
             }
             TraceEvent::Blame => {
                 self.trace.operations.get_mut(line.data as usize)?.is_blamed = true;
@@ -217,9 +227,11 @@ impl Reader {
             | TraceEvent::Fault
             | TraceEvent::Reliable
             | TraceEvent::LongDelays
-            | TraceEvent::LongReordering => self.tell_driven(event, line)?,
-            TraceEvent::Released | TraceEvent::Duplicate => self.tell_copy(event, line)?,
-            _ if self.trace.servers > 0 => self.tell_network(event, line)?,
+            | TraceEvent::LongReordering => self.record_test_action(event, line)?,
+            TraceEvent::Released | TraceEvent::Duplicate => {
+                self.record_request_copy(event, line)?;
+            }
+            _ if self.trace.servers > 0 => self.record_network_event(event, line)?,
             _ => return None,
         }
         Some(())
@@ -229,7 +241,7 @@ impl Reader {
         self.trace.events.push(Event { at_ns, server, what });
     }
 
-    fn tell_operation(&mut self, event: TraceEvent, line: &Line) {
+    fn record_operation(&mut self, event: TraceEvent, line: &Line) {
         let operations = &mut self.trace.operations;
         match (event, operations.get_mut(line.data as usize)) {
             (TraceEvent::Invoke, _) => operations.push(Operation {
@@ -239,21 +251,23 @@ impl Reader {
                 text: line.text.clone(),
                 is_blamed: false,
             }),
-            (TraceEvent::Return, Some(it)) => {
-                (it.to_ns, it.text) = (Some(line.ns), line.text.clone());
+            (TraceEvent::Return, Some(operation)) => {
+                (operation.to_ns, operation.text) = (Some(line.ns), line.text.clone());
             }
             _ => {}
         }
     }
 
-    fn tell_driven(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
+    fn record_test_action(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let driven = match event {
-            TraceEvent::Start => Driven::Start(server(line)?),
-            TraceEvent::Crash => Driven::Crash(server(line)?),
-            TraceEvent::Stop => Driven::Stop(server(line)?),
-            TraceEvent::Connect => Driven::Connect(server(line)?),
-            TraceEvent::Disconnect => Driven::Disconnect(server(line)?),
-            TraceEvent::Cut => Driven::Cut { from: server(line)?, to: line.data.try_into().ok()? },
+            TraceEvent::Start => Driven::Start(line_server(line)?),
+            TraceEvent::Crash => Driven::Crash(line_server(line)?),
+            TraceEvent::Stop => Driven::Stop(line_server(line)?),
+            TraceEvent::Connect => Driven::Connect(line_server(line)?),
+            TraceEvent::Disconnect => Driven::Disconnect(line_server(line)?),
+            TraceEvent::Cut => {
+                Driven::Cut { from: line_server(line)?, to: line.data.try_into().ok()? }
+            }
             TraceEvent::Mend => Driven::Mend,
             TraceEvent::Fault => {
                 let (number, begins, text) = (line.object, line.data != 0, line.text.clone());
@@ -263,12 +277,13 @@ impl Reader {
         };
         if let Driven::Start(server) = driven {
             let Trace { servers, clients, .. } = &mut self.trace;
-            // A client may start before the last server does.
-            let all = (*servers + *clients).max(server + 1);
+            // Compute the number of clients from the total, because a client may start before the
+            // last server starts.
+            let total = (*servers + *clients).max(server + 1);
             if line.data == 0 {
                 *servers = (*servers).max(server + 1);
             }
-            *clients = all - *servers;
+            *clients = total - *servers;
             if let Some(protocol::trace::Lane { group, name }) =
                 protocol::trace::Lane::read(&line.text)
             {
@@ -277,57 +292,71 @@ impl Reader {
             self.roles.forget(server);
             self.pings.forget(server);
         }
-        self.cluster.drive(&driven);
+        self.cluster.apply_action(&driven);
         self.push(line.ns, None, EventKind::Driven(driven));
         Some(())
     }
 
-    fn tell_role(&mut self, at_ns: u64, server: Server, role: Option<Role>) {
+    fn record_role(&mut self, at_ns: u64, server: Server, role: Option<Role>) {
         let Some(role) = role else { return };
         if matches!(role, Role::Leader { .. }) {
-            self.asked.retain(|(leader, _), _| *leader != server);
+            self.last_requests.retain(|(leader, _), _| *leader != server);
         }
         self.push(at_ns, Some(server), EventKind::Role(role));
     }
 
-    fn tell_request(&mut self, line: &Line) -> Option<()> {
-        let from = server(line)?;
+    fn record_request(&mut self, line: &Line) -> Option<()> {
+        let from = line_server(line)?;
         let call = u32::try_from(line.data).ok()?;
         let raft_trace::Request { to, message } = raft_trace::Request::read(&line.text)?;
-        let role = self.roles.sends(from, &message);
-        self.tell_role(line.ns, from, role);
-        let before = self.asked.insert((from, to), message.clone());
-        let is_idle = before.is_some_and(|before| says_nothing_new(&message, &before));
-        // The network tells its caller of it up to 7 s later, when the run may be over.
-        let fate = if self.cluster.reaches(from, to) { Fate::Open } else { Fate::Unreachable };
+        let role = self.roles.on_request(from, &message);
+        self.record_role(line.ns, from, role);
+        let previous = self.last_requests.insert((from, to), message.clone());
+        let is_idle = previous.is_some_and(|previous| is_redundant(&message, &previous));
+        // Mark an unreachable request immediately. The network reports the failure up to 7 s later,
+        // and the run may have ended by then.
+        let fate = if self.cluster.can_reach(from, to) { Fate::Open } else { Fate::Unreachable };
         let request = Request { call, to, message, fate, is_idle };
-        let place = self.trace.events.len();
-        let places =
-            Call { sent_ns: line.ns, request: place, answer: None, copy: None, is_one_way: false };
-        self.calls.insert(call, places);
+        let event_index = self.trace.events.len();
+        let state = CallState {
+            sent_ns: line.ns,
+            request_index: event_index,
+            answer_index: None,
+            copy_arrival: None,
+            is_one_way: false,
+        };
+        self.calls.insert(call, state);
         self.push(line.ns, Some(from), EventKind::Request(request));
         Some(())
     }
 
-    fn tell_answer(&mut self, line: &Line) -> Option<()> {
-        let at = server(line)?;
+    fn record_answer(&mut self, line: &Line) -> Option<()> {
+        let responder = line_server(line)?;
         let call = u32::try_from(line.data).ok()?;
-        let asked = self.asked(call).map(|(from, request)| (from, request.message.clone()));
-        let reply = with_term(Reply::read(&line.text)?, asked.as_ref().map(|(_, message)| message));
-        let role = asked
+        let origin =
+            self.sender_and_request(call).map(|(from, request)| (from, request.message.clone()));
+        let reply = normalize_reply_term(
+            Reply::read(&line.text)?,
+            origin.as_ref().map(|(_, message)| message),
+        );
+        let role = origin
             .as_ref()
-            .and_then(|(from, message)| self.roles.answers(at, *from, message, &reply));
-        self.tell_role(line.ns, at, role);
-        // The next events show the good of it; the role shows that there is a new leader.
-        let is_idle = asked.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
-        let place = self.trace.events.len();
-        let copy = self.calls.get(&call).and_then(|call| call.copy);
-        let is_ping = copy.is_none()
-            && asked.as_ref().is_some_and(|(from, it)| self.pings.note(*from, at, it, &reply));
+            .and_then(|(from, message)| self.roles.on_reply(responder, *from, message, &reply));
+        self.record_role(line.ns, responder, role);
+        // An accepted heartbeat can be hidden. Later events show its effect, and the role event
+        // shows if there is a new leader.
+        let is_idle =
+            origin.as_ref().is_some_and(|(_, message)| accepts_heartbeat(message, &reply));
+        let event_index = self.trace.events.len();
+        let copy_arrival = self.calls.get(&call).and_then(|call| call.copy_arrival);
+        let is_ping = copy_arrival.is_none()
+            && origin.as_ref().is_some_and(|(from, message)| {
+                self.pings.record(*from, responder, message, &reply)
+            });
         let is_one_way = self.calls.get(&call).is_some_and(|call| call.is_one_way);
         let mut arrival =
-            copy.unwrap_or(if is_one_way { Arrival::Unwanted } else { Arrival::Open });
-        if let Some(request) = self.request_mut(call).filter(|_| copy.is_none()) {
+            copy_arrival.unwrap_or(if is_one_way { Arrival::Unwanted } else { Arrival::Open });
+        if let Some(request) = self.request_mut(call).filter(|_| copy_arrival.is_none()) {
             request.is_idle = is_ping || request.is_idle && is_idle && role.is_none();
             match request.fate {
                 Fate::CutOff => arrival = Arrival::Discarded,
@@ -335,32 +364,35 @@ impl Reader {
             }
         }
         if let Some(call) = self.calls.get_mut(&call) {
-            call.answer = Some(place);
+            call.answer_index = Some(event_index);
         }
-        let (from, message) = asked.unzip();
+        let (from, message) = origin.unzip();
         let answer = Answer { call, from, message, reply, arrival, is_idle: is_idle || is_ping };
-        self.push(line.ns, Some(at), EventKind::Answer(answer));
+        self.push(line.ns, Some(responder), EventKind::Answer(answer));
         Some(())
     }
 
-    /// Marks a request that no handler takes, and says why unless it is a repeat.
-    fn tell_rejection(&mut self, line: &Line) -> Option<()> {
+    /// Marks a request that no handler accepts as rejected. Also adds an event with the reason,
+    /// unless the request is a repeat.
+    fn record_rejection(&mut self, line: &Line) -> Option<()> {
         let request = self.request_mut(line.object)?;
         request.fate = Fate::Rejected;
         if let Request { to, is_idle: false, .. } = *request {
-            let why = EventKind::Other { kind: "rejects".to_owned(), text: line.text.clone() };
-            self.push(line.ns, Some(to), why);
+            let rejection =
+                EventKind::Other { kind: "rejects".to_owned(), text: line.text.clone() };
+            self.push(line.ns, Some(to), rejection);
         }
         Some(())
     }
 
-    /// Joins a request that arrives late or again to the event at which it was sent.
-    fn tell_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
-        let first = u32::try_from(line.data).ok()?;
-        let Call { sent_ns, request, is_one_way, .. } = *self.calls.get(&first)?;
+    /// Links a delayed or duplicated request to the event at which the original request was sent.
+    fn record_request_copy(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
+        let original_call = u32::try_from(line.data).ok()?;
+        let CallState { sent_ns, request_index: request, is_one_way, .. } =
+            *self.calls.get(&original_call)?;
         let age_ns = line.ns.saturating_sub(sent_ns);
-        let copy = if event == TraceEvent::Released {
-            let held = self.request_mut(first)?;
+        let copy_arrival = if event == TraceEvent::Released {
+            let held = self.request_mut(original_call)?;
             (held.call, held.fate) = (line.object, Fate::Held);
             Arrival::OfHeld(age_ns)
         } else {
@@ -368,14 +400,20 @@ impl Reader {
         };
         self.calls.insert(
             line.object,
-            Call { sent_ns, request, answer: None, copy: Some(copy), is_one_way },
+            CallState {
+                sent_ns,
+                request_index: request,
+                answer_index: None,
+                copy_arrival: Some(copy_arrival),
+                is_one_way,
+            },
         );
         Some(())
     }
 
-    /// Tells the fate of a call in the network. The network's own account of ends and servers says
-    /// nothing new.
-    fn tell_network(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
+    /// Records the outcome of an RPC that the network reports. Network events about endpoints and
+    /// servers are ignored, because they add no information.
+    fn record_network_event(&mut self, event: TraceEvent, line: &Line) -> Option<()> {
         let failed = match event {
             TraceEvent::Unreachable => Some(Failed::Unreachable),
             TraceEvent::RequestLost => Some(Failed::RequestLost),
@@ -389,7 +427,7 @@ impl Reader {
             }
             _ => return Some(()),
         };
-        let (from, &Request { to, fate, .. }) = self.asked(line.object)?;
+        let (from, &Request { to, fate, .. }) = self.sender_and_request(line.object)?;
         if fate == Fate::Rejected {
             return Some(());
         }
@@ -397,9 +435,9 @@ impl Reader {
         let took_ns = line.ns.saturating_sub(call.sent_ns);
         match failed {
             None => {
-                let answer = call.answer.map(|answer| &self.trace.events[answer]);
-                let after = answer.map_or(0, |answer| line.ns.saturating_sub(answer.at_ns));
-                self.set_arrival(line.object, Arrival::After(after));
+                let answer = call.answer_index.map(|answer| &self.trace.events[answer]);
+                let delay_ns = answer.map_or(0, |answer| line.ns.saturating_sub(answer.at_ns));
+                self.set_arrival(line.object, Arrival::After(delay_ns));
             }
             Some(Failed::ReplyLost) => self.set_arrival(line.object, Arrival::Lost),
             Some(Failed::Unreachable) => self.set_fate(line.object, Fate::Unreachable),
@@ -412,9 +450,9 @@ impl Reader {
         Some(())
     }
 
-    /// The server that sent the request of a call, and the request.
-    fn asked(&self, call: u32) -> Option<(Server, &Request)> {
-        let event = &self.trace.events[self.calls.get(&call)?.request];
+    /// Returns the sender and the request of the RPC with the ID `call`.
+    fn sender_and_request(&self, call: u32) -> Option<(Server, &Request)> {
+        let event = &self.trace.events[self.calls.get(&call)?.request_index];
         match &event.what {
             EventKind::Request(request) => Some((event.server?, request)),
             _ => None,
@@ -422,7 +460,7 @@ impl Reader {
     }
 
     fn request_mut(&mut self, call: u32) -> Option<&mut Request> {
-        match &mut self.trace.events[self.calls.get(&call)?.request].what {
+        match &mut self.trace.events[self.calls.get(&call)?.request_index].what {
             EventKind::Request(request) => Some(request),
             _ => None,
         }
@@ -435,7 +473,10 @@ impl Reader {
     }
 
     fn set_arrival(&mut self, call: u32, arrival: Arrival) {
-        let answer = self.calls.get(&call).and_then(|it| it.answer.filter(|_| it.copy.is_none()));
+        let answer = self
+            .calls
+            .get(&call)
+            .and_then(|state| state.answer_index.filter(|_| state.copy_arrival.is_none()));
         if let Some(answer) = answer
             && let EventKind::Answer(answer) = &mut self.trace.events[answer].what
         {
@@ -444,48 +485,52 @@ impl Reader {
     }
 }
 
-/// The server that the line is about.
-fn server(line: &Line) -> Option<Server> {
-    (line.object < MOST_SERVERS).then_some(line.object as Server)
+/// Returns the ID of the server that a trace line refers to, or `None` if the ID is too large.
+fn line_server(line: &Line) -> Option<Server> {
+    (line.object < MAX_SERVERS).then_some(line.object as Server)
 }
 
-/// The server that a thread belongs to: `server 2/ticker`.
-fn of_label(label: &str) -> Option<Server> {
+/// Returns the ID of the server that a thread belongs to, given a thread label such as
+/// `server 2/ticker`.
+fn server_from_label(label: &str) -> Option<Server> {
     let ServerName(server) = ServerName::of_thread(label)?;
-    (server < MOST_SERVERS as Server).then_some(server)
+    (server < MAX_SERVERS as Server).then_some(server)
 }
 
-/// Whether a request says nothing that the one before did not say: the same once more, or a
-/// heartbeat without news of the commit index.
-fn says_nothing_new(message: &Message, before: &Message) -> bool {
-    match (message, before) {
+/// Returns `true` if `message` adds no information to the `previous` request. This applies to an
+/// identical request, and to a heartbeat with an unchanged term and commit index.
+fn is_redundant(message: &Message, previous: &Message) -> bool {
+    match (message, previous) {
         (
             Message::Append { term, entries: 0, commit, .. },
             Message::Append { term: term_before, commit: commit_before, .. },
         ) => (term, commit) == (term_before, commit_before),
-        _ => message == before,
+        _ => message == previous,
     }
 }
 
-/// Some leave the term out of a success, where nobody reads it, or fill it in before they enter the
-/// term of the request.
-fn with_term(mut reply: Reply, asked: Option<&Message>) -> Reply {
+/// Raises the term of a successful `reply` to at least the term of the request. Some
+/// implementations omit the term from a successful reply, because no server reads it there. Other
+/// implementations set it before they adopt the request's term.
+fn normalize_reply_term(mut reply: Reply, request: Option<&Message>) -> Reply {
     if let Reply::Append { term, success: true, .. } | Reply::Vote { term, granted: true } =
         &mut reply
-        && let Some(Message::Append { term: asked, .. } | Message::Vote { term: asked, .. }) = asked
+        && let Some(
+            Message::Append { term: request_term, .. } | Message::Vote { term: request_term, .. },
+        ) = request
     {
-        *term = (*term).max(*asked);
+        *term = (*term).max(*request_term);
     }
     reply
 }
 
-/// Whether a follower accepts a heartbeat, as it should.
+/// Returns `true` if `message` is a heartbeat and `reply` accepts it in the same term.
 fn accepts_heartbeat(message: &Message, reply: &Reply) -> bool {
     match (message, reply) {
         (
-            Message::Append { term: asked, entries: 0, .. },
+            Message::Append { term: request_term, entries: 0, .. },
             Reply::Append { term, success: true, .. },
-        ) => asked == term,
+        ) => request_term == term,
         _ => false,
     }
 }

@@ -1,19 +1,20 @@
-//! The role of each server, as far as traffic and the test show it.
+//! Infers the Raft role of each server from its messages and from the test's observations.
 
 use super::model::{Message, Reply, Role, Server};
 
-/// The last role that each server showed.
+/// Tracks the last observed Raft role of each server.
 #[derive(Debug, Default)]
-pub(super) struct Roles(Vec<Option<Role>>);
+pub(super) struct RoleTracker(Vec<Option<Role>>);
 
-impl Roles {
-    /// A new life begins: nothing of the old one counts.
+impl RoleTracker {
+    /// Clears the role of `server`. This is called when the server starts or restarts.
     pub(super) fn forget(&mut self, server: Server) {
-        *self.of(server) = None;
+        *self.role_mut(server) = None;
     }
 
-    /// `server` sends `message`. The role that this shows, if it is new.
-    pub(super) fn sends(&mut self, server: Server, message: &Message) -> Option<Role> {
+    /// Records that `server` sends `message`. Returns the server's new role if the message reveals
+    /// a role change.
+    pub(super) fn on_request(&mut self, server: Server, message: &Message) -> Option<Role> {
         match *message {
             Message::Vote { term, .. } => self.set(server, Role::Candidate { term }),
             Message::Append { term, .. } | Message::Snapshot { term, .. } => {
@@ -23,13 +24,15 @@ impl Roles {
         }
     }
 
-    /// `server` has said that it leads. The role that this shows, if it is new.
-    pub(super) fn leads(&mut self, server: Server, term: u64) -> Option<Role> {
+    /// Records that `server` reported itself as the leader of `term`. Returns the new role if the
+    /// role changed.
+    pub(super) fn on_leader_claim(&mut self, server: Server, term: u64) -> Option<Role> {
         self.set(server, Role::Leader { term })
     }
 
-    /// `server` answers what `from` asked. The role that this shows, if it is new.
-    pub(super) fn answers(
+    /// Records that `server` answers `message` from the server `from`. Returns the new role of
+    /// `server` if the reply reveals a role change.
+    pub(super) fn on_reply(
         &mut self,
         server: Server,
         from: Server,
@@ -38,45 +41,49 @@ impl Roles {
     ) -> Option<Role> {
         match (message, reply) {
             (
-                Message::Append { term: asked, .. } | Message::Snapshot { term: asked, .. },
+                Message::Append { term: request_term, .. }
+                | Message::Snapshot { term: request_term, .. },
                 Reply::Append { term, .. },
-            ) if asked == term => {
+            ) if request_term == term => {
                 let leader = Some(from);
-                // A leader that answers another one of its term is no follower.
-                let leads = *self.of(server) == Some(Role::Leader { term: *term });
-                (!leads).then(|| self.set(server, Role::Follower { term: *term, leader }))?
+                // A leader that replies to another leader of the same term does not become a
+                // follower.
+                let is_leader = *self.role_mut(server) == Some(Role::Leader { term: *term });
+                (!is_leader).then(|| self.set(server, Role::Follower { term: *term, leader }))?
             }
             (_, Reply::Vote { term, .. } | Reply::Append { term, .. }) => {
-                self.reaches(server, *term)
+                self.observe_term(server, *term)
             }
             (_, Reply::Text(_) | Reply::Other) => None,
         }
     }
 
-    /// A server that shows a term later than that of its role follows, nobody knows whom. Worth
-    /// telling only of one that ran or led.
-    fn reaches(&mut self, server: Server, term: u64) -> Option<Role> {
-        let before = *self.of(server);
-        if before.is_some_and(|role| role.term() >= term) {
+    /// Records that `server` revealed `term`. If the term is new, the server becomes a follower
+    /// with an unknown leader. Returns that role only if the server was a candidate or a leader,
+    /// because only stepping down is worth showing.
+    fn observe_term(&mut self, server: Server, term: u64) -> Option<Role> {
+        let previous_role = *self.role_mut(server);
+        if previous_role.is_some_and(|role| role.term() >= term) {
             return None;
         }
         let role = Role::Follower { term, leader: None };
-        *self.of(server) = Some(role);
-        matches!(before, Some(Role::Candidate { .. } | Role::Leader { .. })).then_some(role)
+        *self.role_mut(server) = Some(role);
+        matches!(previous_role, Some(Role::Candidate { .. } | Role::Leader { .. })).then_some(role)
     }
 
     fn set(&mut self, server: Server, role: Role) -> Option<Role> {
-        let place = self.of(server);
-        // What was sent before the role changed may come after it.
-        let is_late = place.is_some_and(|now| rank(now) >= rank(role));
+        let slot = self.role_mut(server);
+        // Ignore a role that is not later than the current role. A message that was sent before a
+        // role change can appear after that change.
+        let is_late = slot.is_some_and(|current| rank(current) >= rank(role));
         if is_late {
             return None;
         }
-        *place = Some(role);
+        *slot = Some(role);
         Some(role)
     }
 
-    fn of(&mut self, server: Server) -> &mut Option<Role> {
+    fn role_mut(&mut self, server: Server) -> &mut Option<Role> {
         if self.0.len() <= server {
             self.0.resize(server + 1, None);
         }
@@ -84,7 +91,8 @@ impl Roles {
     }
 }
 
-/// In a term a server may follow nobody, then run, and then lead or follow somebody.
+/// Returns a key that orders a server's roles over time. Within a term, a server can be a follower
+/// without a leader, then a candidate, and then the leader or a follower of the leader.
 fn rank(role: Role) -> (u64, u8) {
     let step = match role {
         Role::Follower { leader: None, .. } => 0,
@@ -114,32 +122,32 @@ mod tests {
 
     #[test]
     fn a_role_shows_in_what_a_server_sends_and_is_told_once() {
-        let mut roles = Roles::default();
-        assert_eq!(roles.sends(1, &vote(3)), Some(Role::Candidate { term: 3 }));
-        assert_eq!(roles.sends(1, &vote(3)), None);
-        assert_eq!(roles.sends(1, &append(3)), Some(Role::Leader { term: 3 }));
-        assert_eq!(roles.sends(1, &vote(3)), None, "it was on its way");
-        assert_eq!(roles.leads(1, 3), None);
+        let mut roles = RoleTracker::default();
+        assert_eq!(roles.on_request(1, &vote(3)), Some(Role::Candidate { term: 3 }));
+        assert_eq!(roles.on_request(1, &vote(3)), None);
+        assert_eq!(roles.on_request(1, &append(3)), Some(Role::Leader { term: 3 }));
+        assert_eq!(roles.on_request(1, &vote(3)), None, "it was on its way");
+        assert_eq!(roles.on_leader_claim(1, 3), None);
         roles.forget(1);
-        assert_eq!(roles.leads(1, 3), Some(Role::Leader { term: 3 }));
+        assert_eq!(roles.on_leader_claim(1, 3), Some(Role::Leader { term: 3 }));
     }
 
     #[test]
     fn a_follower_shows_in_what_it_answers() {
-        let mut roles = Roles::default();
+        let mut roles = RoleTracker::default();
         let follower = Role::Follower { term: 3, leader: Some(1) };
-        assert_eq!(roles.answers(0, 1, &append(3), &success(3)), Some(follower));
-        assert_eq!(roles.answers(0, 1, &append(3), &success(3)), None);
-        assert_eq!(roles.answers(0, 1, &append(3), &success(4)), None, "it refused");
+        assert_eq!(roles.on_reply(0, 1, &append(3), &success(3)), Some(follower));
+        assert_eq!(roles.on_reply(0, 1, &append(3), &success(3)), None);
+        assert_eq!(roles.on_reply(0, 1, &append(3), &success(4)), None, "it refused");
     }
 
     #[test]
     fn a_leader_that_shows_a_later_term_leads_no_more() {
-        let mut roles = Roles::default();
-        roles.sends(0, &append(3));
+        let mut roles = RoleTracker::default();
+        roles.on_request(0, &append(3));
         let voted = Reply::Vote { term: 4, granted: true };
         let follower = Role::Follower { term: 4, leader: None };
-        assert_eq!(roles.answers(0, 1, &vote(4), &voted), Some(follower));
-        assert_eq!(roles.answers(0, 1, &vote(4), &voted), None);
+        assert_eq!(roles.on_reply(0, 1, &vote(4), &voted), Some(follower));
+        assert_eq!(roles.on_reply(0, 1, &vote(4), &voted), None);
     }
 }

@@ -1,65 +1,73 @@
-//! Entries as rows of text. What several servers do alike at about the same moment is one row.
+//! Converts grouped trace entries to rows of text. If several servers do the same thing at about
+//! the same time, their entries are merged into one row.
 
 use super::digest::{DigestEntry, Entry};
 use super::model::{Event, EventKind, Message, Server};
 use super::words::{self, Label};
 use crate::terminal::text::TextStyle;
 
-/// A row.
+/// One row in the text view of a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Row {
-    /// Virtual nanoseconds, of the first event in it.
+    /// The time of the row's first event, in nanoseconds of simulated time.
     pub(super) at_ns: u64,
-    /// How many events of the trace have happened by then.
-    pub(super) seen: usize,
-    /// Where its text stands.
-    pub(super) place: Place,
-    /// Style of the text.
+    /// Number of trace events that have happened when this row is shown.
+    pub(super) event_count: usize,
+    /// The columns in which the row's text is displayed.
+    pub(super) placement: Placement,
+    /// The style in which the row's text is printed.
     pub(super) style: TextStyle,
-    /// The words.
+    /// The text that describes the row's events.
     pub(super) text: String,
 }
 
-/// Where a row's text stands.
+/// The columns in which a row's text is displayed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Place {
-    /// In the columns of these servers.
+pub(super) enum Placement {
+    /// The text is displayed in the column of each listed server.
     Columns(Vec<Server>),
-    /// Across all columns: a step of the test.
+    /// The text spans all columns, and announces a step of the test.
     Step,
-    /// Across all columns: what the test does to the cluster.
-    Driven,
-    /// Across all columns: anything else.
-    Across,
-    /// Across all columns, for a while in which nothing happens.
+    /// The text spans all columns, and describes the test's actions on the cluster.
+    TestAction,
+    /// The text spans all columns, and describes any other event that has no server.
+    Spanning,
+    /// The text spans all columns, and describes a period without displayed events.
     Quiet,
 }
 
-/// Events of one row happen within so many nanoseconds.
-const TOGETHER_NS: u64 = 1_000_000;
+/// Maximum time between entries that are merged into one row, in nanoseconds.
+const MERGE_WINDOW_NS: u64 = 1_000_000;
 
-/// The most entries that are searched for one row. A loop can print very many at one moment.
-const MOST_SEARCHED: usize = 500;
+/// Maximum number of entries that are searched for matches with one row. A loop in the submission
+/// can log very many entries at the same simulated time.
+const MAX_SEARCHED_ENTRIES: usize = 500;
 
-/// The rows of `entries`.
-pub(super) fn rows(entries: &[Entry<'_>]) -> Vec<Row> {
-    let sayings: Vec<Label> = entries.iter().map(words::of).collect();
-    let mut taken = vec![false; entries.len()];
+/// Converts `entries` to rows, and merges identical entries from different servers.
+pub(super) fn build_rows(entries: &[Entry<'_>]) -> Vec<Row> {
+    let labels: Vec<Label> = entries.iter().map(words::entry_label).collect();
+    let mut is_merged = vec![false; entries.len()];
     let mut rows = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
-        if taken[i] {
+        if is_merged[i] {
             continue;
         }
-        let Label { server, style, text } = sayings[i].clone();
-        let mut row =
-            Row { at_ns: entry.at_ns, seen: entry.seen, place: place(entry), style, text };
+        let Label { server, style, text } = labels[i].clone();
+        let mut row = Row {
+            at_ns: entry.at_ns,
+            event_count: entry.event_count,
+            placement: spanning_placement(entry),
+            style,
+            text,
+        };
         if let Some(server) = server {
-            let alike = alike(entries, &sayings, &taken, i);
-            row.seen = alike.last().map_or(row.seen, |last| entries[*last].seen);
-            let others = alike.iter().filter_map(|&other| sayings[other].server);
-            row.place = Place::Columns([server].into_iter().chain(others).collect());
-            for other in alike {
-                taken[other] = true;
+            let matching = find_matching_entries(entries, &labels, &is_merged, i);
+            row.event_count =
+                matching.last().map_or(row.event_count, |last| entries[*last].event_count);
+            let others = matching.iter().filter_map(|&other| labels[other].server);
+            row.placement = Placement::Columns([server].into_iter().chain(others).collect());
+            for other in matching {
+                is_merged[other] = true;
             }
         }
         rows.push(row);
@@ -67,42 +75,49 @@ pub(super) fn rows(entries: &[Entry<'_>]) -> Vec<Row> {
     rows
 }
 
-fn place(entry: &Entry<'_>) -> Place {
-    match entry.what {
-        DigestEntry::One(Event { what: EventKind::Step(_), .. }) => Place::Step,
-        DigestEntry::Driven(_) => Place::Driven,
-        DigestEntry::Quiet { .. } => Place::Quiet,
-        _ => Place::Across,
+fn spanning_placement(entry: &Entry<'_>) -> Placement {
+    match entry.content {
+        DigestEntry::Single(Event { what: EventKind::Step(_), .. }) => Placement::Step,
+        DigestEntry::TestActions(_) => Placement::TestAction,
+        DigestEntry::Quiet { .. } => Placement::Quiet,
+        _ => Placement::Spanning,
     }
 }
 
-/// The entries after entry `i` in which other servers do the same. None is moved before anything
-/// else that its server does, nor before a barrier or what concerns all.
-fn alike(entries: &[Entry<'_>], sayings: &[Label], taken: &[bool], i: usize) -> Vec<usize> {
-    let until_ns = entries[i].at_ns.saturating_add(TOGETHER_NS);
-    let mut alike = Vec::new();
-    let mut busy = vec![sayings[i].server];
-    let near = (i + 1..entries.len()).take_while(|&other| entries[other].at_ns <= until_ns);
-    for other in near.take(MOST_SEARCHED).filter(|&other| !taken[other]) {
-        let saying = &sayings[other];
-        let same = saying.text == sayings[i].text && !busy.contains(&saying.server);
-        if same && saying.server.is_some() {
-            alike.push(other);
-        } else if saying.server.is_none() || is_barrier(&entries[other]) {
+/// Returns the indices of the entries after entry `i` in which other servers do the same thing. An
+/// entry is never moved before another entry of its server, a barrier (see `is_barrier`), or an
+/// entry that concerns the whole cluster.
+fn find_matching_entries(
+    entries: &[Entry<'_>],
+    labels: &[Label],
+    is_merged: &[bool],
+    i: usize,
+) -> Vec<usize> {
+    let until_ns = entries[i].at_ns.saturating_add(MERGE_WINDOW_NS);
+    let mut matching = Vec::new();
+    let mut seen_servers = vec![labels[i].server];
+    let candidates = (i + 1..entries.len()).take_while(|&other| entries[other].at_ns <= until_ns);
+    for other in candidates.take(MAX_SEARCHED_ENTRIES).filter(|&other| !is_merged[other]) {
+        let label = &labels[other];
+        let is_match = label.text == labels[i].text && !seen_servers.contains(&label.server);
+        if is_match && label.server.is_some() {
+            matching.push(other);
+        } else if label.server.is_none() || is_barrier(&entries[other]) {
             break;
         }
-        if !busy.contains(&saying.server) {
-            busy.push(saying.server);
+        if !seen_servers.contains(&label.server) {
+            seen_servers.push(label.server);
         }
     }
-    alike
+    matching
 }
 
-/// Whether `entry` is a change of role, or a request that may be the cause of anything.
+/// Returns `true` if later entries must not be moved before `entry`. This applies to a role change,
+/// and to a request of an unknown kind, which could be the cause of any later event.
 fn is_barrier(entry: &Entry<'_>) -> bool {
     matches!(
-        entry.what,
-        DigestEntry::One(Event { what: EventKind::Role(_), .. })
+        entry.content,
+        DigestEntry::Single(Event { what: EventKind::Role(_), .. })
             | DigestEntry::Request { message: Message::Other { .. }, .. }
     )
 }
@@ -126,15 +141,15 @@ mod tests {
             .enumerate()
             .map(|(i, event)| Entry {
                 at_ns: event.at_ns,
-                seen: i + 1,
-                what: DigestEntry::One(event),
+                event_count: i + 1,
+                content: DigestEntry::Single(event),
             })
             .collect();
-        let columns = |row: Row| match row.place {
-            Place::Columns(columns) => columns,
+        let columns = |row: Row| match row.placement {
+            Placement::Columns(columns) => columns,
             _ => Vec::new(),
         };
-        rows(&entries).into_iter().map(columns).collect()
+        build_rows(&entries).into_iter().map(columns).collect()
     }
 
     #[test]
@@ -142,7 +157,7 @@ mod tests {
         let events =
             [event(0, 0, applied("a")), event(5, 1, applied("b")), event(9, 2, applied("a"))];
         assert_eq!(columns(&events), [vec![0, 2], vec![1]]);
-        let events = [event(0, 0, applied("a")), event(TOGETHER_NS + 1, 2, applied("a"))];
+        let events = [event(0, 0, applied("a")), event(MERGE_WINDOW_NS + 1, 2, applied("a"))];
         assert_eq!(columns(&events), [[0], [2]]);
     }
 

@@ -1,48 +1,49 @@
-//! Which events are shown.
+//! Filters the trace events that are shown to the user.
 
 use std::collections::BTreeSet;
 
 use super::model::{Arrival, Event, EventKind, Level, Message, Server};
 
-/// Choice of the events that a person wants to see. The steps of the test and its end are always
-/// shown.
+/// A filter for the trace events that the user wants to see. The test's steps and its final result
+/// are always shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
-    /// Only these servers' columns.
+    /// The servers whose columns are shown. `None` shows all servers.
     pub servers: Option<BTreeSet<Server>>,
-    /// Only lines of the submission's log that are as severe as this, or more.
+    /// The minimum severity of the submission's log messages that are shown.
     pub level: Level,
-    /// Of the submission's log only lines with one of these targets or one below it, as
-    /// `raft::log` is below `raft`; all lines when there is none.
+    /// The log targets whose messages are shown, including their sub-targets (`raft` includes
+    /// `raft::log`). An empty list shows all targets.
     pub targets: Vec<String>,
-    /// Nothing before, in virtual nanoseconds.
+    /// Start of the time range that is shown, in nanoseconds of simulated time.
     pub from_ns: u64,
-    /// Nothing after, in virtual nanoseconds.
+    /// End of the time range that is shown, in nanoseconds of simulated time. `None` means no
+    /// limit.
     pub to_ns: Option<u64>,
-    /// Only events of these topics.
+    /// The topics whose events are shown. `None` shows all topics.
     pub topics: Option<BTreeSet<Topic>>,
-    /// Also requests that change nothing, answers that come at once, the end of failed calls, and
-    /// saves.
+    /// Whether to also show the events that are hidden by default: requests that change nothing,
+    /// replies that arrive promptly, the ends of failed calls, and writes to stable storage.
     pub all: bool,
 }
 
-/// Topic of an event; some events have more than one.
+/// A category of trace events that the user can filter by. Some events belong to several topics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
-    /// Roles, terms, votes.
+    /// Events about roles, terms and votes.
     Elections,
-    /// Every message.
+    /// All RPC requests and replies.
     Rpcs,
-    /// Commands: accepted, agreed on, applied.
+    /// Events about commands being accepted, agreed on and applied.
     Applies,
-    /// Faults: anything that is crashed, cut off, lost or late.
+    /// Events about crashes, disconnections, and lost or late messages.
     Faults,
-    /// The submission's own lines.
+    /// The submission's log messages and custom events.
     Log,
 }
 
 impl Topic {
-    /// All topics with their names.
+    /// All topics, each with the name by which the user selects it.
     pub const NAMES: [(&'static str, Self); 5] = [
         ("elections", Self::Elections),
         ("rpcs", Self::Rpcs),
@@ -52,23 +53,24 @@ impl Topic {
     ];
 }
 
-/// An answer that takes longer is late.
+/// A reply that takes at least this many nanoseconds is considered late.
 pub(super) const LATE_NS: u64 = 10_000_000;
 
 impl Selection {
-    /// Whether the column of `server` is shown.
+    /// Returns `true` if the column of `server` is shown.
     pub fn has_server(&self, server: Server) -> bool {
         self.servers.as_ref().is_none_or(|servers| servers.contains(&server))
     }
 
-    /// Whether the event is shown, or counted as one of many.
-    pub(super) fn shows(&self, event: &Event) -> bool {
+    /// Returns `true` if `event` passes the filter. Such an event is displayed, or is counted as an
+    /// idle request.
+    pub(super) fn includes(&self, event: &Event) -> bool {
         let in_time = event.at_ns >= self.from_ns && self.to_ns.is_none_or(|to| event.at_ns <= to);
         let in_column = event.server.is_none_or(|server| self.has_server(server));
-        in_time && in_column && self.is_worth_it(event) && self.is_on_topic(event)
+        in_time && in_column && self.is_within_verbosity(event) && self.is_on_topic(event)
     }
 
-    fn is_worth_it(&self, event: &Event) -> bool {
+    fn is_within_verbosity(&self, event: &Event) -> bool {
         match &event.what {
             EventKind::Log { level, .. } => *level <= self.level && self.has_target(&event.what),
             EventKind::Saved(_) => self.all,
@@ -80,45 +82,46 @@ impl Selection {
         }
     }
 
-    fn has_target(&self, what: &EventKind) -> bool {
-        let is_below = |of: &str, target: &String| {
-            of.strip_prefix(target.as_str())
+    fn has_target(&self, kind: &EventKind) -> bool {
+        let is_below = |event_target: &str, target: &String| {
+            event_target
+                .strip_prefix(target.as_str())
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
         };
-        let of = what.target().unwrap_or_default();
-        self.targets.is_empty() || self.targets.iter().any(|target| is_below(of, target))
+        let event_target = kind.target().unwrap_or_default();
+        self.targets.is_empty() || self.targets.iter().any(|target| is_below(event_target, target))
     }
 
     fn is_on_topic(&self, event: &Event) -> bool {
         let Some(topics) = &self.topics else { return true };
-        let about = |topic| topics.contains(&topic);
+        let is_selected = |topic| topics.contains(&topic);
         match &event.what {
             EventKind::Step(_) => true,
-            EventKind::Driven(_) => about(Topic::Faults),
-            EventKind::Role(_) | EventKind::NamedRoles(_) => about(Topic::Elections),
+            EventKind::Driven(_) => is_selected(Topic::Faults),
+            EventKind::Role(_) | EventKind::NamedRoles(_) => is_selected(Topic::Elections),
             EventKind::Request(request) => {
                 let failed = request.fate.has_failed() && !request.is_idle;
-                about(Topic::Rpcs)
-                    || about(Topic::Elections) && is_vote(&request.message)
-                    || about(Topic::Faults) && failed
+                is_selected(Topic::Rpcs)
+                    || is_selected(Topic::Elections) && is_vote(&request.message)
+                    || is_selected(Topic::Faults) && failed
             }
             EventKind::Answer(answer) => {
                 let vote = answer.message.as_ref().is_some_and(is_vote);
-                about(Topic::Rpcs)
-                    || about(Topic::Elections) && vote
-                    || about(Topic::Faults) && is_impaired(answer.arrival)
+                is_selected(Topic::Rpcs)
+                    || is_selected(Topic::Elections) && vote
+                    || is_selected(Topic::Faults) && is_lost_or_late(answer.arrival)
             }
-            EventKind::CallEnd(_) => about(Topic::Rpcs) || about(Topic::Faults),
+            EventKind::CallEnd(_) => is_selected(Topic::Rpcs) || is_selected(Topic::Faults),
             EventKind::Accepted { .. }
             | EventKind::Applied { .. }
             | EventKind::Agreed(_)
-            | EventKind::Saved(_) => about(Topic::Applies),
-            EventKind::Log { .. } | EventKind::Other { .. } => about(Topic::Log),
+            | EventKind::Saved(_) => is_selected(Topic::Applies),
+            EventKind::Log { .. } | EventKind::Other { .. } => is_selected(Topic::Log),
         }
     }
 
-    /// Whether the event is one of the requests that are counted, not shown.
-    pub(super) fn only_counts(&self, event: &Event) -> bool {
+    /// Returns `true` if `event` is an idle request that is only counted and not displayed.
+    pub(super) fn is_only_counted(&self, event: &Event) -> bool {
         !self.all && matches!(&event.what, EventKind::Request(request) if request.is_idle)
     }
 }
@@ -127,8 +130,8 @@ fn is_vote(message: &Message) -> bool {
     matches!(message, Message::Vote { .. })
 }
 
-/// Whether the answer does not arrive soon.
-fn is_impaired(arrival: Arrival) -> bool {
+/// Returns `true` if the reply is lost, discarded or late.
+fn is_lost_or_late(arrival: Arrival) -> bool {
     match arrival {
         Arrival::Lost | Arrival::Discarded | Arrival::OfHeld(_) | Arrival::OfDuplicate(_) => true,
         Arrival::After(ns) => ns >= LATE_NS,

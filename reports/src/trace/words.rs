@@ -1,11 +1,12 @@
-//! An entry in words, short ones: they stand in a narrow column.
+//! Formats trace entries as text. The descriptions are short, because they must fit into a narrow
+//! column.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use protocol::trace::log::Target;
 
-use super::digest::{DigestEntry, Entry, Idle};
+use super::digest::{DigestEntry, Entry, IdleCounts};
 use super::model::{
     Answer, Arrival, CallEnd, Driven, Event, EventKind, Failed, Fate, Level, LogIndex, Message,
     NetworkMode, Position, Reply, Role, Server,
@@ -14,74 +15,82 @@ use super::select::LATE_NS;
 use crate::terminal::text::TextStyle;
 use crate::units::{duration, plural};
 
-/// The words for an entry, and where they stand.
+/// The text that describes a trace entry, with its style and its column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Label {
-    /// In this server's column; none for across all.
+    /// The server in whose column the text is shown, or `None` if the text spans all columns.
     pub(super) server: Option<Server>,
-    /// Style of the text.
+    /// The style in which the text is printed.
     pub(super) style: TextStyle,
-    /// The words.
+    /// The text that describes the entry.
     pub(super) text: String,
 }
 
-/// The words of `entry`.
-pub(super) fn of(entry: &Entry<'_>) -> Label {
-    match &entry.what {
-        DigestEntry::One(event) => one(event),
+/// Returns the label that describes `entry`.
+pub(super) fn entry_label(entry: &Entry<'_>) -> Label {
+    match &entry.content {
+        DigestEntry::Single(event) => event_label(event),
         DigestEntry::Request { from, message, to } => {
             let style = if to.iter().all(|(_, fate)| fate.has_failed()) {
                 TextStyle::Dim
             } else {
                 TextStyle::Plain
             };
-            Label { server: Some(*from), style, text: request(message, to) }
+            Label { server: Some(*from), style, text: describe_request(message, to) }
         }
         DigestEntry::Applies { server, first, commands } => {
-            let text = applies(*first, commands);
+            let text = describe_applies(*first, commands);
             Label { server: Some(*server), style: TextStyle::Command, text }
         }
-        DigestEntry::Driven(driven) => across(TextStyle::Doubtful, actions(driven)),
-        DigestEntry::Quiet { ns, idle } => across(TextStyle::Dim, pause(*ns, idle)),
+        DigestEntry::TestActions(driven) => {
+            spanning_label(TextStyle::Doubtful, describe_actions(driven))
+        }
+        DigestEntry::Quiet { duration_ns: ns, idle } => {
+            spanning_label(TextStyle::Dim, describe_pause(*ns, idle))
+        }
     }
 }
 
-fn across(style: TextStyle, text: String) -> Label {
+fn spanning_label(style: TextStyle, text: String) -> Label {
     Label { server: None, style, text }
 }
 
-/// The words of a single event.
-pub(crate) fn of_one(event: &Event) -> String {
-    one(event).text
+/// Returns the text that describes a single event.
+pub(crate) fn describe_event(event: &Event) -> String {
+    event_label(event).text
 }
 
-fn one(event: &Event) -> Label {
+fn event_label(event: &Event) -> Label {
     let (style, text) = match &event.what {
         EventKind::Step(step) => (TextStyle::Bold, step.clone()),
-        EventKind::Driven(driven) => (TextStyle::Doubtful, actions(&[driven])),
-        EventKind::Role(role) => (style_of(*role), self::role(*role)),
+        EventKind::Driven(driven) => (TextStyle::Doubtful, describe_actions(&[driven])),
+        EventKind::Role(role) => (role_style(*role), self::describe_role_change(*role)),
         EventKind::NamedRoles(roles) if roles.is_empty() => (TextStyle::Bold, "has no role".into()),
         EventKind::NamedRoles(roles) => (TextStyle::Good, format!("is {}", roles.to_uppercase())),
-        EventKind::Request(asked) => {
-            (TextStyle::Plain, request(&asked.message, &[(asked.to, asked.fate)]))
-        }
-        EventKind::Answer(answered) => answer(answered),
-        EventKind::CallEnd(ended) => (TextStyle::Dim, outcome(ended)),
+        EventKind::Request(sent_request) => (
+            TextStyle::Plain,
+            describe_request(&sent_request.message, &[(sent_request.to, sent_request.fate)]),
+        ),
+        EventKind::Answer(sent_answer) => describe_answer(sent_answer),
+        EventKind::CallEnd(call_end) => (TextStyle::Dim, describe_call_end(call_end)),
         EventKind::Accepted { index, term, command } => {
             (TextStyle::Command, format!("accepts {index} (t{term}): {command}"))
         }
-        EventKind::Applied { index, command } => (TextStyle::Command, applies(*index, &[command])),
+        EventKind::Applied { index, command } => {
+            (TextStyle::Command, describe_applies(*index, &[command]))
+        }
         EventKind::Saved(text) => (TextStyle::Dim, format!("saves {text}")),
         EventKind::Agreed(text) => (TextStyle::Good, text.clone()),
-        EventKind::Log { level, text } => log(*level, text),
+        EventKind::Log { level, text } => format_log_message(*level, text),
         EventKind::Other { kind, text } if kind.is_empty() => (TextStyle::Plain, text.clone()),
         EventKind::Other { kind, text } => (TextStyle::Plain, format!("{kind}: {text}")),
     };
     Label { server: event.server, style, text }
 }
 
-/// The style of a role; its words say it, too.
-pub(super) fn style_of(role: Role) -> TextStyle {
+/// Returns the text style for a Raft role. The text also states the role, so the colour is not
+/// essential.
+pub(super) fn role_style(role: Role) -> TextStyle {
     match role {
         Role::Leader { .. } => TextStyle::Good,
         Role::Candidate { .. } => TextStyle::Doubtful,
@@ -89,8 +98,8 @@ pub(super) fn style_of(role: Role) -> TextStyle {
     }
 }
 
-/// A role in a word.
-pub(super) fn word(role: Role) -> &'static str {
+/// Returns the name of a Raft role, for example `leader`.
+pub(super) fn role_name(role: Role) -> &'static str {
     match role {
         Role::Leader { .. } => "leader",
         Role::Candidate { .. } => "candidate",
@@ -98,9 +107,9 @@ pub(super) fn word(role: Role) -> &'static str {
     }
 }
 
-/// A change of role: "LEADS term 3".
-fn role(role: Role) -> String {
-    match role {
+/// Describes a change of role, for example "LEADS term 3".
+fn describe_role_change(describe_role_change: Role) -> String {
+    match describe_role_change {
         Role::Leader { term } => format!("LEADS term {term}"),
         Role::Candidate { term } => format!("CANDIDATE in term {term}"),
         Role::Follower { term, leader: None } => format!("steps down: follower in term {term}"),
@@ -108,12 +117,12 @@ fn role(role: Role) -> String {
     }
 }
 
-fn request(message: &Message, to: &[(Server, Fate)]) -> String {
-    let with = |fates: &[Fate]| -> Vec<Server> {
+fn describe_request(message: &Message, to: &[(Server, Fate)]) -> String {
+    let receivers_with = |fates: &[Fate]| -> Vec<Server> {
         to.iter().filter(|(_, fate)| fates.contains(fate)).map(|(server, _)| *server).collect()
     };
     let mut text = String::from("→");
-    for server in with(&[Fate::Answered, Fate::Open]) {
+    for server in receivers_with(&[Fate::Answered, Fate::Open]) {
         let _ = write!(text, " {server}");
     }
     for (fate, word) in [
@@ -123,87 +132,102 @@ fn request(message: &Message, to: &[(Server, Fate)]) -> String {
         (Fate::CutOff, "cut off"),
         (Fate::Rejected, "rejected"),
     ] {
-        let servers = with(&[fate]);
+        let servers = receivers_with(&[fate]);
         if !servers.is_empty() {
-            let _ = write!(text, " ({word}: {})", list(&servers));
+            let _ = write!(text, " ({word}: {})", format_servers(&servers));
         }
     }
     let _ = match message {
         Message::Vote { term, last } => {
-            write!(text, ": vote in t{term}? {}", ends(*last))
+            write!(text, ": vote in t{term}? {}", describe_log_end(*last))
         }
         Message::Append { term, prev, entries: 0, commit, .. } => {
-            write!(text, ": heartbeat t{term}{}, commit {commit}", after(*prev))
+            write!(text, ": heartbeat t{term}{}, commit {commit}", format_prev_position(*prev))
         }
         Message::Append { term, prev, entries, last, commit } => {
-            let range = range(prev.index.saturating_add(1), *entries);
-            let of = if last.term == *term {
+            let range = format_entry_range(prev.index.saturating_add(1), *entries);
+            let term_text = if last.term == *term {
                 format!("(t{term})")
             } else {
                 format!("(t{}) in t{term}", last.term)
             };
-            write!(text, ": {range} {of}{}, commit {commit}", after(*prev))
+            write!(text, ": {range} {term_text}{}, commit {commit}", format_prev_position(*prev))
         }
         Message::Snapshot { term, last, chunk: Some(chunk) } => {
-            let (which, offset) = (if chunk.done { "last chunk" } else { "chunk" }, chunk.offset);
-            write!(text, ": snapshot to {} in t{term}, {which} at {offset}", place(*last))
+            let (chunk_kind, offset) =
+                (if chunk.done { "last chunk" } else { "chunk" }, chunk.offset);
+            write!(
+                text,
+                ": snapshot to {} in t{term}, {chunk_kind} at {offset}",
+                format_position(*last)
+            )
         }
         Message::Snapshot { term, last, chunk: None } => {
-            write!(text, ": snapshot to {} in t{term}", place(*last))
+            write!(text, ": snapshot to {} in t{term}", format_position(*last))
         }
         Message::Other { method } => write!(text, ": {method}"),
     };
     text
 }
 
-/// `5` or `5–9`.
-fn range(first: LogIndex, count: u64) -> String {
+/// Formats a range of log entries, for example `entry 5` or `entries 5–9`.
+fn format_entry_range(first: LogIndex, count: u64) -> String {
     match count {
         0 | 1 => format!("entry {first}"),
-        _ => format!("entries {first}–{}", last(first, count)),
+        _ => format!("entries {first}–{}", last_index(first, count)),
     }
 }
 
-/// The index of the last of `count` entries.
-fn last(first: LogIndex, count: u64) -> LogIndex {
+/// Returns the index of the last entry in a range of `count` entries that starts at `first`.
+fn last_index(first: LogIndex, count: u64) -> LogIndex {
     first.saturating_add(count.saturating_sub(1))
 }
 
-fn place(Position { index, term }: Position) -> String {
+fn format_position(Position { index, term }: Position) -> String {
     format!("{index} (t{term})")
 }
 
-/// The words before new entries; nothing when they are the first.
-fn after(prev: Position) -> String {
-    if prev.index == 0 { String::new() } else { format!(" after {}", place(prev)) }
+/// Formats the log position that precedes the sent entries, for example ` after 4 (t2)`. Returns an
+/// empty string if the entries start at the beginning of the log.
+fn format_prev_position(prev: Position) -> String {
+    if prev.index == 0 { String::new() } else { format!(" after {}", format_position(prev)) }
 }
 
-fn ends(last: Position) -> String {
-    if last.index == 0 { "log empty".to_owned() } else { format!("log ends {}", place(last)) }
+fn describe_log_end(last: Position) -> String {
+    if last.index == 0 {
+        "log empty".to_owned()
+    } else {
+        format!("log ends {}", format_position(last))
+    }
 }
 
-fn answer(answer: &Answer) -> (TextStyle, String) {
-    let from = answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
-    let (style, mut text) = match (&answer.reply, &answer.message) {
-        (_, Some(Message::Other { method })) if answer.arrival == Arrival::Unwanted => {
+fn describe_answer(describe_answer: &Answer) -> (TextStyle, String) {
+    let from = describe_answer.from.map_or_else(|| "?".to_owned(), |from| from.to_string());
+    let (style, mut text) = match (&describe_answer.reply, &describe_answer.message) {
+        (_, Some(Message::Other { method })) if describe_answer.arrival == Arrival::Unwanted => {
             (TextStyle::Plain, format!("has handled {from}'s {}", method_name(method)))
         }
         (Reply::Vote { term, granted: true }, _) => {
             (TextStyle::Plain, format!("votes for {from} in t{term}"))
         }
-        (Reply::Vote { term, .. }, Some(Message::Vote { term: asked, .. })) if term > asked => {
-            (TextStyle::Dim, format!("no vote for {from}: t{asked} is over, now t{term}"))
+        (Reply::Vote { term, .. }, Some(Message::Vote { term: request_term, .. }))
+            if term > request_term =>
+        {
+            (TextStyle::Dim, format!("no vote for {from}: t{request_term} is over, now t{term}"))
         }
-        (Reply::Vote { term, .. }, Some(Message::Vote { term: asked, .. })) if term == asked => {
+        (Reply::Vote { term, .. }, Some(Message::Vote { term: request_term, .. }))
+            if term == request_term =>
+        {
             (TextStyle::Dim, format!("no vote for {from} in t{term}"))
         }
         (Reply::Vote { .. }, _) => (TextStyle::Dim, format!("no vote for {from}")),
         (Reply::Append { success: true, .. }, Some(Message::Append { entries: 0, .. })) => {
             (TextStyle::Plain, format!("heartbeat from {from} ok"))
         }
-        (Reply::Append { success: true, .. }, Some(Message::Snapshot { chunk: Some(it), .. })) => {
-            (TextStyle::Plain, format!("answers {from}'s chunk at {}", it.offset))
-        }
+        (
+            Reply::Append { success: true, .. },
+            Some(Message::Snapshot { chunk: Some(chunk), .. }),
+        ) => (TextStyle::Plain, format!("answers {from}'s chunk at {}", chunk.offset)),
         (
             Reply::Append { success: true, .. },
             Some(Message::Append { last, .. } | Message::Snapshot { last, .. }),
@@ -213,46 +237,50 @@ fn answer(answer: &Answer) -> (TextStyle, String) {
         }
         (
             Reply::Append { term, .. },
-            Some(Message::Append { term: asked, .. } | Message::Snapshot { term: asked, .. }),
-        ) if term > asked => {
-            (TextStyle::Doubtful, format!("refuses {from}: t{asked} is over, now t{term}"))
+            Some(
+                Message::Append { term: request_term, .. }
+                | Message::Snapshot { term: request_term, .. },
+            ),
+        ) if term > request_term => {
+            (TextStyle::Doubtful, format!("refuses {from}: t{request_term} is over, now t{term}"))
         }
         (Reply::Append { next: 0, .. }, Some(Message::Append { prev, .. })) => {
-            (TextStyle::Doubtful, format!("refuses {from}: has no {}", place(*prev)))
+            (TextStyle::Doubtful, format!("refuses {from}: has no {}", format_position(*prev)))
         }
         (Reply::Append { next, .. }, Some(Message::Append { prev, .. })) => (
             TextStyle::Doubtful,
-            format!("refuses {from}: has no {}, send from {next}", place(*prev)),
+            format!("refuses {from}: has no {}, send from {next}", format_position(*prev)),
         ),
         (Reply::Append { .. }, _) => (TextStyle::Doubtful, format!("refuses {from}")),
         (Reply::Text(text), _) => (TextStyle::Plain, format!("answers {from}: {text}")),
         (Reply::Other, _) => (TextStyle::Plain, format!("answers {from}")),
     };
-    match answer.arrival {
+    match describe_answer.arrival {
         Arrival::Lost => text.push_str(" (answer lost)"),
         Arrival::Discarded => text.push_str(" (too late)"),
         Arrival::OfHeld(ns) => {
-            let _ = write!(text, " (request held for {})", seconds(ns));
+            let _ = write!(text, " (request held for {})", format_duration_ns(ns));
         }
         Arrival::OfDuplicate(ns) => {
-            let _ = write!(text, " (duplicate, {} late)", seconds(ns));
+            let _ = write!(text, " (duplicate, {} late)", format_duration_ns(ns));
         }
         Arrival::After(ns) if ns >= LATE_NS => {
-            let _ = write!(text, " (answer takes {})", seconds(ns));
+            let _ = write!(text, " (answer takes {})", format_duration_ns(ns));
         }
         Arrival::After(_) | Arrival::Open | Arrival::Unwanted => {}
     }
     (style, text)
 }
 
-/// The method in the text of a lab's own message: `Ping` in `Ping {view:2}`.
+/// Extracts the method name from the text of a lab-specific message, for example `Ping` from
+/// `Ping {view:2}`.
 pub(super) fn method_name(text: &str) -> &str {
     text.split(' ').next().unwrap_or(text)
 }
 
-fn outcome(outcome: &CallEnd) -> String {
+fn describe_call_end(outcome: &CallEnd) -> String {
     let CallEnd { to, failed, took_ns, .. } = outcome;
-    let took = seconds(*took_ns);
+    let took = format_duration_ns(*took_ns);
     match failed {
         None => format!("← {to} after {took}"),
         Some(Failed::RequestLost) => format!("✗ {to} after {took}: request lost"),
@@ -263,17 +291,17 @@ fn outcome(outcome: &CallEnd) -> String {
     }
 }
 
-fn applies(first: LogIndex, commands: &[&str]) -> String {
+fn describe_applies(first: LogIndex, commands: &[&str]) -> String {
     match commands {
-        [one] => format!("applies {first}: {one}"),
-        [one, two] => format!("applies {first}–{}: {one}, {two}", last(first, 2)),
-        [_, .., _] => format!("applies {first}–{}", last(first, commands.len() as u64)),
+        [command] => format!("applies {first}: {command}"),
+        [cmd1, cmd2] => format!("applies {first}–{}: {cmd1}, {cmd2}", last_index(first, 2)),
+        [_, .., _] => format!("applies {first}–{}", last_index(first, commands.len() as u64)),
         [] => String::new(),
     }
 }
 
-/// The actions of the test, each kind once: `crash 1 3, start 1 3`.
-fn actions(driven: &[&Driven]) -> String {
+/// Describes the test's actions, grouped by kind, for example `crash 1 3, start 1 3`.
+fn describe_actions(driven: &[&Driven]) -> String {
     let mut verbs: Vec<(&str, Vec<String>)> = Vec::new();
     let goes_down = |server| {
         driven.iter().any(|other| [Driven::Crash(server), Driven::Stop(server)].contains(other))
@@ -284,10 +312,11 @@ fn actions(driven: &[&Driven]) -> String {
             Driven::Crash(server) => ("crash", server.to_string()),
             Driven::Connect(server) => ("connect", server.to_string()),
             Driven::Stop(server) => ("stop", server.to_string()),
-            // A server that goes down is disconnected first.
+            // Omit the disconnection of a server that also crashes or stops, because the test
+            // always disconnects such a server first.
             Driven::Disconnect(server) if goes_down(*server) => continue,
             Driven::Disconnect(server) => ("disconnect", server.to_string()),
-            Driven::Cut { from, to } => (CUT, format!("{from}→{to}")),
+            Driven::Cut { from, to } => (CUT_VERB, format!("{from}→{to}")),
             Driven::Fault { text, .. } => (text.as_str(), String::new()),
             Driven::Mend => ("mend all links", String::new()),
             Driven::Network { mode: NetworkMode::Reliable, on } => {
@@ -296,32 +325,33 @@ fn actions(driven: &[&Driven]) -> String {
             Driven::Network { mode, on: true } => ("turn on", mode.name().to_owned()),
             Driven::Network { mode, on: false } => ("turn off", mode.name().to_owned()),
         };
-        match verbs.iter_mut().find(|(known, _)| *known == verb) {
+        match verbs.iter_mut().find(|(other_verb, _)| *other_verb == verb) {
             Some((_, objects)) => objects.push(object),
             None => verbs.push((verb, vec![object])),
         }
     }
     let texts: Vec<String> =
-        verbs.into_iter().map(|(verb, objects)| action(verb, objects)).collect();
+        verbs.into_iter().map(|(verb, objects)| format_action(verb, objects)).collect();
     texts.join(", ")
 }
 
-const CUT: &str = "cut";
-/// Who can reach whom is told anyway, so a partition need not name each of its links.
-const MOST_CUTS: usize = 4;
+const CUT_VERB: &str = "cut";
+/// Maximum number of cut links that are listed individually. For more links, only the number is
+/// shown, because the output also describes the resulting connectivity.
+const MAX_CUTS_LISTED: usize = 4;
 
-fn action(verb: &str, objects: Vec<String>) -> String {
+fn format_action(verb: &str, objects: Vec<String>) -> String {
     match objects.len() {
-        many if verb == CUT && many > MOST_CUTS => format!("cut {many} links"),
+        count if verb == CUT_VERB && count > MAX_CUTS_LISTED => format!("cut {count} links"),
         _ if verb.starts_with("turn") => format!("{verb} {}", objects.join(" and ")),
         _ => format!("{verb} {}", objects.join(" ")).trim_end().to_owned(),
     }
 }
 
-fn pause(ns: u64, idle: &BTreeMap<Server, Idle>) -> String {
+fn describe_pause(ns: u64, idle: &BTreeMap<Server, IdleCounts>) -> String {
     let senders: Vec<String> = idle
         .iter()
-        .map(|(server, Idle { heartbeats, unanswered, repeats })| {
+        .map(|(server, IdleCounts { heartbeats, unanswered, repeats })| {
             let mut requests = Vec::new();
             if *heartbeats > 0 {
                 requests.push(plural(*heartbeats, "heartbeat"));
@@ -332,17 +362,18 @@ fn pause(ns: u64, idle: &BTreeMap<Server, Idle>) -> String {
             let answered = match heartbeats + repeats - unanswered {
                 _ if *unanswered == 0 => String::new(),
                 0 => ", none answered".to_owned(),
-                some => format!(", {some} answered"),
+                count => format!(", {count} answered"),
             };
             format!("{} from {server}{answered}", requests.join(" and "))
         })
         .collect();
     let colon = if senders.is_empty() { "" } else { ": " };
-    format!("… {}{colon}{}", seconds(ns), senders.join("; "))
+    format!("… {}{colon}{}", format_duration_ns(ns), senders.join("; "))
 }
 
-/// A line of a log: its level and what it says. Its target would take half a column.
-fn log(level: Level, text: &str) -> (TextStyle, String) {
+/// Formats a log message with a letter for its level. The target is omitted, because it would take
+/// up half of the column.
+fn format_log_message(level: Level, text: &str) -> (TextStyle, String) {
     let message = Target::read(text).map_or(text, |(_, message)| message);
     let (style, letter) = match level {
         Level::Error => (TextStyle::Bad, 'E'),
@@ -354,11 +385,11 @@ fn log(level: Level, text: &str) -> (TextStyle, String) {
     (style, format!("[{letter}] {message}"))
 }
 
-/// `0 2 3`.
-pub(crate) fn list(servers: &[Server]) -> String {
+/// Formats server IDs as a space-separated list, for example `0 2 3`.
+pub(crate) fn format_servers(servers: &[Server]) -> String {
     servers.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
-fn seconds(ns: u64) -> String {
+fn format_duration_ns(ns: u64) -> String {
     duration(ns as f64 / 1e9)
 }

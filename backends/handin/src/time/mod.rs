@@ -1,6 +1,6 @@
-//! Times at which work is due or handed in.
+//! Parses deadlines and submission times, and resolves their time zones.
 
-mod reading;
+mod parsing;
 
 use anyhow::{Context, Result, anyhow, bail};
 use jiff::civil::{Date, Time};
@@ -8,27 +8,30 @@ use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
-/// A moment as somebody wrote it. A [`Calendar`] supplies what the text leaves open.
+/// A date and time as a user wrote it, possibly incomplete or ambiguous. A [`Calendar`] supplies
+/// the missing information.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moment {
-    day: Day,
+    day: ParsedDate,
     time: Option<Time>,
-    zone: Zone,
+    zone: ParsedZone,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Day {
-    /// The date, and the order of its numbers if they fit only one.
+enum ParsedDate {
+    /// An unambiguous date. The second field is the order of day and month, if only one order gave
+    /// a valid date.
     Known(Date, Option<DateOrder>),
-    /// A date such as `12/1/2026`, read month first and day first.
-    Either(Date, Date),
+    /// An ambiguous date such as `12/1/2026`. The fields are its month-first and day-first
+    /// interpretations.
+    Ambiguous(Date, Date),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Zone {
+enum ParsedZone {
     Missing,
     Known(TimeZone),
-    /// An abbreviation that several zones have, such as `CST`.
+    /// A time zone abbreviation that may refer to several zones, such as `CST`.
     Abbreviated(String),
 }
 
@@ -41,86 +44,89 @@ pub enum DateOrder {
     DayFirst,
 }
 
-/// The time of day that a date alone stands for; the student has the benefit of the doubt.
+/// Selects the time of day for a date that is written without a time. The choice is always in the
+/// student's favour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Meaning {
-    /// Work is due: the last minute of the day.
+    /// The date is a deadline, so it means the last minute of the day.
     Due,
-    /// Work was handed in: the first.
+    /// The date is a submission time, so it means the first minute of the day.
     Submitted,
 }
 
-/// The conventions by which moments are read.
+/// The default time zone and date order that are used to interpret a `Moment`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Calendar {
-    /// Zone of the times that name none.
+    /// The time zone for times that do not specify a zone.
     pub zone: TimeZone,
-    /// Order of the dates that fit both.
+    /// The order of day and month for ambiguous dates such as `12/1/2026`.
     pub order: Option<DateOrder>,
 }
 
 impl Moment {
-    /// Whether it was written without a time zone.
+    /// Returns whether the time was written without a time zone.
     pub fn is_local(&self) -> bool {
-        self.zone == Zone::Missing
+        self.zone == ParsedZone::Missing
     }
 
-    /// The order of day and month, if its date fits only one.
+    /// Returns the order of day and month, if only one order gives a valid date.
     pub fn order(&self) -> Option<DateOrder> {
         match self.day {
-            Day::Known(_, order) => order,
-            Day::Either(..) => None,
+            ParsedDate::Known(_, order) => order,
+            ParsedDate::Ambiguous(..) => None,
         }
     }
 }
 
 impl Calendar {
-    /// The time that `moment` means.
+    /// Converts `moment` to an exact time with a time zone.
     ///
     /// # Errors
-    /// When it may mean several.
+    /// Returns an error if the date or the time zone abbreviation is ambiguous.
     pub fn resolve(&self, moment: &Moment, meaning: Meaning) -> Result<Zoned> {
         let date = match (moment.day, self.order) {
-            (Day::Known(date, _), _)
-            | (Day::Either(date, _), Some(DateOrder::MonthFirst))
-            | (Day::Either(_, date), Some(DateOrder::DayFirst)) => date,
-            (Day::Either(one, other), None) => bail!(
-                "it may be {one} or {other}; write it that way, or set `date-order` below [late] \
-                 in grader.toml to \"month-first\" or \"day-first\""
+            (ParsedDate::Known(date, _), _)
+            | (ParsedDate::Ambiguous(date, _), Some(DateOrder::MonthFirst))
+            | (ParsedDate::Ambiguous(_, date), Some(DateOrder::DayFirst)) => date,
+            (ParsedDate::Ambiguous(month_first, day_first), None) => bail!(
+                "it may be {month_first} or {day_first}; write it that way, or set `date-order` \
+                 below [late] in grader.toml to \"month-first\" or \"day-first\""
             ),
         };
-        let usual = match meaning {
+        let default_time = match meaning {
             Meaning::Due => Time::constant(23, 59, 0, 0),
             Meaning::Submitted => Time::MIN,
         };
-        let zone = if let Zone::Known(zone) = &moment.zone { zone } else { &self.zone };
-        let time = date.to_datetime(moment.time.unwrap_or(usual)).to_zoned(zone.clone())?;
+        let zone = if let ParsedZone::Known(zone) = &moment.zone { zone } else { &self.zone };
+        let time = date.to_datetime(moment.time.unwrap_or(default_time)).to_zoned(zone.clone())?;
         match &moment.zone {
-            Zone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => Err(anyhow!(
-                "{name} is not the time zone of the class; write an offset such as -05:00, or \
+            ParsedZone::Abbreviated(name) if time.strftime("%Z").to_string() != *name => {
+                Err(anyhow!(
+                    "{name} is not the time zone of the class; write an offset such as -05:00, or \
                  set `time-zone` below [late] in grader.toml"
-            )),
+                ))
+            }
             _ => Ok(time),
         }
     }
 }
 
-/// Reads a time zone: `America/New_York`, `-05:00`, or what [`zone_name`] wrote.
+/// Parses a time zone such as `America/New_York` or `-05:00`, or the output of [`zone_name`].
 pub fn zone(text: &str) -> Result<TimeZone> {
     let zone = DateTimeParser::new().parse_time_zone(text.trim()).ok();
-    zone.or_else(|| reading::abbreviated(&text.trim().to_uppercase()))
+    zone.or_else(|| parsing::zone_from_abbreviation(&text.trim().to_uppercase()))
         .context("expected a time zone that this machine knows: `America/New_York`, or `-05:00`")
 }
 
-/// The text that [`zone`] reads. A zone without a name, such as a copied `/etc/localtime`, is
-/// known by its offset at the time `around`.
+/// Formats a time zone as a string that [`zone`] can parse. A zone without a name, such as a copied
+/// `/etc/localtime`, is written as its UTC offset at the time `around`.
 pub fn zone_name(zone: &TimeZone, around: Timestamp) -> String {
     let name = |zone| DateTimePrinter::new().time_zone_to_string(zone).ok();
     let fixed = TimeZone::fixed(zone.to_offset(around));
     name(zone).filter(|_| !zone.is_unknown()).or_else(|| name(&fixed)).unwrap_or_default()
 }
 
-/// A time for people: `2026-12-01 23:59 EST`.
+/// Formats a time for display, as in `2026-12-01 23:59 EST`.
 pub fn shown(time: &Zoned) -> String {
     let format = if time.second() == 0 { "%Y-%m-%d %H:%M %Z" } else { "%Y-%m-%d %H:%M:%S %Z" };
     time.strftime(format).to_string()
@@ -133,17 +139,17 @@ mod tests {
     use super::*;
     use crate::lateness::days_after;
 
-    fn read(text: &str, order: Option<DateOrder>) -> Result<Zoned> {
+    fn parse_due(text: &str, order: Option<DateOrder>) -> Result<Zoned> {
         Calendar { zone: zone("America/New_York")?, order }.resolve(&text.parse()?, Meaning::Due)
     }
 
-    fn at(text: &str) -> Zoned {
-        read(text, None).expect(text)
+    fn parse_valid(text: &str) -> Zoned {
+        parse_due(text, None).expect(text)
     }
 
     #[test]
     fn moments_are_read_as_platforms_and_spreadsheets_write_them() {
-        let all = "2026-12-21 23:59|2026-12-21T23:59:00|2026-12-21|2026-12-22T04:59Z\
+        let inputs = "2026-12-21 23:59|2026-12-21T23:59:00|2026-12-21|2026-12-22T04:59Z\
             |2026-12-21T23:59-05:00|2026-12-21 23:59:00 -0500|2026-12-21 23:59:00 -0500 EST\
             |2026-12-22 04:59:00.000000000 Z|2026-12-22 04:59:00 UTC|2026-12-22 05:59:00+01\
             |2026-12-21T20:59[America/Los_Angeles]|2026-12-22 05:59 Europe/Berlin\
@@ -155,24 +161,25 @@ mod tests {
             |Mon, 21 Dec 2026 23:59:00 -0500|11:59 PM 12/21/2026|46377.999305556|46377\
             |46377,999305556|1797915540|1797915540000|20261221|2026年12月21日 23:59\
             |Mon Dec 21 2026 23:59:00 GMT-0500 (Eastern Standard Time)";
-        for text in all.split('|') {
-            assert_eq!(at(text).timestamp().to_string(), "2026-12-22T04:59:00Z", "{text}");
+        for text in inputs.split('|') {
+            assert_eq!(parse_valid(text).timestamp().to_string(), "2026-12-22T04:59:00Z", "{text}");
         }
-        assert_eq!(at("2026-12-20 24:00"), at("2026-12-21 12am"));
-        assert_eq!(at("1.2.2026"), at("2026-02-01"));
+        assert_eq!(parse_valid("2026-12-20 24:00"), parse_valid("2026-12-21 12am"));
+        assert_eq!(parse_valid("1.2.2026"), parse_valid("2026-02-01"));
     }
 
     #[test]
     fn a_doubtful_moment_is_refused() {
-        let all = "|tomorrow|23:59|2026-13-01 10:00|Dec 1|12/1|3|2 days|2026-02-30|1/2/03\
+        let inputs = "|tomorrow|23:59|2026-13-01 10:00|Dec 1|12/1|3|2 days|2026-02-30|1/2/03\
             |2026-12-01 25:00|2026-12-01 13:00 AM|2026-12-01 10:00 CST|2026-12-01 10.30\
             |2026-12-01 noon|2026-12-01 +2|2026-12-01 10:00 11:00|12/1/2026 9:05";
-        for text in all.split('|') {
-            assert!(read(text, None).is_err(), "{text}");
+        for text in inputs.split('|') {
+            assert!(parse_due(text, None).is_err(), "{text}");
         }
-        let by = |order| read("12/1/2026", Some(order)).expect("settled").date().to_string();
-        assert_eq!(by(DateOrder::MonthFirst), "2026-12-01");
-        assert_eq!(by(DateOrder::DayFirst), "2026-01-12");
+        let date_with_order =
+            |order| parse_due("12/1/2026", Some(order)).expect("settled").date().to_string();
+        assert_eq!(date_with_order(DateOrder::MonthFirst), "2026-12-01");
+        assert_eq!(date_with_order(DateOrder::DayFirst), "2026-01-12");
     }
 
     #[test]
@@ -183,14 +190,18 @@ mod tests {
             ("2026-03-01T23:59Z", "2026-03-02T00:00:00Z", 1),
             ("2026-03-01T23:59Z", "2026-03-02T23:59:59Z", 1),
             ("2026-03-01T23:59Z", "2026-03-03T00:00:00Z", 2),
-            // Clocks go back: the day has 25 hours.
+            // Daylight saving time ends, so this day has 25 hours.
             ("2026-10-31T23:59", "2026-11-01T23:30", 1),
             ("2026-10-31T23:59", "2026-11-02T00:00-05:00", 2),
-            // Clocks go forward: the day has 23 hours.
+            // Daylight saving time starts, so this day has 23 hours.
             ("2026-03-28T23:59[Europe/Berlin]", "2026-03-30T00:30[Europe/Berlin]", 2),
             ("2026-03-28T23:59[Europe/Berlin]", "2026-03-28T23:58[Europe/Berlin]", 0),
         ] {
-            assert_eq!(days_after(at(time).timestamp(), &at(due)), days, "{time}");
+            assert_eq!(
+                days_after(parse_valid(time).timestamp(), &parse_valid(due)),
+                days,
+                "{time}"
+            );
         }
     }
 
@@ -211,8 +222,9 @@ mod tests {
                 ("%A, %-d %B %Y, %-I:%M %p GMT", DateOrder::MonthFirst),
             ] {
                 let text = time.strftime(format).to_string();
-                prop_assert_eq!(&read(&text, Some(order)).unwrap(), &time, "{}", text);
-                prop_assert!(read(&text, None).ok().is_none_or(|read| read == time), "{}", text);
+                prop_assert_eq!(&parse_due(&text, Some(order)).unwrap(), &time, "{}", text);
+                let parsed = parse_due(&text, None).ok();
+                prop_assert!(parsed.is_none_or(|read| read == time), "{}", text);
             }
         }
     }

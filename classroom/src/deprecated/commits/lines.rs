@@ -71,7 +71,8 @@ impl<F: Finder> Chooser<'_, F> {
             {
                 continue;
             }
-            let merge = merged::by(&self.repository, &self.history.commits[head].id, id);
+            let merge =
+                merged::find_merging_commit(&self.repository, &self.history.commits[head].id, id);
             match merge.and_then(|id| self.history.position(&id)) {
                 Some(merge) if merge < tip => self.history.commits[merge].parents.push(tip),
                 // The branch has only repeated what was there before.

@@ -1,14 +1,15 @@
-//! Seeded histories of a class: students hand in again, enrol and leave. The instructor answers,
-//! edits the gradebook, changes points, shards and begins the next assignment, in any order.
+//! Tests `grader class` with random sequences of events, called histories. Students submit again,
+//! enrol and leave. The instructor answers questions, edits the gradebook, changes points, grades
+//! in shards and starts the next assignment, in any order.
 //!
-//! After each step, every exported grade is the true one, and the class is as a first call with the
-//! same files and answers would leave it, except for questions. `LAB_HISTORIES=N` tries N of them,
-//! and `LAB_HISTORY=SEED` those of one seed.
+//! After each step, every exported grade must be correct. Apart from open questions, the class must
+//! also match a fresh grading with the same files and answers. Set `LAB_HISTORIES=N` to run N
+//! histories, or `LAB_HISTORY=SEED` to run the histories of one seed.
 
 pub(crate) mod course;
-mod lasting;
+pub(crate) mod fake_examiner;
+mod remembered;
 mod repairs;
-pub(crate) mod stand_in;
 mod work;
 
 use std::collections::BTreeMap;
@@ -22,11 +23,12 @@ use testkit::campaign;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::exit::{CLASS_UNFINISHED, PASSED, USAGE};
-use course::{Course, NAMES, Platform, Student, Work};
+use course::{Course, NAMES, Platform, Student, Upload};
 
-/// The ways in which a history goes on at each step. Histories share their beginnings, since a call
-/// takes over ten milliseconds, and most mistakes need several steps.
-const FORKS: [u64; 4] = [1, 1, 2, 5];
+/// Number of branches into which a test history splits at each step. Histories share their first
+/// steps to save time, because one invocation takes over ten milliseconds and most bugs need
+/// several steps.
+const FORKS_PER_STEP: [u64; 4] = [1, 1, 2, 5];
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -46,7 +48,7 @@ enum Step {
     Regrade,
 }
 
-const CHOICES: [Step; 18] = {
+const WEIGHTED_STEPS: [Step; 18] = {
     use Step::*;
     [
         HandIn,
@@ -73,47 +75,53 @@ const CHOICES: [Step; 18] = {
 #[derive(Clone)]
 struct History {
     seed: u64,
-    draws: u64,
-    versions: usize,
+    draw_count: u64,
+    version_count: usize,
     course: Course,
-    /// The number of the folder for the reports.
-    out: usize,
-    /// The lab that was last named with `--assignment`.
-    named_lab: usize,
-    /// Whether the class has seen the list as it is in its file.
-    has_list: bool,
-    /// The last call's summary, and its grades by the platform's ids.
+    /// The number `N` of the current grades folder, `grades-N`.
+    out_number: usize,
+    /// The number of the lab that is passed with `--assignment`.
+    assignment_arg: usize,
+    /// Whether the current version of `list.csv` has already been passed to `grader class`.
+    is_list_passed: bool,
+    /// The class summary that the previous invocation wrote.
     summary: Option<Class>,
+    /// The grades that the previous invocation exported, keyed by the platform's student ID.
     exported: BTreeMap<usize, f64>,
-    memory: lasting::Memory,
+    memory: remembered::ExpectedMemory,
     log: String,
 }
 
 #[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    let Some(seeds) = seeds(campaign::size(100, 2000), FORKS.iter().product()) else {
-        return in_processes("histories::every_exported_grade_is_true_after_any_history");
+    let Some(seeds) = worker_seeds(campaign::size(100, 2000), FORKS_PER_STEP.iter().product())
+    else {
+        return run_in_subprocesses("histories::every_exported_grade_is_true_after_any_history");
     };
     let exported: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
-    // A class that holds every row exports no wrong grade, either.
+    // Require a minimum number of exported grades, because a grader that puts every row under
+    // review would also export no wrong grade.
     assert!(seeds.len() < 5 || exported > seeds.len() * 25, "only {exported} grades");
 }
 
-/// This process's share of the seeds for `usual` histories, of which each seed has `of_seed`. None
-/// in the process that starts the others.
-pub(crate) fn seeds(usual: u64, of_seed: u64) -> Option<Vec<u64>> {
+/// Returns the seeds that this worker process must test, or `None` in the parent process.
+/// `default_count` is the total number of histories unless `LAB_HISTORIES` overrides it. Each seed
+/// produces `per_seed` histories.
+pub(crate) fn worker_seeds(default_count: u64, per_seed: u64) -> Option<Vec<u64>> {
     let number = |name| env::var(name).ok().map(|text: String| text.parse().expect("a number"));
-    let all = number("LAB_HISTORIES").unwrap_or(usual).div_ceil(of_seed);
-    let seeds = (number("LAB_FIRST_HISTORY")?..all).step_by(runner::shares::cores());
+    let seed_count = number("LAB_HISTORIES").unwrap_or(default_count).div_ceil(per_seed);
+    let seeds = (number("LAB_FIRST_HISTORY")?..seed_count).step_by(runner::shares::cores());
     Some(number("LAB_HISTORY").map_or(seeds.collect(), |seed| vec![seed]))
 }
 
-/// Calls print, and work in the current folder. So each core gets a process for the `test`.
-pub(crate) fn in_processes(test: &str) {
+/// Runs `test` in one subprocess per CPU core. Separate processes are needed because `grader class`
+/// prints output and uses the current directory.
+pub(crate) fn run_in_subprocesses(test: &str) {
     let cores = runner::shares::cores() as u64;
     let start = |first: u64| {
-        // Each call waits for the disk, unless that is memory.
+        // Prefer a folder in memory, because each invocation waits for its writes to reach the
+        // disk.
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir());
         let folder = folder.expect("a folder");
         let output = fs::File::create(folder.path().join("output")).expect("a file");
@@ -131,7 +139,7 @@ pub(crate) fn in_processes(test: &str) {
 }
 
 impl History {
-    /// Goes through the histories of `seed`, and returns the number of grades that they exported.
+    /// Runs and checks all test histories for `seed`. Returns the total number of exported grades.
     fn check(seed: u64) -> usize {
         let folder = seed.to_string();
         fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
@@ -139,52 +147,53 @@ impl History {
             [Platform::Canvas, Platform::Moodle, Platform::Gradescope][seed as usize % 3];
         let students = [true, true, true, false]
             .map(|is_enrolled| Student { is_enrolled, ..Student::default() });
-        let mut this = Self {
+        let mut history = Self {
             seed,
-            draws: 0,
-            versions: 0,
-            course: Course { platform, lab: 1, points: 1, students },
-            out: 0,
-            named_lab: 1,
-            has_list: false,
+            draw_count: 0,
+            version_count: 0,
+            course: Course { platform, lab: 1, first_test_points: 1, students },
+            out_number: 0,
+            assignment_arg: 1,
+            is_list_passed: false,
             summary: None,
             exported: BTreeMap::new(),
-            memory: lasting::Memory::default(),
+            memory: remembered::ExpectedMemory::default(),
             log: format!("LAB_HISTORY={seed}, on {platform:?}\n"),
         };
-        this.begin_lab();
-        this.course.write_list();
-        let exported = this.call("") + this.go_on(&FORKS);
+        history.begin_lab();
+        history.course.write_list();
+        let exported = history.grade_and_check("") + history.run_steps(&FORKS_PER_STEP);
         env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
         exported
     }
 
-    /// Goes on from the files in the current folder, in as many ways as `forks` say.
-    fn go_on(&self, forks: &[u64]) -> usize {
-        let Some((ways, later)) = forks.split_first() else { return 0 };
-        let (here, saved) = (Path::new("."), format!("../saved-{}", later.len()));
-        if *ways > 1 {
+    /// Continues the test history from the files in the current directory. `forks` contains the
+    /// number of branches for each remaining step. Returns the number of exported grades.
+    fn run_steps(&self, forks: &[u64]) -> usize {
+        let Some((branch_count, later_forks)) = forks.split_first() else { return 0 };
+        let (here, saved) = (Path::new("."), format!("../saved-{}", later_forks.len()));
+        if *branch_count > 1 {
             replace_files(here, saved.as_ref());
         }
-        let go = |way: u64| {
-            if way > 0 {
+        let run_branch = |branch: u64| {
+            if branch > 0 {
                 replace_files(saved.as_ref(), here);
             }
-            let mut this = self.clone();
-            this.seed = xxh3_64_with_seed(&way.to_le_bytes(), self.seed);
-            let step = CHOICES[this.draw(CHOICES.len())];
-            let _ = writeln!(this.log, "{step:?}");
-            let words = this.take(step);
-            let exported = this.call(&words);
-            this.check_lasting(self, step, &words);
-            exported + this.go_on(later)
+            let mut history = self.clone();
+            history.seed = xxh3_64_with_seed(&branch.to_le_bytes(), self.seed);
+            let step = WEIGHTED_STEPS[history.random_below(WEIGHTED_STEPS.len())];
+            let _ = writeln!(history.log, "{step:?}");
+            let args = history.apply_step(step);
+            let exported = history.grade_and_check(&args);
+            history.check_no_needless_questions(self, step, &args);
+            exported + history.run_steps(later_forks)
         };
-        (0..*ways).map(go).sum()
+        (0..*branch_count).map(run_branch).sum()
     }
 
-    fn draw(&mut self, of: usize) -> usize {
-        self.draws += 1;
-        xxh3_64_with_seed(&self.draws.to_le_bytes(), self.seed) as usize % of
+    fn random_below(&mut self, bound: usize) -> usize {
+        self.draw_count += 1;
+        xxh3_64_with_seed(&self.draw_count.to_le_bytes(), self.seed) as usize % bound
     }
 
     fn begin_lab(&mut self) {
@@ -192,48 +201,62 @@ impl History {
             let Student { is_enrolled, has_left, grades, .. } = student.clone();
             *student = Student { is_enrolled, has_left, grades, ..Student::default() };
         }
-        // A class in which hardly anybody is on the list is refused, so the first always is.
-        let absent = 1 + self.draw(6);
+        // The first student always submits, because the grader rejects a class in which too few
+        // uploads match the student list.
+        let absent = 1 + self.random_below(6);
         let stays = self.course.students.each_ref().map(|student| !student.has_left);
-        (0..NAMES.len()).filter(|at| *at != absent && stays[*at]).for_each(|at| self.hand_in(at));
+        (0..NAMES.len())
+            .filter(|index| *index != absent && stays[*index])
+            .for_each(|index| self.hand_in(index));
     }
 
-    fn hand_in(&mut self, at: usize) {
-        self.versions += 1;
-        let before = self.course.students[at].uploads.last().map_or(0, |work| work.days_late);
-        let days_late = (before + [0, 0, 0, 1, 2][self.draw(5)]).min(5);
-        let may_be_private = self.course.platform == Platform::Gradescope && at > 0;
-        let is_private = may_be_private && self.draw(4) == 0;
-        let work = Work { version: self.versions, passes: self.draw(3), days_late, is_private };
-        self.course.students[at].uploads.push(work);
+    fn hand_in(&mut self, index: usize) {
+        self.version_count += 1;
+        let previous_days_late =
+            self.course.students[index].uploads.last().map_or(0, |work| work.days_late);
+        let days_late = (previous_days_late + [0, 0, 0, 1, 2][self.random_below(5)]).min(5);
+        let may_be_private = self.course.platform == Platform::Gradescope && index > 0;
+        let is_private = may_be_private && self.random_below(4) == 0;
+        let work = Upload {
+            version: self.version_count,
+            passes: self.random_below(3),
+            days_late,
+            is_private,
+        };
+        self.course.students[index].uploads.push(work);
     }
 
-    /// Changes the course, and returns further words for the next call.
-    fn take(&mut self, step: Step) -> String {
-        let (at, number, lab) = (self.draw(NAMES.len() - 1), self.draw(3), self.course.lab);
-        let student = &mut self.course.students[at];
+    /// Applies `step` to the simulated course. Returns additional arguments for the next
+    /// `grader class` invocation.
+    fn apply_step(&mut self, step: Step) -> String {
+        let (index, number, lab) =
+            (self.random_below(NAMES.len() - 1), self.random_below(3), self.course.lab);
+        let student = &mut self.course.students[index];
         match step {
-            Step::HandIn => self.hand_in(at),
-            Step::Answer => return self.answers(),
+            Step::HandIn => self.hand_in(index),
+            Step::Answer => return self.answer_args(),
             Step::DownloadList => self.download_list(),
             Step::Import => {
-                for at in 0..NAMES.len() {
-                    let grade = self.exported.get(&self.course.id(at)).map(|grade| (lab, *grade));
-                    self.course.students[at].grades.extend(grade);
+                for index in 0..NAMES.len() {
+                    let grade = self
+                        .exported
+                        .get(&self.course.platform_id(index))
+                        .map(|grade| (lab, *grade));
+                    self.course.students[index].grades.extend(grade);
                 }
                 self.download_list();
             }
             Step::ImportLate => self.import_late(),
-            Step::Leave => self.leave(at, number),
+            Step::Leave => self.leave(index, number),
             Step::EditGradebook => {
-                student.grades.insert(lab, 0.5 + self.draws as f64);
-                student.has_own_grade = true;
+                student.grades.insert(lab, 0.5 + self.draw_count as f64);
+                student.has_manual_grade = true;
                 self.download_list();
             }
-            Step::ChangePoints => self.course.points += 1,
+            Step::ChangePoints => self.course.first_test_points += 1,
             Step::MakeException => match student.uploads.last() {
-                Some(work) if number == 0 => student.decided = Some((work.version, 1.25)),
-                work => student.timed = work.copied(),
+                Some(work) if number == 0 => student.manual_points = Some((work.version, 1.25)),
+                work => student.timed_upload = work.copied(),
             },
             Step::Enrol => {
                 self.course.students[NAMES.len() - 1].is_enrolled = true;
@@ -241,23 +264,24 @@ impl History {
             }
             Step::ShardAndMerge => {
                 self.course.write_files();
-                let shard = format!("shard-{}", self.out);
-                let words = format!("--list list.csv --shard {}/2 --out {shard}", 1 + number % 2);
-                if self.class(&words).is_some() {
+                let shard = format!("shard-{}", self.out_number);
+                let args = format!("--list list.csv --shard {}/2 --out {shard}", 1 + number % 2);
+                if self.run_class(&args).is_some() {
                     return format!("--merge {shard}");
                 }
             }
-            Step::Repair => self.repair(at, number),
+            Step::Repair => self.repair(index, number),
             Step::Regrade => return self.regrade(),
             Step::NextAssignment => {
                 self.course.lab += 1;
                 self.begin_lab();
-                // The instructor may forget the list, the assignment or both.
+                // Simulate an instructor who may forget to update the student list, the
+                // `--assignment` flag, or both.
                 if number > 0 {
                     self.download_list();
                 }
                 if number > 1 {
-                    self.named_lab = self.course.lab;
+                    self.assignment_arg = self.course.lab;
                 }
             }
         }
@@ -266,119 +290,141 @@ impl History {
 
     fn download_list(&mut self) {
         self.course.write_list();
-        self.has_list = false;
+        self.is_list_passed = false;
     }
 
-    /// The words by which an instructor who knows the truth answers the open questions.
-    fn answers(&mut self) -> String {
-        let (summary, mut words) = (self.summary.take().expect("a call"), String::new());
+    /// Returns the `--answer` arguments that answer the open questions correctly, according to the
+    /// simulated course.
+    fn answer_args(&mut self) -> String {
+        let (summary, mut args) = (self.summary.take().expect("a call"), String::new());
         for (question, rows) in summary.questions() {
             if let Some(choice) = self.true_answer(question, &rows) {
-                let _ = write!(words, " --answer {}={choice}", question.id);
+                let _ = write!(args, " --answer {}={choice}", question.id);
             }
         }
-        words
+        args
     }
 
     fn true_answer(&mut self, question: &Question, rows: &[&Row]) -> Option<String> {
-        let has = |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
-        let owners: Vec<usize> = rows.iter().map(|row| self.owner(row)).collect();
-        let keeps = self.draw(2) == 0;
-        if has("repair") {
+        let has_choice =
+            |choice: &str| question.answers.iter().any(|answer| answer.choice == choice);
+        let owners: Vec<usize> = rows.iter().map(|row| self.owner_index(row)).collect();
+        let keeps_grade = self.random_below(2) == 0;
+        if has_choice("repair") {
             return Some(self.course.students[owners[0]].choose_repair().to_owned());
         }
         let Course { students, lab, .. } = &mut self.course;
-        let latest = |at: &usize| students[*at].counting();
+        let latest = |index: &usize| students[*index].graded_upload();
         let is_true = match question.topic {
-            Topic::Student if has("other") => {
+            Topic::Student if has_choice("other") => {
                 return Some(
                     if latest(&owners[0])?.is_private { "accept" } else { "other" }.into(),
                 );
             }
             Topic::Student if students[owners[0]].is_enrolled => {
-                return (self.named_lab == *lab).then(|| self.course.id(owners[0]).to_string());
+                return (self.assignment_arg == *lab)
+                    .then(|| self.course.platform_id(owners[0]).to_string());
             }
-            Topic::Time | Topic::Late => rows.iter().zip(&owners).all(|(row, at)| {
-                latest(at).is_some_and(|work| work.days_late as u64 == row.days_late.unwrap_or(0))
+            Topic::Time | Topic::Late => rows.iter().zip(&owners).all(|(row, index)| {
+                latest(index)
+                    .is_some_and(|work| work.days_late as u64 == row.days_late.unwrap_or(0))
             }),
             Topic::Exception => {
                 let version = latest(&owners[0])?.version;
-                students[owners[0]].decided.as_mut()?.0 = version;
+                students[owners[0]].manual_points.as_mut()?.0 = version;
                 true
             }
-            Topic::Gradebook if has("keep") && keeps => return Some("keep".to_owned()),
-            Topic::Gradebook if self.named_lab != *lab => false,
-            Topic::Gradebook if has("keep") => {
-                for at in owners {
-                    students[at].has_own_grade = false;
+            Topic::Gradebook if has_choice("keep") && keeps_grade => {
+                return Some("keep".to_owned());
+            }
+            Topic::Gradebook if self.assignment_arg != *lab => false,
+            Topic::Gradebook if has_choice("keep") => {
+                for index in owners {
+                    students[index].has_manual_grade = false;
                 }
                 true
             }
             Topic::Student | Topic::Gradebook => true,
-            _ => rows.iter().zip(&owners).all(|(row, at)| row.runs == 0 && latest(at).is_none()),
+            _ => rows
+                .iter()
+                .zip(&owners)
+                .all(|(row, index)| row.runs == 0 && latest(index).is_none()),
         };
         is_true.then(|| "accept".to_owned())
     }
 
-    /// The student whose work `row` is.
-    fn owner(&self, row: &Row) -> usize {
+    /// Returns the index of the student to whom `row` belongs.
+    fn owner_index(&self, row: &Row) -> usize {
         let number = row.id.trim_matches(|letter: char| !letter.is_ascii_digit());
         let number: usize = number.parse().unwrap_or_else(|_| panic!("{}", self.log));
         if number > 500 { (number - 501) % 10 } else { number }
     }
 
-    /// Runs the command. Returns none if it refuses the call.
-    fn class(&mut self, words: &str) -> Option<()> {
-        let mut words = format!("class s --count 1 --seed 1 {words}");
-        if self.course.students.iter().any(|one| one.timed.is_some() || one.decided.is_some()) {
-            words += " --exceptions exceptions.csv";
+    /// Runs `grader class` with the additional arguments `args`. Returns `None` if the command
+    /// fails with a usage error.
+    fn run_class(&mut self, args: &str) -> Option<()> {
+        let mut command_line = format!("class s --count 1 --seed 1 {args}");
+        if self
+            .course
+            .students
+            .iter()
+            .any(|student| student.timed_upload.is_some() || student.manual_points.is_some())
+        {
+            command_line += " --exceptions exceptions.csv";
         }
-        let ended = stand_in::class(&words);
-        let _ = writeln!(self.log, "  {words}: {:?}", ended.as_ref().map_err(|stop| &stop.message));
-        match ended {
+        let outcome = fake_examiner::run_class(&command_line);
+        let _ = writeln!(
+            self.log,
+            "  {command_line}: {:?}",
+            outcome.as_ref().map_err(|stop| &stop.message)
+        );
+        match outcome {
             Ok(PASSED | CLASS_UNFINISHED) => Some(()),
             Err(stop) if stop.code == USAGE => None,
             _ => panic!("{}", self.log),
         }
     }
 
-    /// Grades and exports, checks the result, and returns the number of exported grades.
-    fn call(&mut self, more: &str) -> usize {
+    /// Grades the class, exports the grades and checks the result. Returns the number of exported
+    /// grades.
+    fn grade_and_check(&mut self, extra_args: &str) -> usize {
         self.course.write_files();
         let export = if self.course.platform == Platform::Moodle { "moodle" } else { "canvas" };
-        let words = |this: &Self, out: &str| {
-            format!("--export {export} --assignment {} --out {out}", this.named_lab)
+        let export_args = |history: &Self, out: &str| {
+            format!("--export {export} --assignment {} --out {out}", history.assignment_arg)
         };
-        let mut out = format!("grades-{}", self.out);
-        let list = if std::mem::replace(&mut self.has_list, true) { "" } else { "--list list.csv" };
-        if self.class(&format!("{} {list} {more}", words(self, &out))).is_none() {
-            // Only the leftovers of another assignment are a reason to refuse. Then begin anew.
+        let mut out = format!("grades-{}", self.out_number);
+        let list =
+            if std::mem::replace(&mut self.is_list_passed, true) { "" } else { "--list list.csv" };
+        if self.run_class(&format!("{} {list} {extra_args}", export_args(self, &out))).is_none() {
+            // The command may fail only because the grades folder contains data from an earlier
+            // assignment. In that case, start again in a new folder.
             assert!(self.course.lab > 1, "{}", self.log);
-            self.begin_anew();
-            out = format!("grades-{}", self.out);
-            let graded = self.class(&format!("{} --list list.csv", words(self, &out)));
+            self.start_new_grades_folder();
+            out = format!("grades-{}", self.out_number);
+            let graded = self.run_class(&format!("{} --list list.csv", export_args(self, &out)));
             assert!(graded.is_some(), "{}", self.log);
         }
         let summary = Class::read(out.as_ref()).expect("a summary");
-        self.exported = exported(&Path::new(&out).join(format!("{export}.csv")));
+        self.exported = read_exported_grades(&Path::new(&out).join(format!("{export}.csv")));
         self.check_export();
-        self.check_regrading(more, &summary);
+        self.check_regrading(extra_args, &summary);
 
         fs::create_dir("first").expect("a folder");
         let _ = fs::copy(format!("{out}/answers.json"), "first/answers.json");
-        repairs::copy(&out, "first");
-        if self.class(&format!("{} --list list.csv", words(self, "first"))).is_some() {
-            self.compare(&summary, &Class::read("first".as_ref()).expect("a summary"));
+        repairs::copy_repairs(&out, "first");
+        if self.run_class(&format!("{} --list list.csv", export_args(self, "first"))).is_some() {
+            self.compare_with_fresh(&summary, &Class::read("first".as_ref()).expect("a summary"));
         }
         let _ = fs::remove_dir_all("first");
         self.summary = Some(summary);
         self.exported.len()
     }
 
-    fn begin_anew(&mut self) {
-        (self.out, self.named_lab) = (self.out + 1, self.course.lab);
+    fn start_new_grades_folder(&mut self) {
+        (self.out_number, self.assignment_arg) = (self.out_number + 1, self.course.lab);
         for student in &mut self.course.students {
-            (student.timed, student.decided, student.repair) = (None, None, None);
+            (student.timed_upload, student.manual_points, student.repair) = (None, None, None);
         }
         self.course.write_files();
         self.course.write_list();
@@ -386,57 +432,65 @@ impl History {
 
     fn check_export(&self) {
         let Self { course, exported, log, .. } = self;
-        let is_right_column = self.named_lab == course.lab || course.platform == Platform::Moodle;
+        let is_right_column =
+            self.assignment_arg == course.lab || course.platform == Platform::Moodle;
         assert!(exported.is_empty() || is_right_column, "{log}exported for an earlier lab");
         for (id, grade) in exported {
-            let at = (0..NAMES.len()).find(|at| course.id(*at) == *id);
-            let at = at.unwrap_or_else(|| panic!("{log}{id} is of an earlier lab"));
-            let student = &course.students[at];
-            assert!(!student.has_own_grade, "{log}{id} loses a grade that was given by hand");
-            // Until somebody says whose it is, an upload from another account is nobody's.
+            let index = (0..NAMES.len()).find(|index| course.platform_id(*index) == *id);
+            let index = index.unwrap_or_else(|| panic!("{log}{id} is of an earlier lab"));
+            let student = &course.students[index];
+            assert!(!student.has_manual_grade, "{log}{id} loses a grade that was given by hand");
+            // Accept any grade while an upload from the student's private account is unassigned,
+            // because that upload belongs to nobody until the instructor answers.
             let is_unknown = student.uploads.last().is_some_and(|work| work.is_private)
-                && self.has_unowned_upload(at);
-            let truth = course.grade(at);
-            assert!((grade - truth).abs() < 0.01 || is_unknown, "{log}{id}: {grade}, not {truth}");
+                && self.has_unowned_upload(index);
+            let expected = course.expected_grade(index);
+            assert!(
+                (grade - expected).abs() < 0.01 || is_unknown,
+                "{log}{id}: {grade}, not {expected}"
+            );
         }
     }
 
-    fn has_unowned_upload(&self, at: usize) -> bool {
-        let summary = Class::read(format!("grades-{}", self.out).as_ref()).expect("a summary");
-        let is_private = |row: &&Row| row.id == format!("p{at}@example.org");
+    fn has_unowned_upload(&self, index: usize) -> bool {
+        let summary =
+            Class::read(format!("grades-{}", self.out_number).as_ref()).expect("a summary");
+        let is_private = |row: &&Row| row.id == format!("p{index}@example.org");
         summary.submissions.iter().filter(is_private).any(|row| row.status == Status::Review)
     }
 
-    /// Each row that the history has settled is as the first call has it, and the history has no
-    /// question that the first call lacks, other than those about what has changed.
-    fn compare(&self, history: &Class, first: &Class) {
+    /// Compares the summary after the test history with the summary of a `fresh` grading of the
+    /// same files. A row without questions must have the same score and no questions in `fresh`. If
+    /// a row has questions only in `history`, they must be about changes between invocations.
+    fn compare_with_fresh(&self, history: &Class, fresh: &Class) {
         let topics = |row: &Row| -> Vec<Topic> {
             row.questions
                 .iter()
-                .map(|one| one.topic)
-                .filter(|one| *one != Topic::Gradebook)
+                .map(|question| question.topic)
+                .filter(|topic| *topic != Topic::Gradebook)
                 .collect()
         };
-        let (history, first) = (&self.without_leavers(history), &self.without_leavers(first));
-        // A row keeps the name that an upload has given it.
+        let (history, fresh) = (&self.without_leavers(history), &self.without_leavers(fresh));
+        // Ignore the email domain when comparing IDs, because a row keeps the ID that it got from
+        // an earlier upload.
         let id = |row: &Row| row.id.trim_end_matches("@example.edu").to_owned();
         let ids = |class: &Class| class.submissions.iter().map(id).collect();
-        let (own, others): (Vec<String>, Vec<String>) = (ids(history), ids(first));
-        assert_eq!(own, others, "{}", self.log);
-        for (row, first) in history.submissions.iter().zip(&first.submissions) {
-            let of_changes = [Topic::Late, Topic::Exception, Topic::Class, Topic::Untested];
-            let agrees = match (&topics(row)[..], &topics(first)[..]) {
-                ([], []) => row.score == first.score,
+        let (history_ids, fresh_ids): (Vec<String>, Vec<String>) = (ids(history), ids(fresh));
+        assert_eq!(history_ids, fresh_ids, "{}", self.log);
+        for (row, fresh) in history.submissions.iter().zip(&fresh.submissions) {
+            let change_topics = [Topic::Late, Topic::Exception, Topic::Class, Topic::Untested];
+            let agrees = match (&topics(row)[..], &topics(fresh)[..]) {
+                ([], []) => row.score == fresh.score,
                 ([], _) => false,
-                (own, []) => own.iter().all(|topic| of_changes.contains(topic)),
+                (row_topics, []) => row_topics.iter().all(|topic| change_topics.contains(topic)),
                 _ => true,
             };
-            assert!(agrees, "{}{row:?}\nbut at first\n{first:?}", self.log);
+            assert!(agrees, "{}{row:?}\nbut at first\n{fresh:?}", self.log);
         }
     }
 }
 
-/// Gives the folder `to` the content of the folder `from`.
+/// Replaces the content of the folder `to` with a copy of the content of the folder `from`.
 fn replace_files(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     for old in fs::read_dir(to).expect("a folder").flatten().map(|entry| entry.path()) {
@@ -452,8 +506,8 @@ fn replace_files(from: &Path, to: &Path) {
     }
 }
 
-/// The grades in an exported file, by the platform's ids.
-fn exported(file: &Path) -> BTreeMap<usize, f64> {
+/// Parses an exported CSV file, and returns the grades keyed by the platform's student ID.
+fn read_exported_grades(file: &Path) -> BTreeMap<usize, f64> {
     let text = fs::read_to_string(file).expect("an export");
     let grade = |line: &str| {
         let cells: Vec<&str> = line.split(',').collect();

@@ -1,44 +1,49 @@
-//! The steps in which the instructor repairs an upload, and regrades into another folder.
+//! Implements the test steps in which the instructor repairs (edits) an upload, or regrades the
+//! class into a new folder.
 
 use std::fs;
 use std::path::Path;
 
 use reports::class::Class;
 
-use super::course::{Student, Work};
-use super::stand_in::library;
+use super::course::{Student, Upload};
+use super::fake_examiner::library_source;
 use super::{History, replace_files};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Repair {
-    /// The upload that was repaired.
-    of: Work,
+    /// The original upload that the instructor repaired.
+    original: Upload,
     passes: usize,
-    /// The version of the upload in whose place it counts.
-    replaces: usize,
+    /// The version number of the upload that this repair replaces in grading.
+    replaced_version: usize,
 }
 
 impl Student {
-    /// The last upload, with the tests and the time of a repair that counts in its place.
-    pub(super) fn counting(&self) -> Option<Work> {
+    /// Returns the student's last upload. If a repair replaces that upload, the result has the
+    /// passing tests and the lateness of the repair.
+    pub(super) fn graded_upload(&self) -> Option<Upload> {
         let last = *self.uploads.last()?;
-        let Some(repair) = self.repair.filter(|repair| repair.replaces == last.version) else {
+        let Some(repair) = self.repair.filter(|repair| repair.replaced_version == last.version)
+        else {
             return Some(last);
         };
-        // An exception's time overrules any other.
-        let days_late = if self.timed == Some(last) { last } else { repair.of }.days_late;
-        Some(Work { passes: repair.passes, days_late, ..last })
+        // A submission time in the exceptions table overrides any other time.
+        let days_late =
+            if self.timed_upload == Some(last) { last } else { repair.original }.days_late;
+        Some(Upload { passes: repair.passes, days_late, ..last })
     }
 
-    /// The answer to the question whether the repair counts or the last upload: the better one.
+    /// Returns the answer to the question whether the repair or the last upload is graded. Chooses
+    /// the better of the two, and updates the repair if it is chosen.
     pub(super) fn choose_repair(&mut self) -> &'static str {
         match (&mut self.repair, self.uploads.last()) {
             (Some(repair), Some(last))
                 if repair.passes >= last.passes
                     && !last.is_private
-                    && self.timed.is_none_or(|work| work == repair.of) =>
+                    && self.timed_upload.is_none_or(|work| work == repair.original) =>
             {
-                repair.replaces = last.version;
+                repair.replaced_version = last.version;
                 "repair"
             }
             _ => "accept",
@@ -47,48 +52,59 @@ impl Student {
 }
 
 impl History {
-    /// Withdraws the repair of the student `at`, and makes one that `passes` tests, if any.
-    pub(super) fn repair(&mut self, at: usize, passes: usize) {
-        let uploads = &self.course.students[at].uploads;
-        let Some(&of) = uploads.last().filter(|_| uploads.iter().all(|it| !it.is_private)) else {
+    /// Deletes any existing repair for the student at `index`. If `passes` is not 0, creates a new
+    /// repair that passes that many tests.
+    pub(super) fn repair(&mut self, index: usize, passes: usize) {
+        let uploads = &self.course.students[index].uploads;
+        let Some(&original) =
+            uploads.last().filter(|_| uploads.iter().all(|upload| !upload.is_private))
+        else {
             return;
         };
-        // After the first lab, a student may have rows for two.
+        // Repair only in the first lab, because in later labs a student may have rows from two
+        // labs.
         let rows = self.summary.iter().flat_map(|class| &class.submissions);
-        let mut own = rows.filter(|row| self.course.lab == 1 && self.owner(row) == at);
-        let Some(id) = own.next().map(|row| row.id.clone()) else { return };
-        let out = format!("grades-{}", self.out);
+        let mut student_rows =
+            rows.filter(|row| self.course.lab == 1 && self.owner_index(row) == index);
+        let Some(id) = student_rows.next().map(|row| row.id.clone()) else { return };
+        let out = format!("grades-{}", self.out_number);
         let folder = Path::new(&out).join("repairs").join(grader_intake::files::folder_name(&id));
         let _ = fs::remove_dir_all(&folder);
-        self.course.students[at].repair = None;
+        self.course.students[index].repair = None;
         if passes > 0 {
-            let copied = self.class(&format!("--out {out} --repair {id}"));
+            let copied = self.run_class(&format!("--out {out} --repair {id}"));
             assert!(copied.is_some(), "{}", self.log);
-            fs::write(folder.join("src/lib.rs"), library(passes, 0)).expect("written");
-            self.course.students[at].repair = Some(Repair { of, passes, replaces: of.version });
+            fs::write(folder.join("src/lib.rs"), library_source(passes, 0)).expect("written");
+            self.course.students[index].repair =
+                Some(Repair { original, passes, replaced_version: original.version });
         }
     }
 
-    /// Goes on in another folder, and returns the words that take the last one over.
+    /// Switches to a new grades folder. Returns the `--take-over` argument that imports the
+    /// previous folder.
     pub(super) fn regrade(&mut self) -> String {
-        self.out += 1;
-        format!("--take-over grades-{}", self.out - 1)
+        self.out_number += 1;
+        format!("--take-over grades-{}", self.out_number - 1)
     }
 
-    /// A call with `words` that take a folder over raises no question that was not open there.
-    pub(super) fn check_regrading(&self, words: &str, summary: &Class) {
-        let earlier = words.strip_prefix("--take-over ").filter(|_| self.course.lab == 1);
+    /// If `args` is a `--take-over` flag, checks that each question in `summary` was already open
+    /// in the earlier grades folder.
+    pub(super) fn check_regrading(&self, args: &str, summary: &Class) {
+        let earlier = args.strip_prefix("--take-over ").filter(|_| self.course.lab == 1);
         let Some(earlier) = earlier else { return };
         let earlier = Class::read(earlier.as_ref()).expect("a summary");
         for (question, _) in summary.questions() {
-            let was_open = earlier.questions().iter().any(|(open, _)| open.id == question.id);
+            let was_open = earlier
+                .questions()
+                .iter()
+                .any(|(open_question, _)| open_question.id == question.id);
             assert!(was_open, "{}asked anew: {question:?}", self.log);
         }
     }
 }
 
-/// Gives the folder of reports `to` the repairs of `from`.
-pub(super) fn copy(from: &str, to: &str) {
+/// Copies the repairs from the grades folder `from` to the grades folder `to`.
+pub(super) fn copy_repairs(from: &str, to: &str) {
     let [from, to] = [from, to].map(|out| Path::new(out).join("repairs"));
     if from.is_dir() {
         replace_files(&from, &to);

@@ -1,11 +1,12 @@
-//! Seeded histories of students' work: commits on time and late, branches, merges, old copies and
-//! second packages. The instructor answers for the most points, sooner or later.
+//! Tests `grader class` with random histories of students' work: on-time and late commits,
+//! branches, merges, old copies of files, and second packages. The simulated instructor eventually
+//! gives the answer that yields the most points.
 //!
-//! After each step:
-//! - each question has two answers with different grades, or concerns work that was not run;
-//! - each answer gives the grade that was shown for it;
-//! - a row that is not held has no fewer points than any work that counts;
-//! - a commit that is too late changes nothing, and no step changes another student's row.
+//! The test checks these properties after each step:
+//! - Each question has two answers with different grades, or is about work that was not tested.
+//! - Each answer results in the grade that was displayed for it.
+//! - A row without open questions has at least the points of every eligible version.
+//! - A commit that is too late changes nothing, and no step changes another student's row.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -18,111 +19,120 @@ use testkit::campaign;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::course::MANIFEST;
-use super::stand_in::{self, library};
-use super::{in_processes, seeds};
+use super::fake_examiner::{self, library_source};
+use super::{run_in_subprocesses, worker_seeds};
 use crate::exit::{CLASS_UNFINISHED, PASSED};
 
 const STUDENTS: [&str; 2] = ["ann", "bob"];
 const BRANCHES: [&str; 3] = ["main", "lab3", "try"];
-/// The days of December on which the steps happen. Work is due on the first, and nothing counts
-/// after the fourth.
-const DAYS: [usize; 10] = [1, 1, 1, 1, 1, 1, 2, 2, 9, 9];
-const LATE: &str = "[late]\ndue = '2026-12-01 23:59'\ntime-zone = 'UTC'\npenalty = 10\ndays = 3\n";
+/// The day of December on which each step happens. The work is due on 1 December, and work after 4
+/// December gets no points.
+const STEP_DAYS: [usize; 10] = [1, 1, 1, 1, 1, 1, 2, 2, 9, 9];
+const LATE_SETTINGS: &str =
+    "[late]\ndue = '2026-12-01 23:59'\ntime-zone = 'UTC'\npenalty = 10\ndays = 3\n";
 
 struct History {
     seed: u64,
-    draws: u64,
+    draw_count: u64,
     has_repositories: bool,
-    /// The step, which is also the hour of its commits.
+    /// The index of the current step. It is also used as the hour of the step's commits.
     step: usize,
-    /// The tests that the last work passes, by its student, its branch or place, and its day.
-    work: BTreeMap<(&'static str, &'static str, usize), usize>,
+    /// The number of tests that the latest version passes, keyed by student, branch or folder, and
+    /// day.
+    passing_tests: BTreeMap<(&'static str, &'static str, usize), usize>,
     log: String,
 }
 
-/// The points and the ids of the questions of each student's rows.
-type Rows = BTreeMap<String, (Vec<f64>, Vec<String>)>;
+/// Maps each student to the points of the student's rows and the IDs of their open questions.
+type RowsByStudent = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 
 #[test]
 #[ignore = "slow"]
 fn each_question_matters_and_no_work_is_passed_over() {
-    let Some(seeds) = seeds(campaign::size(8, 24), 1) else {
-        return in_processes("histories::work::each_question_matters_and_no_work_is_passed_over");
+    let Some(seeds) = worker_seeds(campaign::size(8, 24), 1) else {
+        return run_in_subprocesses(
+            "histories::work::each_question_matters_and_no_work_is_passed_over",
+        );
     };
     let questions: usize = seeds.iter().map(|seed| History::check(*seed)).sum();
     assert!(seeds.len() < 6 || questions >= seeds.len(), "only {questions} questions");
 }
 
 impl History {
-    /// Goes through the history of `seed`, and returns the number of its questions.
+    /// Runs and checks the test history for `seed`. Returns the number of distinct questions that
+    /// the grader asked.
     fn check(seed: u64) -> usize {
         let folder = seed.to_string();
         fs::create_dir(&folder).and_then(|()| env::set_current_dir(&folder)).expect("a folder");
         let (has_repositories, log) = (!seed.is_multiple_of(4), format!("LAB_HISTORY={seed}\n"));
-        let mut this = Self { seed, draws: 0, has_repositories, step: 0, work: [].into(), log };
-        fs::write("grader.toml", if has_repositories { LATE } else { "" }).expect("written");
+        let mut history =
+            Self { seed, draw_count: 0, has_repositories, step: 0, passing_tests: [].into(), log };
+        fs::write("grader.toml", if has_repositories { LATE_SETTINGS } else { "" })
+            .expect("written");
         for student in STUDENTS {
-            this.hand_in(student, "main");
+            history.hand_in(student, "main");
         }
-        let (mut class, mut asked) = (this.call("grades", ""), Vec::new());
-        for (step, day) in DAYS.into_iter().enumerate() {
-            this.step = step;
-            let student = STUDENTS[this.draw(5) / 4];
-            let mut before = rows(&class);
-            this.change(student);
-            class = this.call("grades", "");
-            let mut now = rows(&class);
+        let (mut class, mut asked_ids) = (history.run_class("grades", ""), Vec::new());
+        for (step, day) in STEP_DAYS.into_iter().enumerate() {
+            history.step = step;
+            let student = STUDENTS[history.random_below(5) / 4];
+            let mut before = rows_by_student(&class);
+            history.apply_random_change(student);
+            class = history.run_class("grades", "");
+            let mut after = rows_by_student(&class);
             if day < 9 || !has_repositories {
                 before.remove(student);
-                now.remove(student);
+                after.remove(student);
             }
-            assert_eq!(before, now, "{}", this.log);
-            let mut words = String::new();
-            for (question, held) in class.questions() {
-                if !asked.contains(&question.id) {
-                    this.check_question(question, &held[0].id);
-                    asked.push(question.id.clone());
+            assert_eq!(before, after, "{}", history.log);
+            let mut args = String::new();
+            for (question, affected_rows) in class.questions() {
+                if !asked_ids.contains(&question.id) {
+                    history.check_question(question, &affected_rows[0].id);
+                    asked_ids.push(question.id.clone());
                 }
-                let points = question.answers.iter().rev().map(|it| shown(&it.meaning));
+                let points =
+                    question.answers.iter().rev().map(|answer| parse_points(&answer.meaning));
                 let best = question
                     .answers
                     .iter()
                     .rev()
                     .zip(points)
                     .max_by(|a, b| a.1.unwrap_or(-1.0).total_cmp(&b.1.unwrap_or(-1.0)));
-                if let Some((best, _)) = best.filter(|_| this.draw(3) > 0) {
-                    let _ = write!(words, " --answer {}={}", question.id, best.choice);
+                if let Some((best, _)) = best.filter(|_| history.random_below(3) > 0) {
+                    let _ = write!(args, " --answer {}={}", question.id, best.choice);
                 }
             }
-            if !words.is_empty() {
-                class = this.call("grades", &words);
+            if !args.is_empty() {
+                class = history.run_class("grades", &args);
             }
-            this.check_points(&class);
+            history.check_points(&class);
         }
         env::set_current_dir("..").and_then(|()| fs::remove_dir_all(folder)).expect("removed");
-        asked.len()
+        asked_ids.len()
     }
 
-    fn draw(&mut self, of: usize) -> usize {
-        self.draws += 1;
-        xxh3_64_with_seed(&self.draws.to_le_bytes(), self.seed) as usize % of
+    fn random_below(&mut self, bound: usize) -> usize {
+        self.draw_count += 1;
+        xxh3_64_with_seed(&self.draw_count.to_le_bytes(), self.seed) as usize % bound
     }
 
-    fn change(&mut self, student: &'static str) {
-        let (kind, branch) = (self.draw(8), BRANCHES[self.draw(BRANCHES.len())]);
-        let has = |branch| Path::new(&format!("class/{student}/.git/refs/heads/{branch}")).exists();
-        let _ = writeln!(self.log, "{student}, day {}: {kind} {branch}", DAYS[self.step]);
+    fn apply_random_change(&mut self, student: &'static str) {
+        let (kind, branch) = (self.random_below(8), BRANCHES[self.random_below(BRANCHES.len())]);
+        let has_branch =
+            |branch| Path::new(&format!("class/{student}/.git/refs/heads/{branch}")).exists();
+        let _ = writeln!(self.log, "{student}, day {}: {kind} {branch}", STEP_DAYS[self.step]);
         match kind {
             _ if !self.has_repositories => {
                 let places = ["main", "main", "other", "backup", "copy"];
                 self.hand_in(student, places[kind % places.len()]);
             }
             0 => self.hand_in(student, "copy"),
-            1 | 2 if branch != "main" && has(branch) => {
+            1 | 2 if branch != "main" && has_branch(branch) => {
                 self.merge(student, branch, if kind == 1 { "--squash" } else { "--no-ff" });
             }
             3 => {
-                self.on(student, branch);
+                self.check_out(student, branch);
                 write(&format!("class/{student}/README.md"), &self.step.to_string());
                 self.commit(student);
             }
@@ -130,14 +140,15 @@ impl History {
         }
     }
 
-    /// Writes new work to `place`: a branch, a package, or a `copy` of the library.
+    /// Writes a new version of the student's code. `place` is a branch name, a package folder, or
+    /// `"copy"` for an extra copy of the library file.
     fn hand_in(&mut self, student: &'static str, place: &'static str) {
-        let passes = [0, 0, 1, 1, 2][self.draw(5)];
-        let shared = "use contracts::raft;\npub fn submission() {\n    raft::serve()\n}\n";
-        let text = library(passes, self.draws as usize) + shared;
+        let passes = [0, 0, 1, 1, 2][self.random_below(5)];
+        let shared_code = "use contracts::raft;\npub fn submission() {\n    raft::serve()\n}\n";
+        let text = library_source(passes, self.draw_count as usize) + shared_code;
         let package = if self.has_repositories || place == "copy" { "main" } else { place };
         if self.has_repositories && place != "copy" {
-            self.on(student, place);
+            self.check_out(student, place);
         }
         let name = if place == "copy" { "lib_old" } else { "lib" };
         write(&format!("class/{student}/{package}/Cargo.toml"), MANIFEST);
@@ -146,27 +157,32 @@ impl History {
         if self.has_repositories {
             self.commit(student);
         }
-        let day = if self.has_repositories { DAYS[self.step] } else { 1 };
-        // A copy lies in many commits, or beside several packages, and no simple rule says which.
+        let day = if self.has_repositories { STEP_DAYS[self.step] } else { 1 };
+        // Do not track the points of a copied file. The copy appears in many commits or next to
+        // several packages, and no simple rule determines which of them applies.
         if place != "copy" {
-            self.work.insert((student, place, day), passes);
+            self.passing_tests.insert((student, place, day), passes);
         }
     }
 
-    fn merge(&mut self, student: &'static str, branch: &'static str, way: &str) {
-        self.git(student, &format!("merge -q {way} --no-commit -X theirs {branch}"));
+    fn merge(&mut self, student: &'static str, branch: &'static str, merge_flag: &str) {
+        self.git(student, &format!("merge -q {merge_flag} --no-commit -X theirs {branch}"));
         self.commit(student);
-        // Work that was merged on the day of its commit is superseded, and so is that of `main`.
-        let day = DAYS[self.step];
-        self.work.remove(&(student, branch, day));
-        // After a merge commit, the branch's commits supersede those of `main` that they build on.
-        self.work.retain(|key, _| way == "--squash" || (key.0, key.1) != (student, "main"));
+        // The merge supersedes the versions that were committed on the same day to the merged
+        // branch and to `main`.
+        let day = STEP_DAYS[self.step];
+        self.passing_tests.remove(&(student, branch, day));
+        // After a merge commit, the commits of the branch also supersede the earlier commits of
+        // `main` that they are based on.
+        self.passing_tests
+            .retain(|key, _| merge_flag == "--squash" || (key.0, key.1) != (student, "main"));
         let text = fs::read_to_string(format!("class/{student}/main/src/lib.rs")).expect("read");
-        self.work.insert((student, "main", day), text.matches("// passes").count());
+        self.passing_tests.insert((student, "main", day), text.matches("// passes").count());
     }
 
-    /// Checks out `branch`, which begins at `main` if it is new.
-    fn on(&self, student: &str, branch: &str) {
+    /// Checks out `branch` in the student's repository. Creates the repository if needed. A new
+    /// branch starts at `main`.
+    fn check_out(&self, student: &str, branch: &str) {
         let repository = Path::new("class").join(student).join(".git");
         if !repository.exists() {
             fs::create_dir_all(&repository).expect("a folder");
@@ -178,78 +194,95 @@ impl History {
     }
 
     fn commit(&self, student: &str) {
-        for words in ["add -A", "commit -q --allow-empty -m work", "checkout -q main"] {
-            self.git(student, words);
+        for args in ["add -A", "commit -q --allow-empty -m work", "checkout -q main"] {
+            self.git(student, args);
         }
     }
 
-    fn git(&self, student: &str, words: &str) {
+    fn git(&self, student: &str, args: &str) {
         let mut git = Command::new("git");
-        git.current_dir(Path::new("class").join(student)).args(words.split_whitespace());
+        git.current_dir(Path::new("class").join(student)).args(args.split_whitespace());
         git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", "/dev/null");
-        let time = format!("2026-12-0{}T0{}:00:00Z", DAYS[self.step], self.step);
+        let time = format!("2026-12-0{}T0{}:00:00Z", STEP_DAYS[self.step], self.step);
         for role in ["AUTHOR", "COMMITTER"] {
             git.env(format!("GIT_{role}_NAME"), "A").env(format!("GIT_{role}_DATE"), &time);
             git.env(format!("GIT_{role}_EMAIL"), "a@example.edu");
         }
         let output = git.output().expect("git");
-        assert!(output.status.success(), "{}git {words}: {output:?}", self.log);
+        assert!(output.status.success(), "{}git {args}: {output:?}", self.log);
     }
 
-    fn call(&mut self, out: &str, more: &str) -> Class {
-        let ended = stand_in::class(&format!("class s --count 1 --seed 1 --out {out} {more}"));
-        let _ = writeln!(self.log, "  {out}{more}: {:?}", ended.as_ref().map_err(|it| &it.message));
-        assert!(matches!(ended, Ok(PASSED | CLASS_UNFINISHED)), "{}", self.log);
+    fn run_class(&mut self, out: &str, extra_args: &str) -> Class {
+        let outcome = fake_examiner::run_class(&format!(
+            "class s --count 1 --seed 1 --out {out} {extra_args}"
+        ));
+        let _ = writeln!(
+            self.log,
+            "  {out}{extra_args}: {:?}",
+            outcome.as_ref().map_err(|error| &error.message)
+        );
+        assert!(matches!(outcome, Ok(PASSED | CLASS_UNFINISHED)), "{}", self.log);
         Class::read(out.as_ref()).expect("a summary")
     }
 
-    /// Gives each answer to `question` in a copy of the class, and compares the grades of the row
-    /// `id`.
+    /// Tries each answer to `question` in a copy of the grades folder. Checks that the row `id`
+    /// gets the points that the answer displays, and that the answers give different grades.
     fn check_question(&mut self, question: &Question, id: &str) {
         let student = id.split('/').next().expect("a student");
         let mut grades = Vec::new();
         for answer in &question.answers {
-            let Some(points) = shown(&answer.meaning) else { continue };
+            let Some(points) = parse_points(&answer.meaning) else { continue };
             let _ = fs::remove_dir_all("trial");
             super::replace_files("grades".as_ref(), "trial".as_ref());
-            let words = format!(" --only {student} --answer {}={}", question.id, answer.choice);
-            let given = rows(&self.call("trial", &words)).remove(student).expect("a row").0;
-            assert!(given.contains(&points), "{}{question:#?}", self.log);
+            let args = format!(" --only {student} --answer {}={}", question.id, answer.choice);
+            let actual_points =
+                rows_by_student(&self.run_class("trial", &args)).remove(student).expect("a row").0;
+            assert!(actual_points.contains(&points), "{}{question:#?}", self.log);
             grades.push(points);
         }
-        let is_open = |words: &str| words.ends_with("or more)") || words.ends_with("(not graded)");
-        // A file that is a version of none that is tested has no answer of its own.
-        let was_not_run = question.answers.iter().any(|it| is_open(&it.meaning))
+        let is_untested =
+            |meaning: &str| meaning.ends_with("or more)") || meaning.ends_with("(not graded)");
+        // The grader offers no separate answer for a file that is not a version of any tested file.
+        let was_not_run = question.answers.iter().any(|answer| is_untested(&answer.meaning))
             || question.answers.len() <= question.files.len().min(1);
-        let differ = grades.iter().any(|points| points.total_cmp(&grades[0]).is_ne());
-        assert!(differ || was_not_run, "{}{question:#?}", self.log);
+        let grades_differ = grades.iter().any(|points| points.total_cmp(&grades[0]).is_ne());
+        assert!(grades_differ || was_not_run, "{}{question:#?}", self.log);
     }
 
     fn check_points(&self, class: &Class) {
-        for (student, (points, _)) in rows(class).iter().filter(|(_, row)| row.1.is_empty()) {
-            let counts =
-                self.work.iter().filter(|((whose, _, day), _)| whose == student && *day < 9);
-            let worth =
-                counts.map(|((.., day), passes)| *passes as f64 * (1.1 - 0.1 * *day as f64));
-            let most = worth.fold(0.0, f64::max);
-            assert!(points.iter().all(|it| *it > most - 0.01), "{}{student}: {points:?}", self.log);
+        for (student, (points, _)) in
+            rows_by_student(class).iter().filter(|(_, row)| row.1.is_empty())
+        {
+            let eligible = self
+                .passing_tests
+                .iter()
+                .filter(|((owner, _, day), _)| owner == student && *day < 9);
+            let version_points =
+                eligible.map(|((.., day), passes)| *passes as f64 * (1.1 - 0.1 * *day as f64));
+            let best_points = version_points.fold(0.0, f64::max);
+            assert!(
+                points.iter().all(|score| *score > best_points - 0.01),
+                "{}{student}: {points:?}",
+                self.log
+            );
         }
     }
 }
 
-fn rows(class: &Class) -> Rows {
-    let mut all = Rows::new();
+fn rows_by_student(class: &Class) -> RowsByStudent {
+    let mut by_student = RowsByStudent::new();
     for row in &class.submissions {
         let student = row.id.split('/').next().expect("a student").to_owned();
-        let (points, questions) = all.entry(student).or_default();
+        let (points, questions) = by_student.entry(student).or_default();
         points.push(row.score.points);
         questions.extend(row.questions.iter().map(|question| question.id.clone()));
     }
-    all
+    by_student
 }
 
-/// The points in the `meaning` of an answer.
-fn shown(meaning: &str) -> Option<f64> {
+/// Parses the points from the description `meaning` of an answer. Returns `None` if the description
+/// contains no points.
+fn parse_points(meaning: &str) -> Option<f64> {
     meaning.rsplit_once('(')?.1.split_once(" of ")?.0.parse().ok()
 }
 

@@ -1,9 +1,9 @@
-//! The ways in which a repair begins: with `--repair`, as a folder that the instructor has made,
-//! or as an edit of an unpacked folder.
+//! Creates repairs, which are the instructor's edited copies of submissions. A repair starts from
+//! `--repair`, from a folder that the instructor created, or from an edit of an unpacked folder.
 //!
-//! An edit in `OUT/submissions` becomes a repair in the next call. If it cannot, for example
-//! because the student has a repair already, it is moved to `OUT/edits` and is not graded. A change
-//! to clutter is not an edit.
+//! An edit in `OUT/submissions` becomes a repair in the next invocation. If that is not possible,
+//! for example because the student already has a repair, the edit is moved to `OUT/edits` and is
+//! not graded. Changes to ignored files (`handin::clutter`) are not treated as edits.
 
 use std::path::{Path, PathBuf};
 
@@ -21,44 +21,46 @@ use reports::remarks;
 use super::store::{Repair, Repairs};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, folder_name};
-use crate::journal::Grades;
+use crate::journal::RecordedGrades;
 use crate::record::Recorder;
 use crate::terminal::{self, Screen};
-use crate::{copies, naming};
+use crate::{copies, row_lookup};
 
-/// The rows of a class, for which repairs can begin.
-pub(crate) struct Rows<'a> {
+/// The class data that is needed to create a repair for any of the summary rows.
+pub(crate) struct RepairContext<'a> {
     pub(crate) members: &'a [Member],
     pub(crate) decision: &'a Decision,
     pub(crate) ledger: &'a Ledger,
     pub(crate) recorder: &'a Recorder,
-    pub(crate) grades: &'a Grades,
+    pub(crate) grades: &'a RecordedGrades,
 }
 
-/// The work that counts for a row.
-struct Original<'a> {
+/// The submission that is currently graded for a row, and that a new repair would copy.
+struct OriginalWork<'a> {
     grade: &'a Grade,
     member: &'a Member,
     counted: &'a Counted,
-    /// Its package, unless it has none.
+    /// The package of the submission. `None` if no package could be loaded.
     package: Option<Package>,
 }
 
-impl<'a> Rows<'a> {
-    /// The work of the row of `grade`, if anything was handed in.
-    fn original(&self, grade: &'a Grade) -> Option<Original<'a>> {
+impl<'a> RepairContext<'a> {
+    /// Returns the submission that `grade` is based on, or `None` if the student submitted nothing.
+    fn original_work(&self, grade: &'a Grade) -> Option<OriginalWork<'a>> {
         let counted = grade.counted.as_deref().filter(|counted| !counted.work.digest.is_empty())?;
         let Counted { hand_in, assumptions, work, .. } = counted;
-        let package = self.recorder.package(self.ledger, hand_in, assumptions, &work.digest).ok();
-        Some(Original { grade, member: &self.members[grade.student], counted, package })
+        let package =
+            self.recorder.load_package(self.ledger, hand_in, assumptions, &work.digest).ok();
+        Some(OriginalWork { grade, member: &self.members[grade.student], counted, package })
     }
 
-    /// The files of `original`, or all files of its upload if none of them could be opened.
-    fn files(&self, original: &Original<'_>) -> Files {
+    /// Reads the files of the submission `original`. If its upload could not be unpacked, returns
+    /// the uploaded files themselves.
+    fn read_files(&self, original: &OriginalWork<'_>) -> Files {
         if let Some(package) = &original.package {
-            return copies::files_of(package, Rules::default());
-        } else if original.top().is_dir() {
-            return Files::read(original.top(), Rules::default());
+            return copies::read_source_files(package, Rules::default());
+        } else if original.root().is_dir() {
+            return Files::read(original.root(), Rules::default());
         }
         let inbox = self.recorder.inboxes.get(&original.counted.hand_in.account);
         let mut files = Files::default();
@@ -66,43 +68,45 @@ impl<'a> Rows<'a> {
             let name = PathBuf::from(part.path.file_name().unwrap_or_default());
             match files::bytes(&part.path, Rules::default().bytes, Links::Refused) {
                 Ok(bytes) => drop(files.taken.insert(name, File::new(bytes))),
-                Err(why) => drop(files.left_out.insert(name, LeftOut::Unreadable(why))),
+                Err(reason) => drop(files.left_out.insert(name, LeftOut::Unreadable(reason))),
             }
         }
         files
     }
 
-    /// The record of a repair of `original`, whose files before any edit are in `folder`.
-    fn repair(&self, original: &Original<'_>, folder: &Path) -> Repair {
+    /// Creates the metadata for a repair of `original`. `folder` must contain the files before any
+    /// edit.
+    fn new_repair(&self, original: &OriginalWork<'_>, folder: &Path) -> Repair {
         let Counted { hand_in, work, handed_in, .. } = original.counted;
-        let known = self.ledger.hand_in(hand_in);
-        let readings = known.into_iter().flat_map(|hand_in| &hand_in.readings);
-        let of_files =
+        let recorded_hand_in = self.ledger.hand_in(hand_in);
+        let readings = recorded_hand_in.into_iter().flat_map(|hand_in| &hand_in.readings);
+        let file_doubts =
             readings.flat_map(|reading| reading.doubts.iter().chain(reading.which_work.as_deref()));
-        let of_branches = original.grade.doubts.iter().filter(|doubt| doubt.branches.is_some());
+        let branch_doubts = original.grade.doubts.iter().filter(|doubt| doubt.branches.is_some());
         let mut files = hashes(folder);
-        // An upload that could not be opened is a file without a name.
+        // Remove the entry with an empty path, which `hashes` returns for an upload that could not
+        // be unpacked.
         files.remove("");
         Repair {
             rows: [(original.grade.row.clone(), [].into())].into(),
             upload: work.digest.clone(),
             account: hand_in.account.clone(),
-            stated_time: known.and_then(|hand_in| hand_in.stated_time),
+            stated_time: recorded_hand_in.and_then(|hand_in| hand_in.stated_time),
             handed_in: handed_in.clone(),
             files,
-            settles: of_files.chain(of_branches).map(|doubt| doubt.id.clone()).collect(),
+            settles: file_doubts.chain(branch_doubts).map(|doubt| doubt.id.clone()).collect(),
         }
     }
 }
 
-impl Original<'_> {
-    /// The folder with all its files.
-    fn top(&self) -> &Path {
-        self.package.as_ref().map_or(self.counted.work.path.as_ref(), copies::top)
+impl OriginalWork<'_> {
+    /// Returns the folder that contains all files of the submission.
+    fn root(&self) -> &Path {
+        self.package.as_ref().map_or(self.counted.work.path.as_ref(), copies::root_folder)
     }
 }
 
-impl UploadPlace for Original<'_> {
+impl UploadPlace for OriginalWork<'_> {
     fn folder(&self) -> &Path {
         self.counted.work.path.as_ref()
     }
@@ -113,27 +117,38 @@ impl UploadPlace for Original<'_> {
 }
 
 impl Repairs {
-    /// The folder and the record of the repair that the team of `member` has, if it has one.
-    fn of_team(&self, member: &Member) -> Option<(PathBuf, &Repair)> {
-        let mut all =
-            self.present().filter_map(|(name, repair)| Some((self.folder(&name), repair?)));
-        all.find(|(_, repair)| member.accounts.contains(&repair.account))
+    /// Returns the folder and the metadata of the existing repair for the team of `member`, if
+    /// there is one.
+    fn team_repair(&self, member: &Member) -> Option<(PathBuf, &Repair)> {
+        let mut repairs = self
+            .existing_folders()
+            .filter_map(|(name, repair)| Some((self.folder(&name), repair?)));
+        repairs.find(|(_, repair)| member.accounts.contains(&repair.account))
     }
 
-    /// Copies the work of the rows that `names` name, and says what to do next.
-    pub(crate) fn begin_named(&mut self, names: &[String], rows: &Rows<'_>) -> Result<()> {
-        let grades = &rows.decision.grades;
-        let ids = naming::named("--repair", names, &naming::rows(grades, rows.members))?;
+    /// Copies the submissions of the rows that match `names` into repair folders, and prints
+    /// instructions for editing them.
+    pub(crate) fn begin_named(
+        &mut self,
+        names: &[String],
+        context: &RepairContext<'_>,
+    ) -> Result<()> {
+        let grades = &context.decision.grades;
+        let ids = row_lookup::find_row_ids(
+            "--repair",
+            names,
+            &row_lookup::named_rows(grades, context.members),
+        )?;
         for grade in grades.iter().filter(|grade| ids.contains(&grade.row)) {
             let id = &grade.row;
-            let original = rows.original(grade).ok_or_else(|| {
+            let original = context.original_work(grade).ok_or_else(|| {
                 Stop::usage(format!(
                     "--repair: {id} has no upload; add the files to the download, or give `points` \
                      in the exceptions"
                 ))
             })?;
             let Counted { handed_in, work, .. } = original.counted;
-            let line = match self.of_team(original.member) {
+            let line = match self.team_repair(original.member) {
                 Some((folder, repair))
                     if handed_in.repaired.is_empty() && repair.upload != work.digest =>
                 {
@@ -145,9 +160,9 @@ impl Repairs {
                 }
                 Some((folder, _)) => format!("{id} has a repair already, in {}", folder.display()),
                 None => {
-                    let folder = self.write(&folder_name(id), &rows.files(&original))?;
-                    self.insert(folder_name(id), rows.repair(&original, &folder));
-                    self.keep(rows.ledger)?;
+                    let folder = self.write(&folder_name(id), &context.read_files(&original))?;
+                    self.insert(folder_name(id), context.new_repair(&original, &folder));
+                    self.save(context.ledger)?;
                     format!("the work of {id} was copied to {}", folder.display())
                 }
             };
@@ -159,15 +174,17 @@ impl Repairs {
         )
     }
 
-    /// Makes a repair of each folder that the instructor has made and named after a row, and of
-    /// each edit in the unpacked work of a row. Returns whether there is a new repair.
-    pub(crate) fn begin_unasked(&mut self, rows: &Rows<'_>) -> Result<bool> {
+    /// Creates the repairs that were started without `--repair`. Such a repair is a folder that the
+    /// instructor named after a row, or an edit of an unpacked submission. Returns whether a repair
+    /// was created.
+    pub(crate) fn begin_from_manual_edits(&mut self, context: &RepairContext<'_>) -> Result<bool> {
         let mut has_new = false;
-        let made = self.present().filter(|(_, repair)| repair.is_none());
-        for name in made.map(|(name, _)| name).collect::<Vec<_>>() {
-            let grade = rows.decision.grades.iter().find(|grade| folder_name(&grade.row) == name);
-            if let Some(original) = grade.and_then(|grade| rows.original(grade)) {
-                self.insert(name, rows.repair(&original, original.top()));
+        let unregistered = self.existing_folders().filter(|(_, repair)| repair.is_none());
+        for name in unregistered.map(|(name, _)| name).collect::<Vec<_>>() {
+            let grade =
+                context.decision.grades.iter().find(|grade| folder_name(&grade.row) == name);
+            if let Some(original) = grade.and_then(|grade| context.original_work(grade)) {
+                self.insert(name, context.new_repair(&original, original.root()));
                 has_new = true;
             } else {
                 terminal::warn(&format!(
@@ -176,52 +193,63 @@ impl Repairs {
                 ));
             }
         }
-        let edits = rows.recorder.workspace.open_edits()?;
-        let grades = rows.decision.grades.iter().filter(|_| !edits.is_empty());
-        let originals: Vec<Original<'_>> =
-            grades.filter_map(|grade| rows.original(grade)).collect();
+        let edits = context.recorder.workspace.open_edits()?;
+        let grades = context.decision.grades.iter().filter(|_| !edits.is_empty());
+        let originals: Vec<OriginalWork<'_>> =
+            grades.filter_map(|grade| context.original_work(grade)).collect();
         for edit in edits {
-            has_new |= self.take_edit(edit, &originals, rows)?;
+            has_new |= self.convert_edit(edit, &originals, context)?;
         }
         Ok(has_new)
     }
 
-    /// Makes a repair of each part of `edit` that is in the work of a row without one. The rest is
-    /// kept, and named. Returns whether there is a new repair.
-    fn take_edit(
+    /// Creates a repair for each submission that `edit` changed, unless the submission already has
+    /// a repair. The remaining changes are kept on disk and reported in a warning. Returns whether
+    /// a repair was created.
+    fn convert_edit(
         &mut self,
         mut edit: Edit,
-        originals: &[Original<'_>],
-        rows: &Rows<'_>,
+        originals: &[OriginalWork<'_>],
+        context: &RepairContext<'_>,
     ) -> Result<bool> {
-        let mut left = edit.changed.clone();
+        let mut remaining_paths = edit.changed.clone();
         let mut has_new = false;
         for original in originals {
-            let (files, repair, taken) = if let Some(inside) = edited(original, &edit, rows.grades)
-            {
-                let taken = edit.changed.iter().filter(|path| Path::new(path).starts_with(&inside));
-                let files = Files::read(&edit.kept.join(&inside), Rules::default());
-                (files, repair_of(original, &edit, &inside, rows), taken.collect())
-            } else if let Some((files, taken)) = laid_over(original, &edit, rows) {
-                (files, rows.repair(original, original.top()), taken)
-            } else {
-                continue;
-            };
+            let (files, repair, used_paths) =
+                if let Some(subfolder) = edited_subfolder(original, &edit, context.grades) {
+                    let used_paths =
+                        edit.changed.iter().filter(|path| Path::new(path).starts_with(&subfolder));
+                    let files = Files::read(&edit.kept.join(&subfolder), Rules::default());
+                    (
+                        files,
+                        repair_from_edit(original, &edit, &subfolder, context),
+                        used_paths.collect(),
+                    )
+                } else if let Some((files, used_paths)) =
+                    apply_loose_file_edits(original, &edit, context)
+                {
+                    (files, context.new_repair(original, original.root()), used_paths)
+                } else {
+                    continue;
+                };
             let id = &original.grade.row;
-            if self.folder(&folder_name(id)).exists() || self.of_team(original.member).is_some() {
+            if self.folder(&folder_name(id)).exists() || self.team_repair(original.member).is_some()
+            {
                 continue;
             }
             let folder = self.write(&folder_name(id), &files)?;
             self.insert(folder_name(id), repair);
-            self.keep(rows.ledger)?;
+            self.save(context.ledger)?;
             has_new = true;
-            left.retain(|path| !taken.contains(&path));
+            remaining_paths.retain(|path| !used_paths.contains(&path));
             terminal::warn(&format!(
                 "the unpacked work of {id} was edited; that is now a repair, so edit it in {}",
                 folder.display()
             ));
         }
-        if let Some(paths) = remarks::listed(&left.iter().map(String::as_str).collect::<Vec<_>>()) {
+        if let Some(paths) =
+            remarks::listed(&remaining_paths.iter().map(String::as_str).collect::<Vec<_>>())
+        {
             terminal::warn(&format!(
                 "the edit of {} in {} does not count, and is kept in {}; a repair belongs in the \
                  folder that --repair ID names",
@@ -230,71 +258,86 @@ impl Repairs {
                 edit.kept.display()
             ));
         }
-        edit.changed = left;
+        edit.changed = remaining_paths;
         edit.close();
         Ok(has_new)
     }
 }
 
-/// The folder within `edit` that has the work `original`, if that was changed. It is where the work
-/// lies today, or else where it lay when it was graded.
-fn edited(original: &Original<'_>, edit: &Edit, grades: &Grades) -> Option<PathBuf> {
+/// Returns the subfolder of `edit` that contains the submission `original`, or `None` if no file of
+/// the submission was changed. Tries the submission's current location first, and then its location
+/// when it was graded.
+fn edited_subfolder(
+    original: &OriginalWork<'_>,
+    edit: &Edit,
+    grades: &RecordedGrades,
+) -> Option<PathBuf> {
     let depth =
-        original.folder().strip_prefix(original.top()).map_or(0, |path| path.iter().count());
-    let graded = grades.get(&original.grade.row).map(|done| Path::new(&done.row.path));
-    let tops = [Some(original.top()), graded.and_then(|path| path.ancestors().nth(depth))];
-    let mut inside = tops.into_iter().filter_map(|top| top?.strip_prefix(&edit.folder).ok());
-    let is_changed = |inside: &&Path| {
-        edit.kept.join(inside).is_dir()
-            && edit.changed.iter().any(|path| Path::new(path).starts_with(inside))
+        original.folder().strip_prefix(original.root()).map_or(0, |path| path.iter().count());
+    let graded_path = grades.get(&original.grade.row).map(|entry| Path::new(&entry.row.path));
+    let roots = [Some(original.root()), graded_path.and_then(|path| path.ancestors().nth(depth))];
+    let mut subfolders = roots.into_iter().filter_map(|root| root?.strip_prefix(&edit.folder).ok());
+    let is_changed = |subfolder: &&Path| {
+        edit.kept.join(subfolder).is_dir()
+            && edit.changed.iter().any(|path| Path::new(path).starts_with(subfolder))
     };
-    inside.find(is_changed).map(Path::to_owned)
+    subfolders.find(is_changed).map(Path::to_owned)
 }
 
-/// The package of `original` with those changes of `edit` that are in single files which were laid
-/// over the starter, and the paths of these files; none if there are none.
-fn laid_over<'a>(
-    original: &Original<'_>,
+/// Handles edits of loose uploaded files that were copied over the starter. Returns the files of
+/// `original` with these edits applied, and the paths of the edited files. Returns `None` if `edit`
+/// changed no such file.
+fn apply_loose_file_edits<'a>(
+    original: &OriginalWork<'_>,
     edit: &'a Edit,
-    rows: &Rows<'_>,
+    context: &RepairContext<'_>,
 ) -> Option<(Files, Vec<&'a String>)> {
-    let is_own =
-        |path: &&String| edit.is_of_upload(path.as_ref(), original, &rows.recorder.workspace);
-    let mut taken: Vec<&String> = edit.changed.iter().filter(is_own).collect();
-    taken.first()?;
-    let mut files = Files::read(original.top(), Rules::default());
+    let is_from_upload =
+        |path: &&String| edit.is_of_upload(path.as_ref(), original, &context.recorder.workspace);
+    let mut used_paths: Vec<&String> = edit.changed.iter().filter(is_from_upload).collect();
+    used_paths.first()?;
+    let mut files = Files::read(original.root(), Rules::default());
     let read = |file: PathBuf| files::bytes(&file, Rules::default().bytes, Links::Refused).ok();
-    taken.retain(|path| {
-        let both = read(edit.folder.join(path)).zip(read(edit.kept.join(path)));
-        let Some((before, edited)) = both else { return false };
-        // The file may have got another name in the package.
+    used_paths.retain(|path| {
+        let contents = read(edit.folder.join(path)).zip(read(edit.kept.join(path)));
+        let Some((before, edited)) = contents else { return false };
+        // Find the file by its content, because it may have a different name in the package.
         let mut copies = files.taken.values_mut().filter(|file| file.bytes == before);
-        let only = copies.next().filter(|_| copies.next().is_none());
-        only.map(|file| file.bytes = edited).is_some()
+        let only_copy = copies.next().filter(|_| copies.next().is_none());
+        only_copy.map(|file| file.bytes = edited).is_some()
     });
-    (!taken.is_empty()).then_some((files, taken))
+    (!used_paths.is_empty()).then_some((files, used_paths))
 }
 
-/// The record for the part `inside` of `edit`. Unless that is known to have begun as the work
-/// `original`, it rests on no work, so that the instructor is asked.
-fn repair_of(original: &Original<'_>, edit: &Edit, inside: &Path, rows: &Rows<'_>) -> Repair {
-    let mut repair = rows.repair(original, original.top());
-    let done = rows.grades.get(&original.grade.row);
-    if edit.began_as(inside, original.top())
-        || done.is_some_and(|done| done.digest == repair.upload)
+/// Creates the metadata for a repair from the subfolder `subfolder` of `edit`. If that subfolder is
+/// not known to have contained `original` before the edit, the original's digest is left empty, so
+/// that the instructor is asked about the repair.
+fn repair_from_edit(
+    original: &OriginalWork<'_>,
+    edit: &Edit,
+    subfolder: &Path,
+    context: &RepairContext<'_>,
+) -> Repair {
+    let mut repair = context.new_repair(original, original.root());
+    let entry = context.grades.get(&original.grade.row);
+    if edit.began_as(subfolder, original.root())
+        || entry.is_some_and(|entry| entry.digest == repair.upload)
     {
         return repair;
     }
     repair.upload.clear();
-    repair.files = hashes(&edit.kept.join(inside));
-    let changed = edit.changed.iter().filter_map(|path| Path::new(path).strip_prefix(inside).ok());
+    repair.files = hashes(&edit.kept.join(subfolder));
+    let changed =
+        edit.changed.iter().filter_map(|path| Path::new(path).strip_prefix(subfolder).ok());
     repair.files.extend(changed.map(|path| (path.to_string_lossy().into_owned(), String::new())));
-    if let Some(done) = done {
-        repair.handed_in.clone_from(&done.row.handed_in);
+    if let Some(entry) = entry {
+        repair.handed_in.clone_from(&entry.row.handed_in);
         let account = repair.account.clone();
-        let mut graded =
-            rows.ledger.hand_ins([account]).filter(|one| one.work().digest == done.digest);
-        repair.stated_time = graded.find_map(|hand_in| hand_in.stated_time);
+        let mut graded_hand_ins = context
+            .ledger
+            .hand_ins([account])
+            .filter(|hand_in| hand_in.work().digest == entry.digest);
+        repair.stated_time = graded_hand_ins.find_map(|hand_in| hand_in.stated_time);
     }
     repair
 }

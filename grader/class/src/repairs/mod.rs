@@ -1,17 +1,19 @@
-//! Repairs. A repair is the instructor's edited copy of a student's work, in `OUT/repairs/ID`. It
-//! is recorded as a hand-in, with the digest of the work that it repairs.
+//! Manages repairs. A repair is the instructor's edited copy of a student's submission, in
+//! `OUT/repairs/ID`. It is recorded in the ledger as a `HandIn`, together with the digest of the
+//! original submission.
 //!
-//! A merge copies the shards' repairs into its own folder, and grades the repairs in that folder.
+//! `--merge` copies the repairs of the shards into the merged grades folder, and grades the repairs
+//! in that folder.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `store` | the folders, and the work that each rests on |
-//! | `record` | each folder as a hand-in in the ledger |
-//! | `begin` | a new repair, from `--repair` or from an edit of an unpacked folder |
+//! | `store` | stores the repair folders, and records the original of each repair |
+//! | `record` | adds each repair to the ledger |
+//! | `begin` | creates a repair from `--repair` or from an edit of an unpacked folder |
 
 mod begin;
 mod record;
 mod store;
 
-pub(crate) use begin::Rows;
+pub(crate) use begin::RepairContext;
 pub(crate) use store::Repairs;

@@ -1,4 +1,4 @@
-//! Records each repair as a hand-in in the ledger.
+//! Records each repair (a submission edited by the instructor) as a `HandIn` in the ledger.
 
 use grader_intake::member::Member;
 use grader_intake::names;
@@ -11,11 +11,12 @@ use reports::class::HandedIn;
 use super::store::{Repair, Repairs};
 use crate::exit::Result;
 use crate::plan::ClassPlan;
-use crate::record::{REPAIRS, Recorder};
+use crate::record::{REPAIRS_FOLDER, Recorder};
 use crate::{terminal, upgrade};
 
 impl Repairs {
-    /// Records each repair in which a file was changed, in the account of its work.
+    /// Adds each repair that has a changed file to the ledger account of its original submission.
+    /// Prints a warning for each repair that is not used.
     pub(crate) fn record(
         &mut self,
         members: &[Member],
@@ -24,9 +25,9 @@ impl Repairs {
         ledger: &mut Ledger,
     ) -> Result<()> {
         let mut unused = Vec::new();
-        for (name, repair) in self.each() {
+        for (name, repair) in self.repairs_mut() {
             let changed =
-                difference(&repair.files, &hashes(&recorder.out.join(REPAIRS).join(name)));
+                difference(&repair.files, &hashes(&recorder.out.join(REPAIRS_FOLDER).join(name)));
             let Some(account) = account_of(repair, members, ledger) else {
                 unused.push((name.clone(), "no row is left for it"));
                 continue;
@@ -37,7 +38,7 @@ impl Repairs {
                 continue;
             }
             let settles = repair.settles.iter().cloned().collect();
-            let listed =
+            let listed_time =
                 || repair.rows.values().find_map(|cells| upgrade::listed_time(cells, plan));
             let mut hand_in = HandIn {
                 source: Source::Repair {
@@ -50,21 +51,23 @@ impl Repairs {
                     notes: Vec::new(),
                     ..repair.handed_in.clone()
                 },
-                stated_time: repair.stated_time.or_else(listed),
+                stated_time: repair.stated_time.or_else(listed_time),
                 ..HandIn::default()
             };
-            let mut reading = recorder.read(&account, &hand_in, &Assumptions::new(), ledger)?;
-            // The instructor has looked at these files, and only has to say which package is meant.
+            let mut reading =
+                recorder.read_hand_in(&account, &hand_in, &Assumptions::new(), ledger)?;
+            // Keep only the questions about which package to grade, because the instructor has
+            // already reviewed the files of a repair.
             reading.doubts.retain(|doubt| {
                 doubt.topic == reports::class::Topic::Upload && doubt.question().answers.len() > 1
             });
             hand_in.readings.push(reading);
             ledger.record(&account, hand_in);
         }
-        for (name, why) in unused {
-            if self.warned.insert(name.clone()) {
+        for (name, reason) in unused {
+            if self.warned_names.insert(name.clone()) {
                 terminal::warn(&format!(
-                    "the repair in {} does not count: {why}",
+                    "the repair in {} does not count: {reason}",
                     self.folder(&name).display()
                 ));
             }
@@ -73,17 +76,20 @@ impl Repairs {
     }
 }
 
-/// The account of a member to which `repair` belongs.
+/// Returns the ledger account to which `repair` belongs, or `None` if it belongs to none of
+/// `members`.
 fn account_of(repair: &Repair, members: &[Member], ledger: &Ledger) -> Option<String> {
     let mut accounts = members.iter().flat_map(|member| &member.accounts);
     let is_of_row = |member: &&Member| repair.rows.keys().any(|row| names::is_in(row, &member.id));
-    let has_work =
-        |name: &&String| ledger.hand_ins([name]).any(|one| one.work().digest == repair.upload);
-    let named = accounts.clone().find(|account| **account == repair.account);
-    let of_row = || members.iter().find(is_of_row)?.accounts.first();
-    // An answer may have given the row another id since version 1.2 noted it.
-    named
-        .or_else(of_row)
+    let has_work = |name: &&String| {
+        ledger.hand_ins([name]).any(|hand_in| hand_in.work().digest == repair.upload)
+    };
+    let recorded_account = accounts.clone().find(|account| **account == repair.account);
+    let row_account = || members.iter().find(is_of_row)?.accounts.first();
+    // As a last resort, search by the digest of the original, because an answer may have changed
+    // the row's ID since version 1.2 recorded the repair.
+    recorded_account
+        .or_else(row_account)
         .or_else(|| accounts.find(has_work).filter(|_| repair.account.is_empty()))
         .cloned()
 }

@@ -1,4 +1,5 @@
-//! The repairs of a class: a folder for each in `OUT/repairs`, and `OUT/repairs.json`.
+//! Stores the repairs (submissions edited by the instructor) of a class. Each repair has a folder
+//! in `OUT/repairs`, and its metadata is in `OUT/repairs.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -19,63 +20,68 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 use crate::plan::ClassPlan;
-use crate::record::REPAIRS;
+use crate::record::REPAIRS_FOLDER;
 use crate::{files, terminal};
 
-const FILE: &str = "repairs.json";
+const REPAIRS_FILE: &str = "repairs.json";
 const SCHEMA: &str = "lab-class-repairs/1";
 
-/// The facts on which one repair rests.
+/// The metadata of one repair, which describes the original submission that the instructor copied.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Repair {
-    /// The ids of its rows. Version 1.2 noted for each the list's cells about the upload's time.
+    /// The keys are the IDs of the rows that the repair belongs to. Each value contains the student
+    /// list's cells about the upload time, which only version 1.2 recorded.
     pub(super) rows: BTreeMap<String, BTreeMap<String, String>>,
-    /// The digest of the work; empty if that is not known.
+    /// The digest of the original submission. Empty if the original is not known.
     pub(super) upload: String,
-    /// The account in the ledger that has the work. Version 1.2 noted none.
+    /// The ledger account that contains the original submission. Empty for repairs from version
+    /// 1.2.
     pub(super) account: String,
-    /// The time that a table had for the work.
+    /// The submission time that the student list or the exceptions table specified for the original
+    /// submission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) stated_time: Option<Timestamp>,
-    /// The time and the commit of the work that was copied.
+    /// The submission time and the commit of the original submission.
     pub(super) handed_in: HandedIn,
-    /// The files before they were edited.
+    /// The hashes of the files before the instructor edited them.
     pub(super) files: Hashes,
-    /// The ids of the questions about which files count that were open then.
+    /// IDs of the questions about which files to grade that were open when the repair was created.
+    /// The repair settles these questions.
     pub(super) settles: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-struct Noted {
-    /// By the names of their folders.
+struct RepairsFile {
+    /// The metadata of each repair, keyed by the name of the repair's folder.
     repairs: BTreeMap<String, Repair>,
-    /// A hash of each state that a repair has had here. Another folder of reports that still has
-    /// such a state must not bring it back.
+    /// A hash of every state that a repair has had in this grades folder. A repair in one of these
+    /// states is not imported from another grades folder, so that an old state does not return.
     states: BTreeSet<String>,
 }
 
-/// The repairs in one folder of reports.
+/// The repairs (submissions edited by the instructor) in one grades folder.
 pub(crate) struct Repairs {
     out: PathBuf,
-    noted: Noted,
-    /// The content of the file.
-    stored: Noted,
-    /// The repairs about which this call has warned.
-    pub(super) warned: BTreeSet<String>,
+    current: RepairsFile,
+    /// The content of `repairs.json` when it was last read or written.
+    stored: RepairsFile,
+    /// Names of the unused repairs for which this invocation has already printed a warning.
+    pub(super) warned_names: BTreeSet<String>,
 }
 
 impl Repairs {
-    /// The repairs of the class of `plan`, with those of the folders that it takes over or merges.
+    /// Loads the repairs from the grades folder of `plan`, and imports the repairs from the
+    /// `--take-over` and `--merge` folders. Drops each repair whose folder has been deleted.
     pub(crate) fn open(plan: &ClassPlan) -> Result<Self> {
-        let mut this = Self::read(&plan.out)?;
+        let mut repairs = Self::read(&plan.out)?;
         for other in plan.take_over.iter().chain(&plan.merge) {
-            this.take_from(other)?;
+            repairs.import_from(other)?;
         }
-        let all = this.out.join(REPAIRS);
-        this.noted.repairs.retain(|name, _| {
-            let folder = all.join(name);
+        let repairs_folder = repairs.out.join(REPAIRS_FOLDER);
+        repairs.current.repairs.retain(|name, _| {
+            let folder = repairs_folder.join(name);
             if !folder.is_dir() {
                 terminal::warn(&format!(
                     "{} is gone, so that repair is withdrawn",
@@ -84,85 +90,95 @@ impl Repairs {
             }
             folder.is_dir()
         });
-        Ok(this)
+        Ok(repairs)
     }
 
     fn read(out: &Path) -> Result<Self> {
-        let stored: Noted = stored::read(&out.join(FILE), SCHEMA).map_err(|why| {
-            let remedy = "restore it, or remove it to let each repair rest on today's upload";
-            Stop::usage(format!("cannot read {why}; {remedy}"))
-        })?;
+        let stored: RepairsFile =
+            stored::read(&out.join(REPAIRS_FILE), SCHEMA).map_err(|error| {
+                let remedy = "restore it, or remove it to let each repair rest on today's upload";
+                Stop::usage(format!("cannot read {error}; {remedy}"))
+            })?;
         Ok(Self {
             out: files::absolute(out),
-            noted: stored.clone(),
+            current: stored.clone(),
             stored,
-            warned: BTreeSet::new(),
+            warned_names: BTreeSet::new(),
         })
     }
 
-    /// The folder of the repair called `name`.
+    /// Returns the path of the folder of the repair `name`.
     pub(super) fn folder(&self, name: &str) -> PathBuf {
-        self.out.join(REPAIRS).join(name)
+        self.out.join(REPAIRS_FOLDER).join(name)
     }
 
-    /// The name of each folder that is there, with its record if it has one.
-    pub(super) fn present(&self) -> impl Iterator<Item = (String, Option<&Repair>)> {
-        let all = walk::entries(self.out.join(REPAIRS));
-        all.filter(|entry| entry.path.is_dir() && !entry.is_hidden()).map(|entry| {
+    /// Returns the name of each folder in `OUT/repairs`, with the repair's metadata if there is
+    /// any.
+    pub(super) fn existing_folders(&self) -> impl Iterator<Item = (String, Option<&Repair>)> {
+        let entries = walk::entries(self.out.join(REPAIRS_FOLDER));
+        entries.filter(|entry| entry.path.is_dir() && !entry.is_hidden()).map(|entry| {
             let name = entry.name().to_string_lossy().into_owned();
-            let repair = self.noted.repairs.get(&name);
+            let repair = self.current.repairs.get(&name);
             (name, repair)
         })
     }
 
-    /// Each repair, with the name of its folder.
-    pub(super) fn each(&mut self) -> impl Iterator<Item = (&String, &mut Repair)> {
-        self.noted.repairs.iter_mut()
+    /// Returns the folder name and the mutable metadata of each repair.
+    pub(super) fn repairs_mut(&mut self) -> impl Iterator<Item = (&String, &mut Repair)> {
+        self.current.repairs.iter_mut()
     }
 
-    /// Notes `repair` for the folder `name`.
+    /// Sets the metadata of the repair in the folder `name`.
     pub(super) fn insert(&mut self, name: String, repair: Repair) {
-        self.noted.repairs.insert(name, repair);
+        self.current.repairs.insert(name, repair);
     }
 
-    /// Puts `files` into the folder `name` in place of what it has, whole or not at all.
+    /// Replaces the content of the repair folder `name` with `files`, and returns the folder's
+    /// path. The files are written to a temporary folder first, so that the repair is never
+    /// partially written.
     pub(super) fn write(&self, name: &str, files: &Files) -> Result<PathBuf> {
-        let (folder, draft) = (self.folder(name), self.folder(&format!(".{name}")));
+        let (folder, temp_folder) = (self.folder(name), self.folder(&format!(".{name}")));
         let remove = |folder: &Path| match fs::remove_dir_all(folder) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            removed => removed,
+            result => result,
         };
-        let written = remove(&draft).and_then(|()| files.write(&draft));
-        let moved =
-            written.and_then(|()| remove(&folder)).and_then(|()| fs::rename(draft, &folder));
-        moved.map_err(|error| {
+        let write_result = remove(&temp_folder).and_then(|()| files.write(&temp_folder));
+        let rename_result = write_result
+            .and_then(|()| remove(&folder))
+            .and_then(|()| fs::rename(temp_folder, &folder));
+        rename_result.map_err(|error| {
             Stop::new(WRITE_FAILED, format!("cannot write to {}: {error}", folder.display()))
         })?;
-        // Every starter in Rust has a link `toolkit`, which the grader does not need.
-        for (path, why) in files.left_out.iter().filter(|(path, _)| !path.ends_with("toolkit")) {
+        // Do not warn about the `toolkit` symlink, because every Rust starter contains it and the
+        // grader does not need it.
+        for (path, reason) in files.left_out.iter().filter(|(path, _)| !path.ends_with("toolkit")) {
             let (folder, path) = (folder.display(), harmless::line(&path.to_string_lossy()));
-            terminal::warn(&format!("{folder} lacks `{path}`, which {why}"));
+            terminal::warn(&format!("{folder} lacks `{path}`, which {reason}"));
         }
         Ok(folder)
     }
 
-    /// A hash of the repair `name` as it is now; none if there is no such folder.
-    fn state(&self, name: &str) -> Option<String> {
+    /// Returns a hash of the current state of the repair `name`, or `None` if its folder does not
+    /// exist.
+    fn state_hash(&self, name: &str) -> Option<String> {
         let folder = Some(self.folder(name)).filter(|folder| folder.is_dir())?;
-        let upload = self.noted.repairs.get(name).map(|repair| &repair.upload);
+        let upload = self.current.repairs.get(name).map(|repair| &repair.upload);
         let facts = json!([name, upload, hashes(&folder)]).to_string();
         Some(format!("{:016x}", xxh3_64(facts.as_bytes())))
     }
 
-    /// Copies each repair in the folder of reports `other` that this class has not seen yet.
-    fn take_from(&mut self, other: &Path) -> Result<()> {
+    /// Copies each repair from the grades folder `other` whose current state is new to this class.
+    /// If both folders have conflicting edits, prints a warning and keeps the local repair.
+    fn import_from(&mut self, other: &Path) -> Result<()> {
         let other = Self::read(other)?;
-        for (name, repair) in other.present() {
-            let (theirs, ours) = (other.state(&name), self.state(&name));
-            if theirs == ours || theirs.is_some_and(|state| self.noted.states.contains(&state)) {
+        for (name, repair) in other.existing_folders() {
+            let (other_state, local_state) = (other.state_hash(&name), self.state_hash(&name));
+            if other_state == local_state
+                || other_state.is_some_and(|state| self.current.states.contains(&state))
+            {
                 continue;
             }
-            if ours.is_some_and(|state| !other.noted.states.contains(&state)) {
+            if local_state.is_some_and(|state| !other.current.states.contains(&state)) {
                 terminal::warn(&format!(
                     "{} is not taken over, because {} has other edits; delete one of them",
                     other.folder(&name).display(),
@@ -171,33 +187,36 @@ impl Repairs {
                 continue;
             }
             self.write(&name, &Files::read(&other.folder(&name), Rules::default()))?;
-            self.noted.repairs.remove(&name);
-            self.noted.repairs.extend(repair.map(|repair| (name.clone(), repair.clone())));
+            self.current.repairs.remove(&name);
+            self.current.repairs.extend(repair.map(|repair| (name.clone(), repair.clone())));
         }
         Ok(())
     }
 
-    /// Stores what was noted, with the time that `ledger` has for the work of each repair.
-    pub(crate) fn keep(&mut self, ledger: &Ledger) -> Result<()> {
-        for repair in self.noted.repairs.values_mut() {
-            let is_original = |one: &&HandIn| {
-                one.work().digest == repair.upload
-                    && one.handed_in.commit.is_none()
-                    && one.handed_in.repaired.is_empty()
+    /// Saves the metadata to `repairs.json` if it has changed. First updates each repair with the
+    /// submission time that `ledger` has for its original.
+    pub(crate) fn save(&mut self, ledger: &Ledger) -> Result<()> {
+        for repair in self.current.repairs.values_mut() {
+            let is_original = |hand_in: &&HandIn| {
+                hand_in.work().digest == repair.upload
+                    && hand_in.handed_in.commit.is_none()
+                    && hand_in.handed_in.repaired.is_empty()
             };
-            let original =
-                ledger.present([&repair.account]).find(is_original).map(|one| one.stated_time);
+            let original = ledger
+                .present([&repair.account])
+                .find(is_original)
+                .map(|hand_in| hand_in.stated_time);
             if let Some(stated_time) = original {
                 repair.stated_time = stated_time;
                 repair.rows.values_mut().for_each(BTreeMap::clear);
             }
         }
-        let names = self.noted.repairs.keys();
-        let states: Vec<String> = names.filter_map(|name| self.state(name)).collect();
-        self.noted.states.extend(states);
-        if self.noted != self.stored {
-            stored::write(&self.out.join(FILE), SCHEMA, &self.noted)?;
-            self.stored.clone_from(&self.noted);
+        let names = self.current.repairs.keys();
+        let states: Vec<String> = names.filter_map(|name| self.state_hash(name)).collect();
+        self.current.states.extend(states);
+        if self.current != self.stored {
+            stored::write(&self.out.join(REPAIRS_FILE), SCHEMA, &self.current)?;
+            self.stored.clone_from(&self.current);
         }
         Ok(())
     }

@@ -1,11 +1,11 @@
-//! Whether a submission may have a dependency as it asks for it, and what it can write instead.
+//! Checks whether a dependency of a submission is allowed, and suggests a replacement if it is not.
 
 use semver::{Op, Version, VersionReq};
 
 use super::manifest::Dependency;
 use crate::suggest::hint;
 
-/// Popular crates that are not allowed, and what does their job.
+/// Popular crates that are not allowed, each group with its recommended replacement.
 const REPLACEMENTS: &[(&[&str], &str)] = &[
     (&["log", "slog"], "`tracing`, which has the same macros"),
     (
@@ -27,11 +27,11 @@ const REPLACEMENTS: &[(&[&str], &str)] = &[
     (&["color-eyre", "eyre", "failure", "snafu"], "`anyhow` or `thiserror`"),
 ];
 
-/// The reason to refuse `package`, which is none of the `allowed` ones.
-pub(super) fn refusal(package: &str, allowed: &[&str]) -> String {
+/// Returns the error message for a dependency on `package`, which is not in the `allowed` list.
+pub(super) fn rejection_message(package: &str, allowed: &[&str]) -> String {
     let replacement = REPLACEMENTS.iter().find(|(crates, _)| crates.contains(&package));
-    let remedy = if let Some((_, instead)) = replacement {
-        format!("; run `cargo remove {package}` and use {instead}")
+    let remedy = if let Some((_, alternative)) = replacement {
+        format!("; run `cargo remove {package}` and use {alternative}")
     } else {
         format!(
             "{}; it may depend on {}",
@@ -42,10 +42,11 @@ pub(super) fn refusal(package: &str, allowed: &[&str]) -> String {
     format!("a submission may not depend on `{package}`{remedy}")
 }
 
-/// Checks that an allowed crate, built in `version` with `features`, is what `dependency` asks for.
+/// Checks that `dependency` is satisfied by the allowed crate, which was built in `version` with
+/// `features`.
 ///
 /// # Errors
-/// One line with the difference and its remedy.
+/// Returns a one-line message that describes the mismatch and how to fix it.
 pub(super) fn check(
     dependency: &Dependency,
     version: &Version,
@@ -55,10 +56,10 @@ pub(super) fn check(
     if let Some(origin) = dependency.origin {
         return Err(format!("`{package}` must come from the public registry; remove `{origin}`"));
     }
-    if let Some(versions) = &dependency.versions {
-        let wanted = VersionReq::parse(versions)
+    if let Some(versions) = &dependency.version_req {
+        let requirement = VersionReq::parse(versions)
             .map_err(|error| format!("`{versions}` is not a version: {error}"))?;
-        if !is_compatible(wanted, version) {
+        if !is_compatible(requirement, version) {
             let is_renamed = *name != package.replace('-', "_");
             let rename = if is_renamed { format!(" --rename {name}") } else { String::new() };
             return Err(format!(
@@ -67,26 +68,31 @@ pub(super) fn check(
             ));
         }
     }
-    let Some(feature) = dependency.features.iter().find(|it| !features.contains(it)) else {
+    let Some(feature) = dependency.features.iter().find(|feature| !features.contains(feature))
+    else {
         return Ok(());
     };
-    let all = if features.is_empty() { "none".to_owned() } else { features.join(", ") };
+    let available = if features.is_empty() { "none".to_owned() } else { features.join(", ") };
     Err(format!(
-        "`{package}` is available without its feature `{feature}`, so remove that; it has {all}"
+        "`{package}` is available without its feature `{feature}`, so remove that; it has \
+         {available}"
     ))
 }
 
-/// Whether `version` is `wanted`, or an earlier release of the same series: `cargo add` asks for
-/// the newest release, whether or not the code needs it.
-fn is_compatible(mut wanted: VersionReq, version: &Version) -> bool {
-    for least in wanted.comparators.iter_mut().filter(|it| it.op == Op::Caret) {
-        match (least.major, least.minor) {
+/// Returns whether `version` matches `requirement` or is an earlier release of the same semver
+/// series. Earlier releases are accepted because `cargo add` requires the newest release even if
+/// the code does not need it.
+fn is_compatible(mut requirement: VersionReq, version: &Version) -> bool {
+    for comparator in
+        requirement.comparators.iter_mut().filter(|comparator| comparator.op == Op::Caret)
+    {
+        match (comparator.major, comparator.minor) {
             (0, Some(0)) => {}
-            (0, _) => least.patch = None,
-            _ => (least.minor, least.patch) = (None, None),
+            (0, _) => comparator.patch = None,
+            _ => (comparator.minor, comparator.patch) = (None, None),
         }
     }
-    wanted.matches(version)
+    requirement.matches(version)
 }
 
 #[cfg(test)]
@@ -95,7 +101,7 @@ mod tests {
 
     #[test]
     fn any_release_of_the_same_series_will_do() {
-        for (wanted, built, is_taken) in [
+        for (required, available, is_accepted) in [
             ("2.0.24", "2.0.21", true),
             ("2.7", "2.0.21", true),
             ("0.12.9", "0.12.5", true),
@@ -106,9 +112,13 @@ mod tests {
             ("0.0.4", "0.0.3", false),
             ("=2.0.24", "2.0.21", false),
         ] {
-            let (versions, version) = (wanted.parse(), built.parse());
+            let (versions, version) = (required.parse(), available.parse());
             let (versions, version) = (versions.expect("versions"), version.expect("a version"));
-            assert_eq!(is_compatible(versions, &version), is_taken, "{wanted} and {built}");
+            assert_eq!(
+                is_compatible(versions, &version),
+                is_accepted,
+                "{required} and {available}"
+            );
         }
     }
 }

@@ -1,8 +1,8 @@
-//! The judge and the libraries of a command, each built only when it is first needed.
+//! Provides the judge and the libraries for one `grader` command, and builds each on first use.
 //!
-//! With a [packaged] judge, servers in other languages need no cargo, and isolated runs in Rust
-//! need only the node's side. With packaged crates, nothing needs cargo. Without either, cargo
-//! builds both sides at once.
+//! With a [packaged] judge, servers in other languages do not need cargo, and isolated runs in Rust
+//! need only the libraries of the node. With packaged crates, cargo is not needed at all. Without
+//! either, cargo builds the node's libraries and the judge together.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,9 +12,9 @@ use std::time::Duration;
 use reports::terms::COMPILER;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::cargo::{self, Built};
+use super::cargo::{self, BuildOutputs};
 use super::compiler::{self, Compiler};
-use super::prebuilt::{BuildFor, HARNESS, Prebuilt, SUITES_COST, Sides};
+use super::prebuilt::{BuildFor, BuildScope, HARNESS, Prebuilt, SUITES_BUILD_CPU_TIME};
 use super::{features, packaged};
 use crate::exit::Result;
 use crate::files::write_if_changed;
@@ -23,36 +23,39 @@ use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 
-/// What one command takes from the toolkit. A failed build is not tried again.
+/// The toolkit's build artifacts for one `grader` command. They are built on first use, and a
+/// failed build is not retried.
 pub struct Artifacts<'a> {
-    pub(super) whose: BuildFor<'a>,
+    pub(super) build_for: BuildFor<'a>,
     pub(super) toolkit: &'a Toolkit,
     pub(super) settings: &'a BuildSettings,
     pub(super) interrupt: &'a Interrupt,
-    /// The packaged judge, if it can serve this course.
-    packaged: Option<&'static Path>,
+    /// Path of the prebuilt judge that ships with `grader`, if the course can use that judge.
+    packaged_judge: Option<&'static Path>,
     compiler: OnceLock<Result<Compiler>>,
-    crates: OnceLock<Option<Built>>,
+    crates: OnceLock<Option<BuildOutputs>>,
     node_side: OnceLock<Result<Prebuilt>>,
     both_sides: OnceLock<Result<Prebuilt>>,
 }
 
 impl<'a> Artifacts<'a> {
-    /// Unpacks the packaged judge, if there is one, and builds nothing.
+    /// Creates the `Artifacts` and unpacks the packaged judge, if there is one. Nothing is compiled
+    /// yet.
     pub fn new(
-        whose: BuildFor<'a>,
+        build_for: BuildFor<'a>,
         toolkit: &'a Toolkit,
         settings: &'a BuildSettings,
         interrupt: &'a Interrupt,
     ) -> Self {
-        let packaged = if settings.changes_judge() { None } else { packaged::judge(toolkit) };
+        let packaged_judge =
+            if settings.needs_custom_judge() { None } else { packaged::unpacked_judge(toolkit) };
         let (compiler, crates, node_side, both_sides) = Default::default();
         Self {
-            whose,
+            build_for,
             toolkit,
             settings,
             interrupt,
-            packaged,
+            packaged_judge,
             compiler,
             crates,
             node_side,
@@ -60,126 +63,140 @@ impl<'a> Artifacts<'a> {
         }
     }
 
-    /// Whether the judge came with the command, and so has all our labs.
+    /// Returns whether the prebuilt judge that ships with `grader` is used. That judge contains all
+    /// built-in labs.
     pub fn is_packaged(&self) -> bool {
-        self.packaged.is_some()
+        self.packaged_judge.is_some()
     }
 
-    /// The executable that judges isolated runs.
+    /// Returns the executable that judges isolated runs. Builds it first if no packaged judge is
+    /// used.
     pub fn judge(&self) -> Result<&Path> {
-        match self.packaged {
+        match self.packaged_judge {
             Some(judge) => Ok(judge),
             None => Ok(&self.both_sides()?.suites().judge),
         }
     }
 
     pub(super) fn compiler(&self) -> Result<&Compiler> {
-        once(&self.compiler, || compiler::find(self.toolkit))
+        get_or_try_init(&self.compiler, || compiler::find(self.toolkit))
     }
 
-    /// Whether the toolkit's usual crates are all that is needed.
-    pub(super) fn takes_packaged_crates(&self) -> bool {
-        matches!(self.whose, BuildFor::Submissions([]) | BuildFor::One(_))
+    /// Returns whether the build needs only the toolkit's default crates, so that the packaged
+    /// crates are sufficient.
+    pub(super) fn can_use_packaged_crates(&self) -> bool {
+        matches!(self.build_for, BuildFor::Submissions([]) | BuildFor::OneSubmission(_))
             && self.settings.dependencies.is_empty()
     }
 
-    /// The packaged crates, if they serve this course and fit this compiler.
-    pub(super) fn packaged_crates(&self) -> Option<&Built> {
-        let find = || packaged::crates::find(self.toolkit, self.compiler().ok()?);
-        self.crates.get_or_init(|| self.takes_packaged_crates().then(find)?).as_ref()
+    /// Returns the packaged crates, if they are sufficient for this course and match the installed
+    /// compiler.
+    pub(super) fn packaged_crates(&self) -> Option<&BuildOutputs> {
+        let find = || packaged::crates::unpack_if_compatible(self.toolkit, self.compiler().ok()?);
+        self.crates.get_or_init(|| self.can_use_packaged_crates().then(find)?).as_ref()
     }
 
-    /// Whether cargo has been started for this toolkit before.
+    /// Returns whether cargo has been run for this toolkit before.
     fn has_used_cargo(&self) -> bool {
-        features::list_of(self.toolkit).exists()
+        features::built_features_file(self.toolkit).exists()
     }
 
-    /// Whether the node's side is probably built.
+    /// Returns whether the libraries that a node links to are probably built already.
     pub(super) fn has_node_side(&self) -> bool {
         self.node_side.get().is_some()
-            || self.record().is_ok_and(|record| lost_in(&record).exists())
+            || self.built_labs_file().is_ok_and(|record| lost_time_file(&record).exists())
     }
 
-    /// Whether the libraries for a submission in Rust are there without a first build by cargo.
+    /// Returns whether the libraries for a Rust submission are available without an initial cargo
+    /// build.
     pub fn has_libraries(&self) -> bool {
         self.has_used_cargo() || self.packaged_crates().is_some()
     }
 
-    /// The libraries for a submission's isolated runs.
+    /// Returns the libraries for a submission's isolated runs. Builds them on first use.
     pub fn node_side(&self) -> Result<&Prebuilt> {
         if !self.is_packaged() {
             return self.both_sides();
         }
-        once(&self.node_side, || Prebuilt::build(self, Sides::Node))
+        get_or_try_init(&self.node_side, || Prebuilt::build(self, BuildScope::Node))
     }
 
-    /// Those libraries and the [suites](Prebuilt::suites), for runs in one process.
+    /// Returns the node's libraries together with the [suites](Prebuilt::suites), which are needed
+    /// for runs in a single process. Builds them on first use.
     pub fn both_sides(&self) -> Result<&Prebuilt> {
-        once(&self.both_sides, || {
-            let prebuilt = Prebuilt::build(self, Sides::Both)?;
+        get_or_try_init(&self.both_sides, || {
+            let prebuilt = Prebuilt::build(self, BuildScope::NodeAndJudge)?;
             let is_compiled = self.is_packaged() && self.packaged_crates().is_none();
             if let Some((labs, _)) = prebuilt.inputs_of(HARNESS).filter(|_| is_compiled) {
-                // Without the record, small sessions stay isolated.
-                let record = self.record()?;
+                // Record the labs whose suites were built. If the write fails, small sessions just
+                // continue to use isolated runs.
+                let record = self.built_labs_file()?;
                 let _ = write_if_changed(&record, labs.join("\n"));
-                let _ = fs::remove_file(lost_in(&record));
+                let _ = fs::remove_file(lost_time_file(&record));
             }
             Ok(prebuilt)
         })
     }
 
-    /// Whether runs in one process would wait for a build that isolated runs do not need.
+    /// Returns whether single-process runs would first have to build the suites. Isolated runs do
+    /// not need that build.
     pub fn lacks_suites(&self) -> Result<bool> {
         if !self.is_packaged() || self.packaged_crates().is_some() {
             return Ok(false);
         }
-        let Ok(built) = fs::read_to_string(self.record()?) else { return Ok(true) };
-        let is_built = |lab: &str| built.lines().any(|line| line == lab);
-        Ok(!features::labs_in(self.whose.wanted()).all(is_built))
+        let Ok(built_labs) = fs::read_to_string(self.built_labs_file()?) else { return Ok(true) };
+        let is_built = |lab: &str| built_labs.lines().any(|line| line == lab);
+        Ok(!features::labs_in(self.build_for.required_features()).all(is_built))
     }
 
-    /// Adds `lost` to the wall time that isolated runs have cost for the lack of the suites.
-    /// Returns whether that is by now more than their build takes. So nobody waits more than twice
-    /// as long as with the best choice in hindsight.
-    pub(super) fn suites_pay_after(&self, lost: Duration) -> Result<bool> {
-        let file = lost_in(&self.record()?);
-        let before = fs::read_to_string(&file).ok().and_then(|text| text.parse().ok());
-        let all = lost.saturating_add(Duration::from_millis(before.unwrap_or_default()));
-        // Without the file, only this session counts.
-        let _ = write_if_changed(&file, all.as_millis().to_string());
-        Ok(all > cargo::wall_time(SUITES_COST))
+    /// Adds `lost` to the total wall-clock time that isolated runs have wasted because the suites
+    /// are not built. Returns whether the total exceeds the time to build the suites.
+    ///
+    /// With this rule, the user waits at most twice as long as with the best choice in hindsight.
+    pub(super) fn should_build_suites(&self, lost: Duration) -> Result<bool> {
+        let file = lost_time_file(&self.built_labs_file()?);
+        let previous_ms = fs::read_to_string(&file).ok().and_then(|text| text.parse().ok());
+        let total_lost =
+            lost.saturating_add(Duration::from_millis(previous_ms.unwrap_or_default()));
+        // Ignore a write error. Without the file, only the time lost in the current session is
+        // considered.
+        let _ = write_if_changed(&file, total_lost.as_millis().to_string());
+        Ok(total_lost > cargo::estimate_wall_time(SUITES_BUILD_CPU_TIME))
     }
 
-    /// The file that lists the labs whose suites today's compiler has built.
-    fn record(&self) -> Result<PathBuf> {
+    /// Returns the path of the file that lists the labs whose suites the current compiler has
+    /// built.
+    fn built_labs_file(&self) -> Result<PathBuf> {
         let compiler = self.compiler()?.tool("rustc").metadata().and_then(|file| file.modified());
-        let key = xxh3_64(format!("{} {compiler:?}", embedded::name()).as_bytes());
-        Ok(self.toolkit.target().join(format!("grader/suites-{key:016x}")))
+        let key = xxh3_64(format!("{} {compiler:?}", embedded::folder_name()).as_bytes());
+        Ok(self.toolkit.target_dir().join(format!("grader/suites-{key:016x}")))
     }
 
-    /// The versions that a grade depends on. A machine without Rust has no term for its compiler.
+    /// Returns the versions of the compiler and the toolkit, on which a grade depends. The compiler
+    /// is omitted on a machine without Rust.
     pub(super) fn terms(&self) -> Result<Vec<(&'static str, String)>> {
         let version = self.compiler().and_then(Compiler::version);
-        let (version, content) = match self.packaged {
-            Some(_) => (version.ok(), embedded::name()),
-            None => (Some(version?), self.both_sides()?.content()?),
+        let (version, content) = match self.packaged_judge {
+            Some(_) => (version.ok(), embedded::folder_name()),
+            None => (Some(version?), self.both_sides()?.content_hash()?),
         };
         let compiler = version.map(|version| (COMPILER, version));
         Ok(compiler.into_iter().chain([("the toolkit's content", content)]).collect())
     }
 
-    /// The wall time that cargo has taken so far.
-    pub(super) fn time(&self) -> Duration {
-        let built = [&self.node_side, &self.both_sides].into_iter().filter_map(OnceLock::get);
-        built.flatten().map(|prebuilt| prebuilt.time).sum()
+    /// Returns the total wall-clock time of the cargo builds so far.
+    pub(super) fn build_time(&self) -> Duration {
+        let builds = [&self.node_side, &self.both_sides].into_iter().filter_map(OnceLock::get);
+        builds.flatten().map(|prebuilt| prebuilt.build_time).sum()
     }
 }
 
-/// The file beside `record` with the milliseconds that the lack of the suites has cost.
-fn lost_in(record: &Path) -> PathBuf {
+/// Returns the path of the file next to `record` that stores how many milliseconds were lost
+/// because the suites were not built.
+fn lost_time_file(record: &Path) -> PathBuf {
     record.with_extension("lost")
 }
 
-fn once<T>(cell: &OnceLock<Result<T>>, make: impl FnOnce() -> Result<T>) -> Result<&T> {
-    cell.get_or_init(make).as_ref().map_err(Clone::clone)
+fn get_or_try_init<T>(cell: &OnceLock<Result<T>>, init: impl FnOnce() -> Result<T>) -> Result<&T> {
+    cell.get_or_init(init).as_ref().map_err(Clone::clone)
 }

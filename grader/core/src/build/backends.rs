@@ -1,5 +1,5 @@
-//! The kinds of submissions behind the [interface](backend::interface) of backends. That of labs
-//! in Go is implemented in their own crate.
+//! Implements the backend [interface](backend::interface) for each kind of submission. The
+//! implementation for labs in Go is in a separate crate.
 
 use std::ffi::OsString;
 use std::ops::Deref;
@@ -12,26 +12,29 @@ use reports::model::TestReport;
 use sha2::Sha256;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::go::{GoCourse, WithScenarios};
+use super::go::{GoCourse, GoScenarioBuilder};
 use super::prebuilt::BuildFor;
 use super::rust::RustBuilder;
 use super::sources::Sources;
-use super::{Harness, Needs, changed, given, is_reference, reference, trial, with_builder};
+use super::{
+    Harness, Needs, apply_course_changes, build_reference, harness_from_executable, is_reference,
+    trial, with_builder,
+};
 use crate::exit::{Result, Stop};
 use crate::lab;
 use crate::machine::tools::Tool;
 use crate::package::Package;
-use crate::plan::Base;
-use crate::plan::command::Servers;
+use crate::plan::BaseConfig;
+use crate::plan::command::ServerSpec;
 use crate::plan::submission::{Executable, GoPackage, Source, dispatch};
 use crate::signals::Interrupt;
 
 /// The builder that all submissions of a class share.
 #[allow(clippy::large_enum_variant, reason = "a command has only one")]
 pub enum Builder<'a> {
-    /// For packages in Rust, and servers in other languages.
+    /// The builder for Rust packages and for servers in other languages.
     Rust(RustBuilder<'a>),
-    /// For labs in Go, with the tests of a course.
+    /// The builder for labs in Go, with the tests of a course.
     Go(GoCourse<'a>),
 }
 
@@ -46,98 +49,119 @@ impl<'a> Deref for Builder<'a> {
     }
 }
 
-/// All that a submission of any kind is built with.
+/// The context that is needed to build a submission of any kind.
 #[derive(Clone, Copy)]
-pub struct Tools<'a> {
-    pub base: &'a Base,
+pub struct BuildContext<'a> {
+    pub base: &'a BaseConfig,
     pub interrupt: &'a Interrupt,
-    /// A builder that is ready. A submission of another kind gets one of its own.
-    pub shared: Option<&'a Builder<'a>>,
+    /// An existing builder to reuse. If a submission needs a different kind of builder, a new
+    /// builder is created for it.
+    pub shared_builder: Option<&'a Builder<'a>>,
 }
 
-impl<'a> Tools<'a> {
-    /// Creates the tools for a single submission.
-    pub fn new(base: &'a Base, interrupt: &'a Interrupt) -> Self {
-        Self { base, interrupt, shared: None }
+impl<'a> BuildContext<'a> {
+    /// Creates the context for building a single submission.
+    pub fn new(base: &'a BaseConfig, interrupt: &'a Interrupt) -> Self {
+        Self { base, interrupt, shared_builder: None }
     }
 
-    /// See [`Build::build`].
+    /// Builds `source` with the builder for its kind. See [`Build::build`].
     pub fn build(self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-        if let Some(package) = source.package().filter(|_| self.shared.is_none())
+        if let Some(package) = source.package().filter(|_| self.shared_builder.is_none())
             && is_reference(package, self.base)?
         {
-            return reference(None, needs, self.base, self.interrupt);
+            return build_reference(None, needs, self.base, self.interrupt);
         }
-        dispatch!(source, it => it.with_builder(self, |builder| builder.build(it, needs)))
+        dispatch!(source, submission => {
+            submission.with_builder(self, |builder| builder.build(submission, needs))
+        })
     }
 
-    /// See [`Build::trial`].
+    /// Checks the machine with a trial build for the kind of `source`. See [`Build::trial`].
     pub fn trial(self, source: &Source, output: &str) -> Result<()> {
-        dispatch!(source, it => it.with_builder(self, |builder| builder.trial(it, output)))
+        dispatch!(source, submission => {
+            submission.with_builder(self, |builder| builder.trial(submission, output))
+        })
     }
 
-    /// Does `work` with the builder of packages in Rust.
-    pub fn rust<T>(self, work: impl FnOnce(&RustBuilder<'_>) -> Result<T>) -> Result<T> {
-        match self.shared {
+    /// Calls `work` with the builder for Rust packages.
+    pub fn with_rust_builder<T>(
+        self,
+        work: impl FnOnce(&RustBuilder<'_>) -> Result<T>,
+    ) -> Result<T> {
+        match self.shared_builder {
             Some(Builder::Rust(builder)) => work(builder),
             _ => with_builder(BuildFor::Submissions(&[]), self.base, self.interrupt, work),
         }
     }
 }
 
-/// The toolkit and the settings file that a replay of `source` must name.
-pub(crate) fn built_with<'a>(source: &Source, base: &'a Base) -> Inputs<'a> {
-    dispatch!(source, it => it.inputs(base))
+/// Returns the toolkit path and the settings file that a replay command for `source` must specify.
+pub(crate) fn build_inputs<'a>(source: &Source, base: &'a BaseConfig) -> BuildInputs<'a> {
+    dispatch!(source, submission => submission.inputs(base))
 }
 
-/// A toolkit and a settings file, each where a build depends on it.
-type Inputs<'a> = (Option<PathBuf>, Option<&'a Path>);
+/// The toolkit path and the settings file. Each is `Some` only if the build depends on it.
+type BuildInputs<'a> = (Option<PathBuf>, Option<&'a Path>);
 
-/// The builder for a kind of submission, and what that takes from the command.
+/// Connects a kind of submission to its builder and to the inputs that its build depends on.
 trait Backend: Sized {
-    /// Does `work` with the builder.
-    fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T>;
+    /// Calls `work` with the builder for this kind of submission.
+    fn with_builder<T>(
+        &self,
+        tools: BuildContext<'_>,
+        work: impl BuilderCallback<Self, T>,
+    ) -> Result<T>;
 
-    /// See [`built_with`].
-    fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a>;
+    /// Returns the toolkit path and the settings file that the build depends on. See
+    /// [`build_inputs`].
+    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a>;
 }
 
-/// Something that is done with a builder of submissions of the kind `S`.
-trait Work<S, T>: FnOnce(&dyn Build<S>) -> Result<T> {}
-impl<S, T, F: FnOnce(&dyn Build<S>) -> Result<T>> Work<S, T> for F {}
+/// A callback that receives a builder for submissions of the kind `S`.
+trait BuilderCallback<S, T>: FnOnce(&dyn Build<S>) -> Result<T> {}
+impl<S, T, F: FnOnce(&dyn Build<S>) -> Result<T>> BuilderCallback<S, T> for F {}
 
 impl handin::Gradable for Source {
     fn path(&self) -> &Path {
         (**self).path()
     }
 
-    fn digest(found: Result<&Self, &handin::NoPackage>) -> String {
-        super::digest(found)
+    fn digest(source: Result<&Self, &handin::NoPackage>) -> String {
+        super::digest(source)
     }
 }
 
 impl Backend for GoPackage {
-    fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T> {
+    fn with_builder<T>(
+        &self,
+        tools: BuildContext<'_>,
+        work: impl BuilderCallback<Self, T>,
+    ) -> Result<T> {
         let settings = &tools.base.settings.build;
-        let work = |builder| work(&WithScenarios { builder, settings });
-        match tools.shared {
+        let work = |builder| work(&GoScenarioBuilder { builder, settings });
+        match tools.shared_builder {
             Some(Builder::Go(course)) => work(&course.tests.builder),
-            _ => work(&tools.base.go(self.race, tools.interrupt, true)?),
+            _ => work(&tools.base.go_builder(self.race, tools.interrupt, true)?),
         }
     }
 
-    fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a> {
-        (None, base.settings.of_go().or(base.settings.of_course()))
+    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
+        (None, base.settings.file_affecting_go().or(base.settings.file_defining_course()))
     }
 }
 
 impl Backend for Package {
-    fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T> {
-        tools.rust(|builder| work(builder))
+    fn with_builder<T>(
+        &self,
+        tools: BuildContext<'_>,
+        work: impl BuilderCallback<Self, T>,
+    ) -> Result<T> {
+        tools.with_rust_builder(|builder| work(builder))
     }
 
-    fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a> {
-        (base.named_toolkit(), base.settings.of_build())
+    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
+        (base.toolkit_override(), base.settings.file_affecting_build())
     }
 }
 
@@ -154,30 +178,31 @@ impl Buildable for Package {
             add(hash, file.as_os_str().as_encoded_bytes());
             add(hash, text);
         }
-        add(hash, sources.rustfmt.unwrap_or_default());
+        add(hash, sources.rustfmt_config.unwrap_or_default());
     }
 
     fn former_hash(&self, hash: &mut Sha256) {
         match Sources::read(&self.path) {
-            Err(refusals) => refusals.iter().for_each(|one| add(hash, one.to_string())),
+            Err(refusals) => refusals.iter().for_each(|refusal| add(hash, refusal.to_string())),
             Ok(_) => self.hash(hash),
         }
     }
 }
 
 impl Build<Package> for RustBuilder<'_> {
-    /// Adds the suite that only reads the package's sources. `auto` becomes `full` where runs in
-    /// one process would wait for a build.
+    /// Builds the package and adds the style suite, which only reads the source code. The isolation
+    /// `auto` becomes `full` if single-process runs would have to wait for a build.
     fn build(&self, package: &Package, Needs { isolation, .. }: Needs<'_>) -> Result<Harness> {
         let would_wait = isolation == Isolation::Auto && self.artifacts.lacks_suites()?;
         let isolation = if would_wait { Isolation::Full } else { isolation };
-        let mut harness = self.hosted(&self.programs(package, isolation)?, isolation)?;
+        let mut harness =
+            self.harness_for_submission(&self.build_programs(package, isolation)?, isolation)?;
         harness.catalogue.suites.push(style::suite::info(style::Rule::default_points));
         Ok(harness)
     }
 
     fn trial(&self, _: &Package, _: &str) -> Result<()> {
-        trial::rust(self)
+        trial::check_rust(self)
     }
 }
 
@@ -196,24 +221,28 @@ impl List for RustBuilder<'_> {
 
     fn definition(&self, test: &TestReport) -> (Vec<(PathBuf, String)>, String) {
         let files = self.settings.labs.iter().flat_map(|folder| {
-            let files = lab::course::files(folder).unwrap_or_default().into_iter();
+            let files = lab::course::read_files(folder).unwrap_or_default().into_iter();
             files.map(|(file, text)| (folder.join(file), text))
         });
         (files.collect(), format!("id: {:?}", test.short_id()))
     }
 }
 
-impl Backend for Servers {
-    fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T> {
-        tools.rust(|builder| work(builder))
+impl Backend for ServerSpec {
+    fn with_builder<T>(
+        &self,
+        tools: BuildContext<'_>,
+        work: impl BuilderCallback<Self, T>,
+    ) -> Result<T> {
+        tools.with_rust_builder(|builder| work(builder))
     }
 
-    fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a> {
-        (base.named_toolkit(), base.settings.of_course())
+    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
+        (base.toolkit_override(), base.settings.file_defining_course())
     }
 }
 
-impl Buildable for Servers {
+impl Buildable for ServerSpec {
     fn path(&self) -> &Path {
         &self.folder
     }
@@ -221,20 +250,23 @@ impl Buildable for Servers {
     fn hash(&self, hash: &mut Sha256) {
         add(hash, &self.command);
         add(hash, format!("{:?} {:?}", self.build, self.implements));
-        self.work().add_to(hash);
+        self.relevant_files().add_to(hash);
     }
 
     fn former_hash(&self, hash: &mut Sha256) {
         add(hash, &self.command);
         add(hash, format!("{:?}", self.build));
-        let parts = self.former_files().unwrap_or_else(|why| vec![format!("{why:#}").into()]);
+        let parts =
+            self.legacy_hash_inputs().unwrap_or_else(|error| vec![format!("{error:#}").into()]);
         for part in parts {
             add(hash, part);
         }
     }
 
     fn options(&self) -> Vec<OsString> {
-        let node = ["--node".into(), (&self.command).into()].into_iter().filter(|_| !self.is_own);
+        let node = ["--node".into(), (&self.command).into()]
+            .into_iter()
+            .filter(|_| !self.is_from_manifest);
         ["-S".into(), (&self.folder).into()].into_iter().chain(node).collect()
     }
 
@@ -243,23 +275,27 @@ impl Buildable for Servers {
     }
 }
 
-impl Build<Servers> for RustBuilder<'_> {
-    fn build(&self, servers: &Servers, _: Needs<'_>) -> Result<Harness> {
-        self.judge_of(servers)
+impl Build<ServerSpec> for RustBuilder<'_> {
+    fn build(&self, servers: &ServerSpec, _: Needs<'_>) -> Result<Harness> {
+        self.harness_for_servers(servers)
     }
 
-    fn trial(&self, servers: &Servers, output: &str) -> Result<()> {
-        trial::like(servers, output, self)
+    fn trial(&self, servers: &ServerSpec, output: &str) -> Result<()> {
+        trial::check_tools_used_by(servers, output, self)
     }
 }
 
 impl Backend for Executable {
-    fn with_builder<T>(&self, tools: Tools<'_>, work: impl Work<Self, T>) -> Result<T> {
+    fn with_builder<T>(
+        &self,
+        tools: BuildContext<'_>,
+        work: impl BuilderCallback<Self, T>,
+    ) -> Result<T> {
         work(&tools)
     }
 
-    fn inputs<'a>(&self, base: &'a Base) -> Inputs<'a> {
-        (None, base.settings.of_course())
+    fn inputs<'a>(&self, base: &'a BaseConfig) -> BuildInputs<'a> {
+        (None, base.settings.file_defining_course())
     }
 }
 
@@ -277,14 +313,15 @@ impl Buildable for Executable {
     }
 }
 
-impl Build<Executable> for Tools<'_> {
+impl Build<Executable> for BuildContext<'_> {
     fn build(&self, Executable(program): &Executable, needs: Needs<'_>) -> Result<Harness> {
-        let isolation = Some(needs.isolation).filter(|it| *it != Isolation::Full);
-        let harness = given(program, &self.base.sandbox, self.interrupt)?;
-        changed(Harness { isolation, ..harness }, &self.base.settings.build)
+        let isolation = Some(needs.isolation).filter(|level| *level != Isolation::Full);
+        let harness = harness_from_executable(program, &self.base.sandbox, self.interrupt)?;
+        apply_course_changes(Harness { isolation, ..harness }, &self.base.settings.build)
     }
 
-    /// It was built elsewhere, and has no language.
+    /// Does nothing, because the executable was built elsewhere and has no language whose tools
+    /// could be checked.
     fn trial(&self, _: &Executable, _: &str) -> Result<()> {
         Ok(())
     }

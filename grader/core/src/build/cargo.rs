@@ -1,4 +1,4 @@
-//! One call of `cargo build`, for packages of the toolkit.
+//! Runs `cargo build` for packages of the toolkit and parses its output.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cache::OTHER_BUILDS;
 use super::diagnosis::{Diagnosis, Diagnostic};
-use super::memo::Memo;
+use super::memo::CargoCache;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;
@@ -23,7 +23,7 @@ use crate::terminal::{self, Activity};
 /// toolkit with the same profile, so that cargo reuses the crates that both have in common.
 pub(super) const PROFILE: &str = env!("TOOLKIT_PROFILE");
 
-/// A message of cargo, as far as it matters here.
+/// A JSON message from cargo, with only the fields that the grader needs.
 #[derive(Deserialize)]
 #[serde(tag = "reason")]
 enum Message {
@@ -53,13 +53,14 @@ struct Profile {
     opt_level: String,
 }
 
-/// Libraries and executables that cargo built.
+/// The libraries and executables that a cargo build produced.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Built {
+pub(super) struct BuildOutputs {
     pub(super) libraries: Vec<Artifact>,
-    /// The executables, by name.
+    /// The name and path of each executable.
     pub(super) executables: Vec<(String, PathBuf)>,
-    /// For each target that was asked for, the file in which cargo lists all its local sources.
+    /// For each built target, its package name and the `.d` file in which cargo lists the target's
+    /// local source files.
     source_lists: Vec<(String, PathBuf)>,
 }
 
@@ -70,159 +71,171 @@ pub(super) struct Artifact {
     pub(super) version: String,
     /// The `Cargo.toml` of the package.
     pub(super) manifest: PathBuf,
-    /// The library's file.
+    /// Path of the compiled library file.
     pub(super) file: PathBuf,
-    /// Features that it was built with.
+    /// The cargo features that the library was built with.
     pub(super) features: Vec<String>,
-    /// Whether it was optimized.
+    /// Whether the library was built with optimizations.
     pub(super) optimized: bool,
 }
 
-impl Built {
-    /// The library of a package; in this version where there are several.
+impl BuildOutputs {
+    /// Returns the library of `package`. If `version` is given, only that version matches.
     ///
-    /// Libraries for build scripts and macros are built apart, with features of their own and not
-    /// optimized. One of them is taken only where there is no other. In the toolkit's own
-    /// workspace, `shared-features` sees to it that both are the same.
-    pub(super) fn find(&self, package: &str, version: Option<&str>) -> Option<&Artifact> {
-        let is_it = |library: &&Artifact| {
+    /// Cargo builds libraries for build scripts and macros separately, with different features and
+    /// without optimizations. Such a library is returned only if there is no optimized build. In
+    /// the toolkit's own workspace, the crate `shared-features` makes both builds identical.
+    pub(super) fn find_library(&self, package: &str, version: Option<&str>) -> Option<&Artifact> {
+        let is_match = |library: &&Artifact| {
             library.package == package && version.is_none_or(|version| library.version == version)
         };
-        self.libraries.iter().filter(is_it).max_by_key(|library| library.optimized)
+        self.libraries.iter().filter(is_match).max_by_key(|library| library.optimized)
     }
 
-    /// The files of all libraries, wherever cargo has put them.
-    pub(super) fn files(&self) -> Vec<PathBuf> {
+    /// Returns the sorted paths of all library files.
+    pub(super) fn library_files(&self) -> Vec<PathBuf> {
         let mut files: Vec<_> = self.libraries.iter().map(|library| library.file.clone()).collect();
         files.sort();
         files
     }
 
-    /// The executable of this name.
+    /// Returns the path of the executable called `name`, if it was built.
     pub(super) fn executable(&self, name: &str) -> Option<&Path> {
         let mut executables = self.executables.iter();
         executables.find(|(executable, _)| executable == name).map(|(_, file)| file.as_path())
     }
 
-    /// All libraries of a package in this version, for whatever they were built.
-    pub(super) fn all(&self, package: &str, version: &str) -> impl Iterator<Item = &Artifact> {
-        let is_it =
+    /// Returns every build of the library of `package` in `version`, including the builds for build
+    /// scripts and macros.
+    pub(super) fn find_all_libraries(
+        &self,
+        package: &str,
+        version: &str,
+    ) -> impl Iterator<Item = &Artifact> {
+        let is_match =
             move |library: &&Artifact| library.package == package && library.version == version;
-        self.libraries.iter().filter(is_it)
+        self.libraries.iter().filter(is_match)
     }
 }
 
-/// Output of cargo for one build.
+/// The collected output of one cargo build.
 #[derive(Default)]
 struct CargoOutput {
-    built: Built,
-    /// Errors of the compiler.
+    built: BuildOutputs,
+    /// The errors that the compiler reported.
     diagnosis: Diagnosis,
-    /// Lines that cargo itself wrote.
-    cargo: Vec<String>,
-    /// How many of its steps cargo has finished, as it last said: `12 of 96`.
-    done: Option<String>,
+    /// The lines that cargo wrote to standard error.
+    stderr_lines: Vec<String>,
+    /// The latest step count from cargo's progress bar, such as `12 of 96`.
+    steps_done: Option<String>,
 }
 
-/// Builds a command of the toolkit: the executable of the package of that name.
+/// Builds the toolkit's package `name` and returns the path of its executable, which has the same
+/// name.
 pub(super) fn build_command(
     name: &str,
     toolkit: &Toolkit,
     interrupt: &Interrupt,
 ) -> Result<PathBuf> {
-    let order = Order {
-        what: name,
-        manifest: toolkit.package(name).join("Cargo.toml"),
+    let request = BuildRequest {
+        description: name,
+        manifest: toolkit.package_folder(name).join("Cargo.toml"),
         packages: vec![name.to_owned()],
         features: None,
-        target: toolkit.target(),
-        folder: toolkit.root().to_owned(),
+        target_dir: toolkit.target_dir(),
+        working_dir: toolkit.root().to_owned(),
         toolchain: None,
-        cost: COMMAND_COST,
+        estimated_cpu_time: COMMAND_BUILD_CPU_TIME,
         advice: &|| None,
     };
-    let failed = |why| Stop::new(SETUP, format!("the toolkit's `{name}` does not build: {why}"));
-    let built = order.carry_out(interrupt, failed)?;
+    let to_error =
+        |reason| Stop::new(SETUP, format!("the toolkit's `{name}` does not build: {reason}"));
+    let built = request.run(interrupt, to_error)?;
     let executable = built.executable(name).map(Path::to_owned);
-    executable.ok_or_else(|| failed("cargo built no executable".to_owned()))
+    executable.ok_or_else(|| to_error("cargo built no executable".to_owned()))
 }
 
-/// An order for cargo: the packages to build.
-pub(super) struct Order<'a> {
-    /// The name that people see.
-    pub(super) what: &'a str,
-    /// The `Cargo.toml` of the package or workspace.
+/// The parameters of one `cargo build` call.
+pub(super) struct BuildRequest<'a> {
+    /// The description of the build in progress messages.
+    pub(super) description: &'a str,
+    /// Path of the `Cargo.toml` of the package or workspace to build.
     pub(super) manifest: PathBuf,
-    /// The packages.
+    /// Names of the packages to build.
     pub(super) packages: Vec<String>,
-    /// Their only features; `None` for the default ones.
+    /// The exact features to enable, or `None` for the default features.
     pub(super) features: Option<&'a [String]>,
-    /// The target folder.
-    pub(super) target: PathBuf,
-    /// The folder to start in, the toolkit's: cargo, and the proxy in front of it, obey files in
-    /// the one where they are started, and ours may be that of a submission.
-    pub(super) folder: PathBuf,
-    /// The toolchain that rustup is to use in place of its default.
+    /// Cargo's target directory.
+    pub(super) target_dir: PathBuf,
+    /// The working directory for cargo, which is the toolkit's folder. Cargo and the rustup proxy
+    /// read configuration files from their working directory, and the grader may have been started
+    /// inside a submission.
+    pub(super) working_dir: PathBuf,
+    /// The rustup toolchain to use instead of the default toolchain.
     pub(super) toolchain: Option<&'static str>,
-    /// The processor time that the build takes on a slow machine if nothing is built yet.
-    pub(super) cost: Duration,
-    /// Says how to avoid the build. It is shown if cargo has anything to compile.
+    /// Estimated CPU time of the build on a slow machine, if nothing has been built yet.
+    pub(super) estimated_cpu_time: Duration,
+    /// Callback that returns a hint on how to avoid the build. The hint is shown if cargo has
+    /// anything to compile.
     pub(super) advice: &'a dyn Fn() -> Option<String>,
 }
 
-/// See [`Order::cost`].
-const COMMAND_COST: Duration = Duration::from_mins(4);
+/// Estimated CPU time to build a command of the toolkit. See [`BuildRequest::estimated_cpu_time`].
+const COMMAND_BUILD_CPU_TIME: Duration = Duration::from_mins(4);
 
-/// The wall time of a build that takes this processor time. Crates wait for each other, so further
-/// cores hardly help.
-pub(crate) fn wall_time(cost: Duration) -> Duration {
-    cost / runner::shares::cores().clamp(1, 3) as u32
+/// Estimates the wall-clock time of a build that needs `cpu_time`. More than three cores hardly
+/// help, because crates wait for their dependencies.
+pub(crate) fn estimate_wall_time(cpu_time: Duration) -> Duration {
+    cpu_time / runner::shares::cores().clamp(1, 3) as u32
 }
 
-impl Order<'_> {
-    /// Like [`carry_out`](Self::carry_out), without cargo if nothing has changed since it last
-    /// built this with `compiler`.
-    pub(super) fn bring_up_to_date(
+impl BuildRequest<'_> {
+    /// Builds the packages like [`run`](Self::run), but skips cargo if nothing has changed since
+    /// the last identical build with `compiler`.
+    pub(super) fn run_if_stale(
         &self,
         compiler: &Path,
         interrupt: &Interrupt,
-        failed: impl FnOnce(String) -> Stop,
-    ) -> Result<Built> {
-        let memo = Memo::new(&self.command(), &self.folder, &self.target, compiler);
-        if let Some(built) = memo.recall() {
+        to_error: impl FnOnce(String) -> Stop,
+    ) -> Result<BuildOutputs> {
+        let memo = CargoCache::new(&self.command(), &self.working_dir, &self.target_dir, compiler);
+        if let Some(built) = memo.load() {
             return Ok(built);
         }
-        let built = self.carry_out(interrupt, failed)?;
-        let own = [self.manifest.clone(), self.manifest.with_file_name("Cargo.lock")];
+        let built = self.run(interrupt, to_error)?;
+        let workspace_files = [self.manifest.clone(), self.manifest.with_file_name("Cargo.lock")];
         let manifests = built.libraries.iter().map(|library| library.manifest.clone());
         let lists =
             built.source_lists.iter().filter(|(package, _)| self.packages.contains(package));
         let lists: Vec<PathBuf> = lists.map(|(_, list)| list.clone()).collect();
         let programs = built.executables.iter().map(|(_, file)| file.clone());
-        let outputs = built.files().into_iter().chain(programs).collect();
-        let manifests = manifests.chain(own).chain([self.folder.join("Cargo.toml")]).collect();
-        memo.keep(&built, manifests, &lists, outputs);
+        let outputs = built.library_files().into_iter().chain(programs).collect();
+        let manifests =
+            manifests.chain(workspace_files).chain([self.working_dir.join("Cargo.toml")]).collect();
+        memo.store(&built, manifests, &lists, outputs);
         Ok(built)
     }
 
-    /// Runs cargo and returns what it built. If the build fails, `failed` turns the reason into the
-    /// end of the command.
-    pub(super) fn carry_out(
+    /// Runs cargo and returns what it built. If the build fails, `to_error` converts the error
+    /// message into the `Stop` that is returned.
+    pub(super) fn run(
         &self,
         interrupt: &Interrupt,
-        failed: impl FnOnce(String) -> Stop,
-    ) -> Result<Built> {
-        let minutes = plural(wall_time(self.cost).as_secs().div_ceil(60), "minute");
-        let mut activity = Activity::new(format!("building {} (up to {minutes})", self.what));
+        to_error: impl FnOnce(String) -> Stop,
+    ) -> Result<BuildOutputs> {
+        let minutes =
+            plural(estimate_wall_time(self.estimated_cpu_time).as_secs().div_ceil(60), "minute");
+        let mut activity =
+            Activity::new(format!("building {} (up to {minutes})", self.description));
         let mut advice = Some(self.advice);
-        let mut heard = CargoOutput::default();
+        let mut output = CargoOutput::default();
         let end = process::run(&mut self.command(), interrupt, None, |line| match line {
-            Line::Out(line) => heard.message(&line),
+            Line::Out(line) => output.record_json_message(&line),
             Line::Err(line) => {
-                let line = heard.own_line(&line);
+                let line = output.record_stderr_line(&line);
                 if line.starts_with("Blocking") {
                     activity.waits(OTHER_BUILDS);
-                } else if let Some(step) = heard.step(line) {
+                } else if let Some(step) = output.progress_message(line) {
                     if let Some(advice) = advice.take().and_then(|advice| advice()) {
                         activity.note(&advice);
                     }
@@ -234,10 +247,10 @@ impl Order<'_> {
         match end {
             Err(error) => Err(machine::fault("cannot run cargo", error)),
             Ok(End::Interrupted | End::TimedOut | End::Stopped) => Err(interrupt.stop()),
-            Ok(End::Exited(status)) if status.success() => Ok(heard.built),
+            Ok(End::Exited(status)) if status.success() => Ok(output.built),
             Ok(End::Exited(_)) => {
-                let (why, details) = heard.told();
-                Err(failed(why).with_details(details))
+                let (reason, details) = output.into_error_texts();
+                Err(to_error(reason).with_details(details))
             }
         }
     }
@@ -254,12 +267,13 @@ impl Order<'_> {
             format,
             "--manifest-path",
         ]);
-        command.arg(&self.manifest).arg("--target-dir").arg(&self.target);
-        command.current_dir(&self.folder);
-        // Only its progress bar says how much there is to do.
+        command.arg(&self.manifest).arg("--target-dir").arg(&self.target_dir);
+        command.current_dir(&self.working_dir);
+        // Force the progress bar on, because cargo reports the total number of steps nowhere else.
         command.envs([("CARGO_TERM_PROGRESS_WHEN", "always"), ("CARGO_TERM_PROGRESS_WIDTH", "80")]);
         command.envs(self.toolchain.map(|name| ("RUSTUP_TOOLCHAIN", name)));
-        // With huge pages from its allocator, rustc takes an eighth less time.
+        // Enable huge pages in rustc's allocator, which reduces the compile time by about an
+        // eighth.
         if std::env::var_os("MALLOC_CONF").is_none() {
             command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
         }
@@ -273,32 +287,34 @@ impl Order<'_> {
     }
 }
 
-/// The cargo that started us, else the one in the path.
+/// Returns the cargo executable from the environment variable `CARGO`, or else `cargo` from the
+/// `PATH`.
 pub fn program() -> OsString {
     std::env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo"))
 }
 
 impl CargoOutput {
-    /// Takes in a line of standard error, and returns it without the progress bars before it.
-    fn own_line<'a>(&mut self, line: &'a str) -> &'a str {
+    /// Records a line of cargo's standard error, and returns the line without its leading progress
+    /// bars.
+    fn record_stderr_line<'a>(&mut self, line: &'a str) -> &'a str {
         let (bars, line) = line.trim_end().rsplit_once('\r').unwrap_or(("", line));
-        let done = |bar: &str| {
+        let parse_step_count = |bar: &str| {
             let (_, count) = bar.trim_start().strip_prefix("Building [")?.split_once("] ")?;
             Some(count.split([':', ' ']).next()?.replace('/', " of "))
         };
-        self.done = bars.rsplit('\r').find_map(done).or(self.done.take());
-        self.cargo.push(harmless::line(line.trim()));
+        self.steps_done = bars.rsplit('\r').find_map(parse_step_count).or(self.steps_done.take());
+        self.stderr_lines.push(harmless::line(line.trim()));
         line.trim()
     }
 
-    /// Says how far the build is, if cargo begins to compile something with this `line`.
-    fn step(&self, line: &str) -> Option<String> {
+    /// Returns a progress message if `line` reports that cargo starts to compile a crate.
+    fn progress_message(&self, line: &str) -> Option<String> {
         let name = line.strip_prefix("Compiling ")?.split(' ').next()?;
-        let done = self.done.as_ref().map(|done| format!("{done} steps done, "));
-        Some(format!("{}compiling {name}", done.unwrap_or_default()))
+        let progress = self.steps_done.as_ref().map(|progress| format!("{progress} steps done, "));
+        Some(format!("{}compiling {name}", progress.unwrap_or_default()))
     }
 
-    fn message(&mut self, line: &str) {
+    fn record_json_message(&mut self, line: &str) {
         match serde_json::from_str(line) {
             Ok(Message::Artifact {
                 package_id,
@@ -309,14 +325,15 @@ impl CargoOutput {
                 filenames,
                 executable,
             }) => {
-                let Built { libraries, executables, source_lists } = &mut self.built;
-                let package = name_and_version(&package_id).map(|(package, _)| package);
-                // Of the files of a build script, none is the package's own.
+                let BuildOutputs { libraries, executables, source_lists } = &mut self.built;
+                let package = parse_package_id(&package_id).map(|(package, _)| package);
+                // Skip build scripts, because their output files do not belong to the package's own
+                // targets.
                 let list = filenames.first().filter(|_| !target.name.starts_with("build-script"));
                 source_lists.extend(package.zip(list.map(|file| file.with_extension("d"))));
                 executables.extend(executable.map(|file| (target.name, file)));
                 if let (Some(file), Some((package, version))) =
-                    (library(&filenames), name_and_version(&package_id))
+                    (find_library_file(&filenames), parse_package_id(&package_id))
                 {
                     let optimized = profile.opt_level != "0";
                     libraries.push(Artifact {
@@ -334,42 +351,48 @@ impl CargoOutput {
         }
     }
 
-    /// The first error in short, and all that the compiler said, or else cargo.
-    fn told(self) -> (String, String) {
+    /// Returns a short message for the first error, and the full details. The details are the
+    /// compiler's errors or, if there are none, cargo's own output.
+    fn into_error_texts(self) -> (String, String) {
         let details = if self.diagnosis.is_empty() {
-            self.cargo.join("\n") + "\n"
+            self.stderr_lines.join("\n") + "\n"
         } else {
             self.diagnosis.rendered()
         };
-        let first = self.diagnosis.first().map(str::to_owned).or_else(|| {
-            let own = self.cargo.iter().find_map(|line| line.strip_prefix("error: "));
-            own.map(str::to_owned)
+        let first_error = self.diagnosis.first().map(str::to_owned).or_else(|| {
+            let cargo_error =
+                self.stderr_lines.iter().find_map(|line| line.strip_prefix("error: "));
+            cargo_error.map(str::to_owned)
         });
-        (first.unwrap_or_else(|| "cargo failed without a message".to_owned()), details)
+        (first_error.unwrap_or_else(|| "cargo failed without a message".to_owned()), details)
     }
 }
 
-/// The library among an artifact's files.
+/// Returns the library file among the output `files` of a cargo artifact. Prefers the file with a
+/// hash in its name.
 ///
-/// The library beside cargo's executables has no hash in its name: another build, with other
-/// features, replaces it, and programs of a session that has begun would be linked to the new one.
-/// The one with a hash stays.
-fn library(files: &[PathBuf]) -> Option<PathBuf> {
-    let is = |file: &&PathBuf, kinds: &[&str]| {
+/// The copy next to cargo's executables has no hash in its name, so a build with other features
+/// overwrites it. A running session would then link its programs to the wrong library. The file
+/// with the hash is not overwritten.
+fn find_library_file(files: &[PathBuf]) -> Option<PathBuf> {
+    let has_extension = |file: &&PathBuf, kinds: &[&str]| {
         file.extension().is_some_and(|extension| kinds.iter().any(|kind| extension == *kind))
     };
-    let hashed =
-        files.iter().find(|file| is(file, &["rmeta"])).map(|file| file.with_extension("rlib"));
-    let listed = files.iter().find(|file| is(file, &["rlib", "so"])).cloned();
-    hashed.filter(|file| file.exists()).or(listed)
+    let hashed_file = files
+        .iter()
+        .find(|file| has_extension(file, &["rmeta"]))
+        .map(|file| file.with_extension("rlib"));
+    let listed_file = files.iter().find(|file| has_extension(file, &["rlib", "so"])).cloned();
+    hashed_file.filter(|file| file.exists()).or(listed_file)
 }
 
-/// A package's name and version from its id: `…#serde@1.0.2`, or `…/harness#0.1.0`.
-fn name_and_version(id: &str) -> Option<(String, String)> {
-    let (place, fragment) = id.rsplit_once('#')?;
+/// Parses the package name and version from a cargo package ID, such as `…#serde@1.0.2` or
+/// `…/harness#0.1.0`.
+fn parse_package_id(id: &str) -> Option<(String, String)> {
+    let (url, fragment) = id.rsplit_once('#')?;
     let (name, version) = match fragment.split_once('@') {
-        Some(both) => both,
-        None => (place.rsplit('/').next()?, fragment),
+        Some(pair) => pair,
+        None => (url.rsplit('/').next()?, fragment),
     };
     Some((name.to_owned(), version.to_owned()))
 }
@@ -391,12 +414,12 @@ mod tests {
         let (script, program) =
             (artifact("a.rlib", "0", ""), artifact("b.rlib", "3", r#""with-bytes""#));
         for order in [[&script, &program], [&program, &script]] {
-            let mut heard = CargoOutput::default();
+            let mut output = CargoOutput::default();
             for line in order {
-                heard.message(line);
+                output.record_json_message(line);
             }
-            let found = heard.built.find("big", Some("1.0.0")).expect("built");
-            assert_eq!((found.file.to_str(), found.features.len()), (Some("b.rlib"), 1));
+            let library = output.built.find_library("big", Some("1.0.0")).expect("built");
+            assert_eq!((library.file.to_str(), library.features.len()), (Some("b.rlib"), 1));
         }
     }
 
@@ -404,33 +427,33 @@ mod tests {
     fn a_library_is_the_file_that_no_other_build_replaces() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = |name: &str| folder.path().join(name);
-        let (shown, meta) = (file("libharness.rlib"), file("libharness-0a1b.rmeta"));
-        let files = [shown.clone(), meta];
-        assert_eq!(library(&files), Some(shown));
+        let (unhashed, meta) = (file("libharness.rlib"), file("libharness-0a1b.rmeta"));
+        let files = [unhashed.clone(), meta];
+        assert_eq!(find_library_file(&files), Some(unhashed));
         let hashed = file("libharness-0a1b.rlib");
         std::fs::write(&hashed, "").expect("written");
-        assert_eq!(library(&files), Some(hashed));
-        assert_eq!(library(&[file("libderive-2c.so")]), Some(file("libderive-2c.so")));
-        assert_eq!(library(&[file("harness")]), None);
+        assert_eq!(find_library_file(&files), Some(hashed));
+        assert_eq!(find_library_file(&[file("libderive-2c.so")]), Some(file("libderive-2c.so")));
+        assert_eq!(find_library_file(&[file("harness")]), None);
     }
 
     #[test]
     fn a_step_says_how_far_cargo_is_and_an_error_has_no_bar() {
-        let mut heard = CargoOutput::default();
+        let mut output = CargoOutput::default();
         let mut step = |line| {
-            let line = heard.own_line(line);
-            heard.step(line)
+            let line = output.record_stderr_line(line);
+            output.progress_message(line)
         };
         assert_eq!(step("   Compiling libc v0.2.1").as_deref(), Some("compiling libc"));
         let bars = "  Building [  ] 3/96: libc  \r  Building [> ] 12/96: a, b \r  Compiling kv v1";
         assert_eq!(step(bars).as_deref(), Some("12 of 96 steps done, compiling kv"));
         assert_eq!(step("  Building [=>] 13/96: kv \r   \rerror: no space left"), None);
-        assert_eq!(heard.told().0, "no space left");
+        assert_eq!(output.into_error_texts().0, "no space left");
     }
 
     #[test]
     fn a_package_id_has_a_name_and_a_version() {
-        let read = |id| name_and_version(id).expect("an id");
+        let read = |id| parse_package_id(id).expect("an id");
         let pair = |name: &str, version: &str| (name.to_owned(), version.to_owned());
         assert_eq!(read("registry+https://example.org/index#serde@1.0.2"), pair("serde", "1.0.2"));
         assert_eq!(read("path+file:///a/harness#0.1.0"), pair("harness", "0.1.0"));

@@ -1,4 +1,5 @@
-//! Applies what a course's settings change in the suites: scenarios as tests, and named limits.
+//! Applies a course's settings to the test suites. The settings can add scenarios as tests and
+//! override named limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Once;
@@ -8,125 +9,144 @@ use runner::Adjustment;
 
 use super::exploration;
 use crate::exit::{Result, Stop};
-use crate::lab::{self, Labs, RAFT, is_name};
-use crate::settings::{BuildSettings, Change, FILE};
+use crate::lab::{self, Labs, RAFT, is_valid_name};
+use crate::settings::{BuildSettings, FILE_NAME, TestChange};
 use crate::suggest::hint;
 use crate::terminal;
 
-/// The only suite that tests the toolkit itself, and so needs no contract.
-const NETWORK: &str = "labrpc";
+/// ID of the only suite that tests the toolkit itself and therefore needs no contract.
+const NETWORK_SUITE: &str = "labrpc";
 
-/// Adds the course's scenarios to `catalogue`, and returns what its tests are run with, by id.
+/// Adds the course's scenarios to `catalogue` as tests. Returns the scenario and the limit
+/// overrides of each affected test, keyed by test ID.
 pub(super) fn apply(
     catalogue: &mut Catalogue,
     settings: &BuildSettings,
 ) -> Result<BTreeMap<String, Adjustment>> {
-    // A class applies the changes once for each submission.
+    // Warn only once, because grading a class calls this function for every submission.
     static WARNED: Once = Once::new();
     WARNED.call_once(|| warn_of_new_suites(catalogue, settings));
-    let mut all = BTreeMap::<String, Adjustment>::new();
-    // A new suite is Raft's, so that adding a lab does not change what its scenarios mean.
-    let like = exploration::suite_of(Labs::all().each().next().expect("Raft"), catalogue);
+    let mut adjustments = BTreeMap::<String, Adjustment>::new();
+    // New suites always test Raft, so that adding a lab to the course does not change the meaning
+    // of their scenarios.
+    let suite_template =
+        exploration::suite_for_lab(Labs::all().iter().next().expect("Raft"), catalogue);
     for (id, scenario) in settings.scenarios() {
-        let suite = add(catalogue, id, settings, &like)?;
+        let suite = add_scenario_test(catalogue, id, settings, &suite_template)?;
         let lab = Labs::explorable().find(|lab| suite.tests_kind(&lab.contracts[0]));
-        let lab = lab.ok_or_else(|| cannot_play(id, suite))?;
+        let lab = lab.ok_or_else(|| unsupported_suite_error(id, suite))?;
         exploration::check_explorer(lab, catalogue)?;
-        all.entry(id.clone()).or_default().scenario = Some(scenario.to_string());
+        adjustments.entry(id.clone()).or_default().scenario = Some(scenario.to_string());
     }
     for suite in &catalogue.suites {
-        let known = catalogue.limits.get(&suite.id).into_iter().flatten();
-        let known: Vec<&str> = known.map(|limit| &*limit.name).collect();
+        let known_limits = catalogue.limits.get(&suite.id).into_iter().flatten();
+        let known_limits: Vec<&str> = known_limits.map(|limit| &*limit.name).collect();
         for test in &suite.tests {
-            // The test's own value comes last, and wins.
-            let set = [&suite.id, &test.id].map(|id| Some((id, &settings.changes.get(id)?.limits)));
-            for (id, limits) in set.into_iter().flatten() {
+            // Apply the test's limits after the suite's limits, so that the test's values take
+            // precedence.
+            let overrides =
+                [&suite.id, &test.id].map(|id| Some((id, &settings.changes.get(id)?.limits)));
+            for (id, limits) in overrides.into_iter().flatten() {
                 for (name, value) in limits {
-                    if !known.contains(&&**name) {
+                    if !known_limits.contains(&&**name) {
                         return Err(Stop::of_course(format!(
-                            "{FILE}: `{id}` has no limit `{}`{}; it has {}",
+                            "{FILE_NAME}: `{id}` has no limit `{}`{}; it has {}",
                             name.escape_debug(),
-                            hint(name, known.iter().copied()),
-                            if known.is_empty() { "none".to_owned() } else { known.join(", ") }
+                            hint(name, known_limits.iter().copied()),
+                            if known_limits.is_empty() {
+                                "none".to_owned()
+                            } else {
+                                known_limits.join(", ")
+                            }
                         )));
                     }
-                    all.entry(test.id.clone()).or_default().limits.insert(name.clone(), value.0);
+                    adjustments
+                        .entry(test.id.clone())
+                        .or_default()
+                        .limits
+                        .insert(name.clone(), value.0);
                 }
             }
         }
     }
-    Ok(all)
+    Ok(adjustments)
 }
 
-/// Warns of each scenario's suite that is new and may be a typo: its name is close to another, or
-/// the course's labs have no Raft. A new suite is valid, so this cannot be an error.
+/// Warns if a scenario creates a new suite whose name may be a typo. A typo is suspected if the
+/// name is similar to an existing suite, or if the course has no Raft lab. This is only a warning,
+/// because creating a new suite is valid.
 fn warn_of_new_suites(catalogue: &Catalogue, settings: &BuildSettings) {
-    let known = || catalogue.suites.iter().map(|suite| &*suite.id);
-    let has_raft = Labs::of_course().is_none_or(|own| own.with_bases().any(|it| it.name == RAFT));
-    let is_new = |name: &&str| !known().any(|it| it == *name) && !settings.named.contains(*name);
+    let known_ids = || catalogue.suites.iter().map(|suite| &*suite.id);
+    let has_raft = Labs::course_labs()
+        .is_none_or(|course_labs| course_labs.with_bases().any(|lab| lab.name == RAFT));
+    let is_new =
+        |name: &&str| !known_ids().any(|id| id == *name) && !settings.named.contains(*name);
     for name in scenario_suites(settings).into_iter().filter(is_new) {
-        let meant = hint(name, known());
-        if !meant.is_empty() || !has_raft {
+        let suggestion = hint(name, known_ids());
+        if !suggestion.is_empty() || !has_raft {
             terminal::warn(&format!(
-                "{FILE}: there is no suite `{name}`{meant}, so its scenarios form a new suite for \
-                 Raft; if you mean that, add the line [suites.{name}]"
+                "{FILE_NAME}: there is no suite `{name}`{suggestion}, so its scenarios form a new \
+                 suite for Raft; if you mean that, add the line [suites.{name}]"
             ));
         }
     }
 }
 
-/// The ids of the suites that have a scenario of the course's.
+/// Returns the IDs of the suites to which the course adds a scenario.
 fn scenario_suites(settings: &BuildSettings) -> BTreeSet<&str> {
-    let scenarios = settings.scenarios().filter(|(id, _)| !settings.changes[*id].is_own);
+    let scenarios =
+        settings.scenarios().filter(|(id, _)| !settings.changes[*id].is_from_submission);
     let names = scenarios.filter_map(|(id, _)| Some(id.split_once('/')?.0));
-    names.filter(|name| is_name(name)).collect()
+    names.filter(|name| is_valid_name(name)).collect()
 }
 
-/// Refuses tests that cannot fail or cannot run, ids that are taken, and a `lab.toml` that names a
-/// contract or a suite which the judge does not have.
+/// Validates the course's labs. Rejects tests that cannot fail or cannot run, and duplicate IDs.
+/// Also rejects a `lab.toml` that refers to a contract or suite that the judge does not have.
 pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
     if let Some(id) = catalogue.without_run.first() {
         return Err(Stop::of_course(format!(
             "the test `{id}` in `labs` has no `run`, so it cannot fail; name its function"
         )));
     }
-    let mut suites = catalogue.suites.iter().filter(|it| it.kind == SuiteKind::Runs);
-    if let Some(suite) = suites.find(|it| it.needs.is_none() && it.id != NETWORK) {
+    let mut suites = catalogue.suites.iter().filter(|suite| suite.kind == SuiteKind::Runs);
+    if let Some(suite) = suites.find(|suite| suite.needs.is_none() && suite.id != NETWORK_SUITE) {
         return Err(Stop::of_course(format!(
             "the suite `{}` in `labs` has no `needs`; name the kind of the contract that it tests",
             suite.id
         )));
     }
     let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests).map(|test| &test.id);
-    let mut seen = BTreeSet::new();
+    let mut seen_ids = BTreeSet::new();
     if let Some(id) =
-        catalogue.suites.iter().map(|it| &it.id).chain(tests).find(|it| !seen.insert(*it))
+        catalogue.suites.iter().map(|suite| &suite.id).chain(tests).find(|id| !seen_ids.insert(*id))
     {
         return Err(Stop::of_course(format!(
             "a crate in `labs` has `{id}`, which is taken; rename it"
         )));
     }
-    let kinds: Vec<&str> = catalogue.suites.iter().filter_map(|it| it.needs.as_deref()).collect();
-    let mut suites: Vec<&str> = catalogue.suites.iter().map(|it| &*it.id).collect();
-    // These join the catalogue later.
+    let kinds: Vec<&str> =
+        catalogue.suites.iter().filter_map(|suite| suite.needs.as_deref()).collect();
+    let mut suites: Vec<&str> = catalogue.suites.iter().map(|suite| &*suite.id).collect();
+    // Also accept the scenario suites, `explore` and `style`, because they are added to the
+    // catalogue later.
     suites.extend(scenario_suites(settings).into_iter().chain(["explore", "style"]));
-    for lab in Labs::all().each() {
+    for lab in Labs::all().iter() {
         let Some(folder) = &lab.folder else { continue };
-        let named = [
+        let references = [
             ("contracts", &lab.contracts[..], &kinds),
             ("optional", &lab.optional, &kinds),
             ("explore-snapshots", lab.explore_snapshots.as_slice(), &kinds),
             ("suites", &lab.starter.suites, &suites),
             ("only-in-rust", &lab.starter.only_in_rust, &suites),
         ];
-        for (key, names, known) in named {
-            if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
+        for (key, names, valid_names) in references {
+            if let Some(name) = names.iter().find(|name| !valid_names.contains(&name.as_str())) {
                 return Err(Stop::of_course(format!(
                     "{}: `{key}` has `{}`, which its suite does not{}; name the `{}` of a suite",
-                    folder.join(lab::FILE).display(),
+                    folder.join(lab::LAB_FILE).display(),
                     name.escape_debug(),
-                    hint(name, known.iter().copied()),
-                    if *known == kinds { "needs" } else { "id" }
+                    hint(name, valid_names.iter().copied()),
+                    if *valid_names == kinds { "needs" } else { "id" }
                 )));
             }
         }
@@ -134,12 +154,13 @@ pub(super) fn check_labs(catalogue: &Catalogue, settings: &BuildSettings) -> Res
     check_needs(catalogue, settings)
 }
 
-/// Refuses a suite for a contract that no lab has: no submission would ever be tested by it.
+/// Rejects a suite that needs a contract that no lab has, because such a suite would never test any
+/// submission.
 fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
-    let known = || Labs::all().each().flat_map(|lab| &lab.contracts).map(String::as_str);
+    let known_contracts = || Labs::all().iter().flat_map(|lab| &lab.contracts).map(String::as_str);
     let is_known = |kind: &str| {
-        known().any(|it| it == kind)
-            || settings.labs.iter().any(|folder| lab::course::is_library_with(folder, kind))
+        known_contracts().any(|contract| contract == kind)
+            || settings.labs.iter().any(|folder| lab::course::is_library_for_contract(folder, kind))
     };
     for suite in &catalogue.suites {
         if let Some(kind) = suite.needs.as_deref().filter(|kind| !is_known(kind)) {
@@ -147,51 +168,57 @@ fn check_needs(catalogue: &Catalogue, settings: &BuildSettings) -> Result<()> {
                 "the suite `{}` in `labs` needs `{}`, which no {} has in `contracts`{}",
                 suite.id,
                 kind.escape_debug(),
-                lab::FILE,
-                hint(kind, known())
+                lab::LAB_FILE,
+                hint(kind, known_contracts())
             )));
         }
     }
     Ok(())
 }
 
-/// The end of a command whose settings have a scenario for the test `id` that cannot be one.
-pub(super) fn refusal(id: &str, why: &str) -> Stop {
-    Stop::usage(format!("[tests.{id:?}] has a scenario, but {why}"))
+/// Returns the usage error for a scenario in the settings that cannot be used as the test `id`.
+pub(super) fn scenario_error(id: &str, reason: &str) -> Stop {
+    Stop::usage(format!("[tests.{id:?}] has a scenario, but {reason}"))
 }
 
-fn cannot_play(id: &str, suite: &SuiteInfo) -> Stop {
-    refusal(id, &format!("`{}` cannot play one; name another suite, or a new one", suite.id))
+fn unsupported_suite_error(id: &str, suite: &SuiteInfo) -> Stop {
+    scenario_error(id, &format!("`{}` cannot play one; name another suite, or a new one", suite.id))
 }
 
-/// Adds the test of a scenario to its suite, and returns that. A new suite is `like` this one.
-pub(super) fn add<'a>(
+/// Adds the scenario test `id` to its suite and returns that suite. If the suite does not exist, it
+/// is created from `template`.
+pub(super) fn add_scenario_test<'a>(
     catalogue: &'a mut Catalogue,
     id: &str,
     settings: &BuildSettings,
-    like: &SuiteInfo,
+    template: &SuiteInfo,
 ) -> Result<&'a SuiteInfo> {
-    let Some((name, _)) = id.split_once('/').filter(|(a, b)| is_name(a) && is_name(b)) else {
-        return Err(refusal(id, "no id like `part2/lost-leader`; use a to z, digits and hyphens"));
+    let Some((name, _)) = id.split_once('/').filter(|(a, b)| is_valid_name(a) && is_valid_name(b))
+    else {
+        return Err(scenario_error(
+            id,
+            "no id like `part2/lost-leader`; use a to z, digits and hyphens",
+        ));
     };
-    let Change { description, is_own, .. } = &settings.changes[id];
+    let TestChange { description, is_from_submission: is_own, .. } = &settings.changes[id];
     let author = if *is_own { "package" } else { "course" };
-    let place = catalogue.suites.iter().position(|suite| suite.id == name).unwrap_or_else(|| {
-        let place = catalogue.suites.iter().take_while(|it| it.kind == SuiteKind::Runs).count();
+    let index = catalogue.suites.iter().position(|suite| suite.id == name).unwrap_or_else(|| {
+        let index =
+            catalogue.suites.iter().take_while(|suite| suite.kind == SuiteKind::Runs).count();
         let title = format!("The {author}'s scenarios");
         let course = format!("the {author}");
         let (id, kind, tests) = (name.to_owned(), SuiteKind::Runs, Vec::new());
         catalogue
             .suites
-            .insert(place, SuiteInfo { id, title, course, kind, tests, ..like.clone() });
-        place
+            .insert(index, SuiteInfo { id, title, course, kind, tests, ..template.clone() });
+        index
     });
-    let suite = &mut catalogue.suites[place];
+    let suite = &mut catalogue.suites[index];
     if suite.kind != SuiteKind::Runs {
-        return Err(cannot_play(id, suite));
+        return Err(unsupported_suite_error(id, suite));
     }
     if suite.tests.iter().any(|test| test.id == id) {
-        return Err(refusal(id, "there is a test of that id already; take another"));
+        return Err(scenario_error(id, "there is a test of that id already; take another"));
     }
     let description =
         description.clone().unwrap_or_else(|| format!("A scenario of the {author}'s"));

@@ -1,187 +1,202 @@
-//! References in compiled code, and where they were written, according to the compiler's own text
-//! of it (LLVM IR, with line tables).
+//! Parses the compiler's LLVM IR with line tables, to find symbol references and their source
+//! locations.
 //!
-//! A name in a source may stand for anything: a macro, another import or a type parameter decides.
-//! In the code, everything has been decided.
+//! The source code alone is not enough, because macros, imports and type parameters can change what
+//! a name refers to. In the IR, all names are resolved.
 
 use std::collections::HashMap;
 use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
 
-/// The code of one library.
+/// The parsed LLVM IR of one library.
 #[derive(Debug, Default)]
-pub(super) struct Code {
-    /// Functions, and data that refers to functions.
+pub(super) struct IrModule {
+    /// The library's functions, and the global data that can refer to functions.
     pub(super) items: Vec<Item>,
-    places: HashMap<u32, Place>,
+    locations: HashMap<u32, Location>,
     scopes: HashMap<u32, Scope>,
     files: HashMap<u32, PathBuf>,
 }
 
-/// A function or a piece of data.
+/// A function or a global data item in the LLVM IR.
 #[derive(Debug)]
 pub(super) struct Item {
-    /// The item's symbol.
+    /// The symbol name of the function or data item.
     pub(super) name: String,
-    /// Instructions that refer to something, or for which it is known where they were written.
-    pub(super) uses: Vec<Use>,
+    /// The item's instructions that refer to a symbol or have a known source location.
+    pub(super) instructions: Vec<Instruction>,
 }
 
-/// References of one instruction.
+/// An LLVM instruction, reduced to the symbols that it refers to and its source location.
 #[derive(Debug)]
-pub(super) struct Use {
-    /// Symbols.
-    pub(super) names: Vec<String>,
-    /// The number of its place.
-    place: Option<u32>,
+pub(super) struct Instruction {
+    /// The symbols that the instruction refers to.
+    pub(super) symbols: Vec<String>,
+    /// The metadata ID of the instruction's source location, if known.
+    location_id: Option<u32>,
 }
 
-/// A place in a source; if the function around it was inlined, also the place where it was called.
+/// A source location from the debug information. If the enclosing function was inlined, `caller` is
+/// the ID of the call's location.
 #[derive(Debug)]
-struct Place {
+struct Location {
     line: usize,
     scope: u32,
     caller: Option<u32>,
 }
 
-/// A function or a block in one.
+/// A function or a block inside a function, from the debug information.
 #[derive(Debug)]
 struct Scope {
     file: u32,
-    /// The scope around a block.
+    /// The ID of the enclosing scope, if this scope is a block.
     parent: Option<u32>,
-    /// The name of a function, without those of the modules around it.
+    /// The function's name without its module path, if this scope is a function.
     name: String,
 }
 
-/// A function that an instruction belongs to, and the place in it.
+/// One level of an instruction's inlined call stack, given as a function and a line in that
+/// function.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame<'a> {
-    /// The file that the function was written in.
+    /// The source file that defines the function.
     pub(super) file: &'a Path,
-    /// The line of the instruction, or of the call that it came from.
+    /// The source line of the instruction, or of the inlined call that contains the instruction.
     pub(super) line: usize,
     /// The function's name.
     pub(super) function: &'a str,
 }
 
-impl Code {
-    /// Reads the compiler's text.
+impl IrModule {
+    /// Parses LLVM IR in text form.
     ///
     /// # Errors
-    /// Those of reading.
+    /// Fails if `text` cannot be read.
     pub(super) fn read(mut text: impl BufRead) -> io::Result<Self> {
         let mut code = Self::default();
-        let (mut line, mut is_inside) = (Vec::new(), false);
+        let (mut line, mut is_in_function) = (Vec::new(), false);
         while text.read_until(b'\n', &mut line)? > 0 {
-            let read = String::from_utf8_lossy(&line);
-            if read.starts_with('!') {
-                code.note(&read);
-            } else if read.starts_with("define ") || read.starts_with('@') {
-                is_inside = read.starts_with("define ");
-                code.begin(&read);
-            } else if read.starts_with('}') {
-                is_inside = false;
-            } else if is_inside && let Some(item) = code.items.last_mut() {
-                item.uses.extend(Use::of(&read));
+            let line_text = String::from_utf8_lossy(&line);
+            if line_text.starts_with('!') {
+                code.parse_metadata(&line_text);
+            } else if line_text.starts_with("define ") || line_text.starts_with('@') {
+                is_in_function = line_text.starts_with("define ");
+                code.start_item(&line_text);
+            } else if line_text.starts_with('}') {
+                is_in_function = false;
+            } else if is_in_function && let Some(item) = code.items.last_mut() {
+                item.instructions.extend(Instruction::parse(&line_text));
             }
             line.clear();
         }
         Ok(code)
     }
 
-    /// Begins what this line defines. After the name of a function nothing of interest follows.
-    fn begin(&mut self, line: &str) {
-        let mut names = names(line).into_iter();
+    /// Starts a new item for the function or global data that `line` defines. For a function, the
+    /// rest of the line after its name is ignored.
+    fn start_item(&mut self, line: &str) {
+        let mut names = parse_symbols(line).into_iter();
         let Some(name) = names.next() else { return };
         let names: Vec<String> = names.collect();
         let uses = if line.starts_with('@') && !names.is_empty() {
-            vec![Use { names, place: None }]
+            vec![Instruction { symbols: names, location_id: None }]
         } else {
             Vec::new()
         };
-        self.items.push(Item { name, uses });
+        self.items.push(Item { name, instructions: uses });
     }
 
-    /// Takes in a line such as `!7 = !DILocation(line: 3, column: 9, scope: !5)`.
-    fn note(&mut self, line: &str) {
-        let Some((number, what)) = line.split_once(" = ") else { return };
+    /// Parses and stores a metadata line such as `!7 = !DILocation(line: 3, column: 9, scope: !5)`.
+    fn parse_metadata(&mut self, line: &str) {
+        let Some((number, node)) = line.split_once(" = ") else { return };
         let Ok(number) = number[1..].parse() else { return };
-        let what = what.trim_start_matches("distinct ");
-        let id = |key| field(what, key).and_then(|value| value.strip_prefix('!')?.parse().ok());
-        if what.starts_with("!DILocation(") {
-            let line = field(what, "line: ").and_then(|line| line.parse().ok()).unwrap_or(0);
+        let node = node.trim_start_matches("distinct ");
+        let id =
+            |key| field_value(node, key).and_then(|value| value.strip_prefix('!')?.parse().ok());
+        if node.starts_with("!DILocation(") {
+            let line = field_value(node, "line: ").and_then(|line| line.parse().ok()).unwrap_or(0);
             let Some(scope) = id("scope: ") else { return };
-            self.places.insert(number, Place { line, scope, caller: id("inlinedAt: ") });
-        } else if what.starts_with("!DIFile(") {
-            let path = |key| text(what, key).unwrap_or_default();
+            self.locations.insert(number, Location { line, scope, caller: id("inlinedAt: ") });
+        } else if node.starts_with("!DIFile(") {
+            let path = |key| string_field(node, key).unwrap_or_default();
             let file = Path::new(path("directory: ")).join(path("filename: "));
             self.files.insert(number, file);
         } else if let Some(file) = id("file: ") {
-            let parent = what.starts_with("!DILexicalBlock").then(|| id("scope: ")).flatten();
-            let name = text(what, "name: ").unwrap_or_default().to_owned();
+            let parent = node.starts_with("!DILexicalBlock").then(|| id("scope: ")).flatten();
+            let name = string_field(node, "name: ").unwrap_or_default().to_owned();
             self.scopes.insert(number, Scope { file, parent, name });
         }
     }
 
-    /// The functions that an instruction belongs to, from the one that it stands in now to the one
-    /// that it was written in.
-    pub(super) fn frames(&self, of: &Use) -> Vec<Frame<'_>> {
-        let first = of.place.and_then(|place| self.places.get(&place));
-        let outwards = std::iter::successors(first, |place| self.places.get(&place.caller?));
-        let mut frames: Vec<Frame<'_>> =
-            outwards.filter_map(|place| self.frame(place)).take(MOST_FRAMES).collect();
+    /// Returns the inlined call stack of `instruction`. The first frame is the compiled function
+    /// that contains the instruction. The last frame is the function in whose source the
+    /// instruction was written.
+    pub(super) fn frames(&self, instruction: &Instruction) -> Vec<Frame<'_>> {
+        let innermost = instruction.location_id.and_then(|id| self.locations.get(&id));
+        let call_chain =
+            std::iter::successors(innermost, |location| self.locations.get(&location.caller?));
+        let mut frames: Vec<Frame<'_>> = call_chain
+            .filter_map(|location| self.frame(location))
+            .take(MAX_NESTING_DEPTH)
+            .collect();
         frames.reverse();
         frames
     }
 
-    fn frame(&self, place: &Place) -> Option<Frame<'_>> {
-        let first = self.scopes.get(&place.scope);
-        let up = std::iter::successors(first, |scope| self.scopes.get(&scope.parent?));
-        let scope = up.take(MOST_FRAMES).last()?;
+    fn frame(&self, location: &Location) -> Option<Frame<'_>> {
+        let first = self.scopes.get(&location.scope);
+        let enclosing_scopes =
+            std::iter::successors(first, |scope| self.scopes.get(&scope.parent?));
+        let scope = enclosing_scopes.take(MAX_NESTING_DEPTH).last()?;
         let file = self.files.get(&scope.file)?;
-        Some(Frame { file, line: place.line, function: &scope.name })
+        Some(Frame { file, line: location.line, function: &scope.name })
     }
 }
 
-/// No compiler puts so many functions, or blocks, into each other.
-const MOST_FRAMES: usize = 1_000;
+/// Maximum nesting depth of inlined functions or blocks that is followed. Real compiler output does
+/// not reach this depth.
+const MAX_NESTING_DEPTH: usize = 1_000;
 
-impl Use {
-    /// Symbols that this line of a function refers to, and its place; none if it has neither.
-    fn of(line: &str) -> Option<Self> {
-        let place = line.rsplit_once("!dbg !").map(|(_, number)| number.trim_end());
-        let place = place.and_then(|number| number.split(',').next()?.parse().ok());
-        let names = names(line);
-        (place.is_some() || !names.is_empty()).then_some(Self { names, place })
+impl Instruction {
+    /// Parses the referenced symbols and the source location from one line of a function body.
+    /// Returns `None` if the line has neither.
+    fn parse(line: &str) -> Option<Self> {
+        let location = line.rsplit_once("!dbg !").map(|(_, number)| number.trim_end());
+        let location = location.and_then(|number| number.split(',').next()?.parse().ok());
+        let names = parse_symbols(line);
+        (location.is_some() || !names.is_empty())
+            .then_some(Self { symbols: names, location_id: location })
     }
 }
 
-/// The symbols in a line: `@name` or `@"name"`, and nothing that stands in a text.
-fn names(line: &str) -> Vec<String> {
+/// Returns the symbols in a line of LLVM IR, which are written as `@name` or `@"name"`. The content
+/// of string literals is ignored.
+fn parse_symbols(line: &str) -> Vec<String> {
     let mut names = Vec::new();
     let mut is_name = false;
-    for (number, part) in line.split('"').enumerate() {
-        if number % 2 == 1 {
+    for (index, part) in line.split('"').enumerate() {
+        if index % 2 == 1 {
             names.extend(is_name.then(|| part.to_owned()));
             continue;
         }
-        let ends = |c: char| !c.is_ascii_alphanumeric() && !"_.$-".contains(c);
-        let plain = part.split('@').skip(1).filter_map(|name| name.split(ends).next());
-        names.extend(plain.filter(|name| !name.is_empty()).map(str::to_owned));
+        let is_terminator = |c: char| !c.is_ascii_alphanumeric() && !"_.$-".contains(c);
+        let unquoted_names =
+            part.split('@').skip(1).filter_map(|name| name.split(is_terminator).next());
+        names.extend(unquoted_names.filter(|name| !name.is_empty()).map(str::to_owned));
         is_name = part.ends_with('@');
     }
     names
 }
 
-/// The value under `key`, the last one of that name: texts stand before it.
-fn field<'a>(line: &'a str, key: &str) -> Option<&'a str> {
+/// Returns the value after the last occurrence of `key` in a metadata line. The last occurrence is
+/// used because string values come earlier in the line and could contain `key`.
+fn field_value<'a>(line: &'a str, key: &str) -> Option<&'a str> {
     let (_, value) = line.rsplit_once(key)?;
     value.split([',', ')']).next()
 }
 
-/// The text under `key`, the first one of that name.
-fn text<'a>(line: &'a str, key: &str) -> Option<&'a str> {
+/// Returns the quoted string after the first occurrence of `key` in a metadata line.
+fn string_field<'a>(line: &'a str, key: &str) -> Option<&'a str> {
     let (_, value) = line.split_once(key)?;
     value.strip_prefix('"')?.split('"').next()
 }

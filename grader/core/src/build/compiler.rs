@@ -1,4 +1,4 @@
-//! The Rust toolchain that builds the libraries and the submissions.
+//! Finds the Rust toolchain that builds the libraries and the submissions.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -13,84 +13,92 @@ use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::toolkit::Toolkit;
 use crate::{machine, terminal};
 
-/// The file in which a package tells rustup its toolchain.
+/// Name of the file in which a package specifies its toolchain for rustup.
 pub const TOOLCHAIN_FILE: &str = "rust-toolchain.toml";
 
-/// The toolchain, without the proxy in front of it, which obeys files in the current folder.
+/// A Rust toolchain whose tools are called directly. This bypasses the rustup proxy, which would
+/// read configuration files from the current folder.
 #[derive(Clone, Debug)]
 pub struct Compiler {
-    /// The toolchain's folder.
+    /// The root folder of the toolchain.
     pub(crate) sysroot: PathBuf,
-    /// Its name for rustup, if a starter has selected it.
-    pub(super) selected: Option<&'static str>,
+    /// The toolchain's rustup name, if the `rust-toolchain.toml` of a starter selected it.
+    pub(super) rustup_name: Option<&'static str>,
 }
 
 impl Compiler {
-    /// The path of one of its commands.
+    /// Returns the path of the toolchain's executable `name`.
     pub fn tool(&self, name: &str) -> PathBuf {
         self.sysroot.join("bin").join(name)
     }
 
     /// Returns the compiler's version, as `rustc --version` prints it.
     pub fn version(&self) -> Result<String> {
-        let answer = Command::new(self.tool("rustc")).arg("--version").output();
-        let answer = answer.map_err(|error| machine::fault("cannot run rustc", error))?;
-        Ok(harmless::line(String::from_utf8_lossy(&answer.stdout).trim()))
+        let output = Command::new(self.tool("rustc")).arg("--version").output();
+        let output = output.map_err(|error| machine::fault("cannot run rustc", error))?;
+        Ok(harmless::line(String::from_utf8_lossy(&output.stdout).trim()))
     }
 }
 
-/// Finds the toolchain that a starter selects, or else the one that cargo uses in the toolkit.
+/// Finds the toolchain that the starter's `rust-toolchain.toml` selects. Falls back to the
+/// toolchain that cargo uses in the toolkit's folder.
 pub fn find(toolkit: &Toolkit) -> Result<Compiler> {
-    static TOLD: Once = Once::new();
-    let Some(version) = selected() else { return ask(toolkit, None) };
-    ask(toolkit, Some(version)).or_else(|_| {
-        let usual = ask(toolkit, None)?;
-        TOLD.call_once(|| {
+    static WARNED: Once = Once::new();
+    let Some(version) = requested_version() else { return query_toolchain(toolkit, None) };
+    query_toolchain(toolkit, Some(version)).or_else(|_| {
+        let default_compiler = query_toolchain(toolkit, None)?;
+        WARNED.call_once(|| {
             terminal::warn(&format!(
                 "{TOOLCHAIN_FILE} names Rust {version}, which is not installed, so another is \
                  used; type `rustup toolchain install {version}`"
             ));
         });
-        Ok(usual)
+        Ok(default_compiler)
     })
 }
 
-/// The release archive's version of Rust, if the current folder asks for it. No other toolchain is
-/// taken from that file, since it may be a submission's and could name any program.
-fn selected() -> Option<&'static str> {
-    let is_chosen = ["RUSTC", "RUSTUP_TOOLCHAIN"].iter().any(|name| env::var_os(name).is_some());
-    let version = packaged::rust_version().filter(|_| !is_chosen)?;
-    let here = env::current_dir().ok()?;
-    let file = here.ancestors().map(|up| up.join(TOOLCHAIN_FILE)).find(|file| file.exists())?;
+/// Returns the Rust version of the release archive, if the nearest `rust-toolchain.toml` requests
+/// exactly that version. Any other toolchain in that file is ignored, because the file may belong
+/// to a submission and could specify an arbitrary program.
+fn requested_version() -> Option<&'static str> {
+    let is_overridden =
+        ["RUSTC", "RUSTUP_TOOLCHAIN"].iter().any(|name| env::var_os(name).is_some());
+    let version = packaged::rust_version().filter(|_| !is_overridden)?;
+    let current_dir = env::current_dir().ok()?;
+    let file = current_dir
+        .ancestors()
+        .map(|ancestor| ancestor.join(TOOLCHAIN_FILE))
+        .find(|file| file.exists())?;
     let bytes = files::bytes(&file, SETTINGS_CAP, Links::Followed).ok()?;
     let table: toml::Table = files::decoded(&bytes).0.parse().ok()?;
     (table.get("toolchain")?.get("channel")?.as_str()? == version).then_some(version)
 }
 
-/// Asks rustc for its toolchain, which is the `selected` one of rustup or else its default.
-fn ask(toolkit: &Toolkit, selected: Option<&'static str>) -> Result<Compiler> {
+/// Asks `rustc` for the location of the rustup toolchain `rustup_name`, or of the default toolchain
+/// if `rustup_name` is `None`.
+fn query_toolchain(toolkit: &Toolkit, rustup_name: Option<&'static str>) -> Result<Compiler> {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let failed = |why: String| machine::fault("cannot run rustc", why);
-    let answer = Command::new(&rustc)
+    let to_error = |reason: String| machine::fault("cannot run rustc", reason);
+    let output = Command::new(&rustc)
         .args(["--print", "sysroot"])
         .envs(
-            selected
+            rustup_name
                 .into_iter()
                 .flat_map(|name| [("RUSTUP_TOOLCHAIN", name), ("RUSTUP_AUTO_INSTALL", "0")]),
         )
         .current_dir(toolkit.root())
         .output()
-        .map_err(|error| failed(error.to_string()))?;
-    let sysroot = String::from_utf8_lossy(&answer.stdout).trim().to_owned();
-    if !answer.status.success() || sysroot.is_empty() {
-        let said = String::from_utf8_lossy(&answer.stderr);
-        return Err(failed(format!("it ended with {}: {}", answer.status, said.trim())));
+        .map_err(|error| to_error(error.to_string()))?;
+    let sysroot = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    if !output.status.success() || sysroot.is_empty() {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        return Err(to_error(format!("it ended with {}: {}", output.status, stderr.trim())));
     }
     if !Path::new(&sysroot).join("bin/rustc").is_file() {
-        return Err(failed(format!(
+        return Err(to_error(format!(
             "it did not name a toolchain: {}",
             cut(&harmless::line(&sysroot))
         )));
     }
-    Ok(Compiler { sysroot: PathBuf::from(sysroot), selected })
+    Ok(Compiler { sysroot: PathBuf::from(sysroot), rustup_name })
 }

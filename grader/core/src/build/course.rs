@@ -1,10 +1,11 @@
 //! Compiles a course's own crates, and links a judge with them.
 //!
-//! They are compiled against the prebuilt libraries, as a submission is, which takes seconds. They
-//! are the instructor's, so the compiler is not confined.
+//! Like a submission, the crates are compiled against the prebuilt libraries, which takes only
+//! seconds. The compiler is not sandboxed, because the crates are written by the instructor.
 //!
-//! Each crate is kept in a folder named after all that it is made of. So an edit of a suite
-//! compiles neither the API nor any submission again, and the suite itself incrementally.
+//! Each compiled crate is cached in a folder that is named after a hash of its inputs. After a
+//! suite is edited, the API and the submissions are therefore not recompiled, and the suite is
+//! compiled incrementally.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -18,72 +19,86 @@ use sha2::{Digest, Sha256};
 
 use super::cache::{prune, short_name, touch};
 use super::manifest::Manifest;
-use super::rustc::{self, as_if_in, in_folder, library_file, link_to, option};
+use super::rustc::{
+    self, extern_arguments, library_file, option, path_argument, remap_path_arguments,
+};
 use crate::exit::{Result, Stop};
-use crate::lab::course::{self, Crate};
+use crate::lab::course::{self, CourseCrate};
 use crate::machine;
 use crate::terminal::Activity;
 
-/// The library whose `main` is that of a judge with the course's labs, and that judge.
-const LIBRARY: &str = "course";
-const JUDGE: &str = "judge";
-/// The folder with the copy of a crate that is compiled.
-const SOURCES: &str = "sources";
+/// Name of the generated library that contains the `main` function of a judge with the course's
+/// labs.
+const MAIN_LIBRARY: &str = "course";
+/// Name of the generated crate for the judge's executable.
+const JUDGE_CRATE: &str = "judge";
+/// Name of the subfolder into which a crate's sources are copied for compilation.
+const SOURCES_DIR: &str = "sources";
 
-/// The argument with which that judge prints `PACKAGE SUITE/TEST` for each of the course's tests.
+/// The argument that makes a course's judge print `PACKAGE SUITE/TEST` for each of the course's
+/// tests.
 const LIST_ORIGINS: &str = "list-origins";
 
-/// A course's crates, built.
-pub(super) struct Course {
-    /// The APIs, which submissions may depend on, by package.
+/// The compiled crates of a course.
+pub(super) struct BuiltCourse {
+    /// The compiled API crates that submissions may depend on, keyed by package name.
     pub(super) apis: BTreeMap<String, PathBuf>,
-    /// All libraries.
+    /// Paths of all compiled libraries of the course.
     pub(super) files: Vec<PathBuf>,
-    /// The library that takes the place of `harness`.
+    /// The generated library that is linked instead of the crate `harness`.
     pub(super) harness: PathBuf,
     /// The executable that judges submissions.
     pub(super) judge: PathBuf,
 }
 
-/// The compiler and libraries for a course's crates.
-pub(super) struct Tools<'a> {
-    /// The compiler.
+/// The compiler and the libraries that are used to build a course's crates.
+pub(super) struct CompilerSetup<'a> {
+    /// Path of the `rustc` executable.
     pub(super) rustc: PathBuf,
-    /// The libraries that they may depend on, by package.
+    /// The libraries that the course's crates may depend on, keyed by package name.
     pub(super) libraries: BTreeMap<String, PathBuf>,
-    /// Libraries that only a judge has, so that no API may depend on them.
+    /// Packages that are only linked into the judge. An API crate must not depend on them.
     pub(super) only_for_suites: BTreeSet<String>,
-    /// The folder with all that those are made of.
-    pub(super) folder: &'a Path,
+    /// The folder in which the compiler finds the transitive dependencies of `libraries`.
+    pub(super) dependency_dir: &'a Path,
 }
 
-/// A hash of the sources in `folders`, which is the same on every machine.
+/// Returns a hash of the source files in `folders`. The hash is the same on every machine.
 pub(super) fn digest(folders: &[PathBuf]) -> Result<Sha256> {
     let mut hash = Sha256::new();
     for folder in folders {
-        hash.update(serde_json::json!(course::files(folder).map_err(Stop::usage)?).to_string());
+        hash.update(
+            serde_json::json!(course::read_files(folder).map_err(Stop::usage)?).to_string(),
+        );
     }
     Ok(hash)
 }
 
-/// Builds the crates in `folders` below `target`, unless they are there.
-pub(super) fn build(folders: &[PathBuf], tools: Tools<'_>, target: &Path) -> Result<Course> {
-    let crates: anyhow::Result<Vec<_>> = folders.iter().map(|it| course::crates(it)).collect();
-    let mut builder = Builder { tools, cache: target.join("grader/courses"), files: Vec::new() };
-    let mut uses = vec![builder.library("contracts"), builder.library("harness")];
+/// Builds the course's crates in `folders`, and caches the results below `target`. Crates that are
+/// already cached are not rebuilt.
+pub(super) fn build(
+    folders: &[PathBuf],
+    tools: CompilerSetup<'_>,
+    target: &Path,
+) -> Result<BuiltCourse> {
+    let crates: anyhow::Result<Vec<_>> =
+        folders.iter().map(|folder| course::read_crates(folder)).collect();
+    let mut builder =
+        Builder { tools, cache: target.join("grader/courses"), built_files: Vec::new() };
+    let mut dependencies = vec![builder.library("contracts"), builder.library("harness")];
     let (mut apis, mut labs) = (BTreeMap::new(), Vec::new());
     let mut packages = Vec::new();
-    for own in crates.map_err(Stop::usage)?.concat() {
-        let unit = builder.unit(&own)?;
+    for course_crate in crates.map_err(Stop::usage)?.concat() {
+        let unit = builder.prepare_unit(&course_crate)?;
         let file = builder.build(&unit)?;
-        builder.tools.libraries.insert(own.name.clone(), file.clone());
-        if own.is_api {
-            apis.insert(own.name, file);
+        builder.tools.libraries.insert(course_crate.name.clone(), file.clone());
+        if course_crate.is_api {
+            apis.insert(course_crate.name, file);
         } else {
-            packages.push(own.name.clone());
-            builder.tools.only_for_suites.insert(own.name);
+            packages.push(course_crate.name.clone());
+            builder.tools.only_for_suites.insert(course_crate.name);
             labs.push(format!("{}::LAB", unit.name));
-            uses.push((unit.name, file));
+            dependencies.push((unit.name, file));
         }
     }
     let origins = packages.iter().zip(&labs).map(|(package, lab)| {
@@ -101,82 +116,97 @@ pub(super) fn build(folders: &[PathBuf], tools: Tools<'_>, target: &Path) -> Res
         labs.join(", ")
     );
     let error = "a crate of tests in `labs` has no `pub const LAB: labkit::Lab`; add one";
-    let harness = builder.build(&Unit::generated(LIBRARY, &source, uses, error))?;
-    let files = builder.files.clone();
+    let harness =
+        builder.build(&CompileUnit::generated(MAIN_LIBRARY, &source, dependencies, error))?;
+    let files = builder.built_files.clone();
 
     let source = "fn main() -> std::process::ExitCode {\n\
                   course::main(|| contracts::Submission::new(\"none\"))\n}\n";
-    let uses = vec![builder.library("contracts"), (LIBRARY.to_owned(), harness.clone())];
+    let dependencies =
+        vec![builder.library("contracts"), (MAIN_LIBRARY.to_owned(), harness.clone())];
     let error = "the course's judge does not link";
-    let judge = builder.build(&Unit::generated(JUDGE, source, uses, error))?;
-    Ok(Course { apis, files, harness, judge })
+    let judge = builder.build(&CompileUnit::generated(JUDGE_CRATE, source, dependencies, error))?;
+    Ok(BuiltCourse { apis, files, harness, judge })
 }
 
-/// Asks a course's `judge` for the full ids of the tests in each crate, by its package's name.
+/// Queries a course's `judge` for the full IDs of the tests in each crate. The result is keyed by
+/// package name.
 pub(super) fn tests_by_crate(judge: &Path) -> Result<BTreeMap<String, Vec<String>>> {
-    let answer = Command::new(judge).arg(LIST_ORIGINS).output().map_err(failed)?;
-    if !answer.status.success() {
-        return Err(machine::fault("cannot list the course's tests", answer.status));
+    let output = Command::new(judge).arg(LIST_ORIGINS).output().map_err(build_io_error)?;
+    if !output.status.success() {
+        return Err(machine::fault("cannot list the course's tests", output.status));
     }
     let mut tests = BTreeMap::<String, Vec<String>>::new();
-    let text = String::from_utf8_lossy(&answer.stdout);
+    let text = String::from_utf8_lossy(&output.stdout);
     for (package, id) in text.lines().filter_map(|line| line.split_once(' ')) {
         tests.entry(package.to_owned()).or_default().push(id.to_owned());
     }
     Ok(tests)
 }
 
-/// A crate to compile.
-struct Unit {
-    /// The crate's name; [`JUDGE`] is the only executable.
+/// A crate to compile, with all inputs for the compiler.
+struct CompileUnit {
+    /// The crate's name. The crate named [`JUDGE_CRATE`] is an executable, and all others are
+    /// libraries.
     name: String,
-    /// Its sources, by path. They are what an autograder gets, so what builds here builds there.
+    /// The path and content of each source file. An autograder receives exactly these files, so a
+    /// crate that builds locally also builds in the autograder.
     files: Vec<(String, String)>,
-    /// The libraries that it uses: name in the source, file.
-    uses: Vec<(String, PathBuf)>,
-    /// The compiler's flags, and the crate's root.
+    /// The crate's dependencies, each as its name in the source code and its library file.
+    dependencies: Vec<(String, PathBuf)>,
+    /// The compiler's flags, followed by the crate's root source file.
     arguments: Vec<OsString>,
-    /// Its folder according to the debugging information, by which the judge knows a suite's code.
-    as_if: &'static str,
-    /// Its real folder, if it is compiled incrementally.
-    incremental: Option<PathBuf>,
-    /// The message if it does not compile.
+    /// The folder that the debug information records for the crate's sources. The judge uses this
+    /// path to recognize the code of a suite.
+    debug_info_dir: &'static str,
+    /// The crate's original folder, if the crate is compiled incrementally.
+    incremental_origin: Option<PathBuf>,
+    /// The error message to show if the crate does not compile.
     error: String,
 }
 
-impl Unit {
-    /// A crate of ours with this `source`.
-    fn generated(name: &str, source: &str, uses: Vec<(String, PathBuf)>, error: &str) -> Self {
+impl CompileUnit {
+    /// Creates the unit for a generated crate whose only file contains `source`.
+    fn generated(
+        name: &str,
+        source: &str,
+        dependencies: Vec<(String, PathBuf)>,
+        error: &str,
+    ) -> Self {
         let root = format!("{name}.rs");
         Self {
             name: name.to_owned(),
             arguments: [rustc::flags("2024"), vec![root.clone().into()]].concat(),
             files: vec![(root, source.to_owned())],
-            uses,
-            as_if: SUITES,
-            incremental: None,
+            dependencies,
+            debug_info_dir: SUITES,
+            incremental_origin: None,
             error: error.to_owned(),
         }
     }
 
-    /// A hash of all that the crate is made of, and of its `compiler`.
-    fn key(&self, compiler: &Path) -> io::Result<String> {
+    /// Returns the crate's cache key, which is a hash of all its inputs and of the modification
+    /// time of `compiler`.
+    fn cache_key(&self, compiler: &Path) -> io::Result<String> {
         let mut key = Sha256::new();
-        key.update(format!("{:?}", (&self.files, &self.uses, &self.arguments, self.as_if)));
-        for file in self.uses.iter().map(|(_, file)| &**file).chain([compiler]) {
+        key.update(format!(
+            "{:?}",
+            (&self.files, &self.dependencies, &self.arguments, self.debug_info_dir)
+        ));
+        for file in self.dependencies.iter().map(|(_, file)| &**file).chain([compiler]) {
             key.update(format!("{:?}", file.metadata()?.modified()?));
         }
         Ok(short_name(key))
     }
 }
 
-/// Compiles crates, each after those that it depends on.
+/// Compiles a course's crates. Each crate must be built after its dependencies.
 struct Builder<'a> {
-    tools: Tools<'a>,
-    /// The folder with a folder for each crate.
+    tools: CompilerSetup<'a>,
+    /// The cache folder, which has a subfolder for each compiled crate.
     cache: PathBuf,
-    /// The files of the crates so far.
-    files: Vec<PathBuf>,
+    /// The output files of the crates that have been built so far.
+    built_files: Vec<PathBuf>,
 }
 
 impl Builder<'_> {
@@ -184,118 +214,157 @@ impl Builder<'_> {
         (name.to_owned(), self.tools.libraries[name].clone())
     }
 
-    /// Reads the course's crate `own`, and finds its dependencies.
-    fn unit(&self, own: &Crate) -> Result<Unit> {
-        let Tools { libraries, only_for_suites, .. } = &self.tools;
-        let (name, file) = (own.name.replace('-', "_"), own.folder.join(Manifest::FILE));
-        let wrong = |why: String| Stop::usage(format!("{}: {why}", file.display()));
-        if libraries.contains_key(&own.name) || [LIBRARY, JUDGE].contains(&&*name) {
-            return Err(wrong(format!("there is a crate `{}` already; rename this one", own.name)));
+    /// Reads the manifest and the sources of `course_crate`, and resolves its dependencies.
+    fn prepare_unit(&self, course_crate: &CourseCrate) -> Result<CompileUnit> {
+        let CompilerSetup { libraries, only_for_suites, .. } = &self.tools;
+        let (name, file) =
+            (course_crate.name.replace('-', "_"), course_crate.folder.join(Manifest::FILE));
+        let manifest_error = |reason: String| Stop::usage(format!("{}: {reason}", file.display()));
+        if libraries.contains_key(&course_crate.name)
+            || [MAIN_LIBRARY, JUDGE_CRATE].contains(&&*name)
+        {
+            return Err(manifest_error(format!(
+                "there is a crate `{}` already; rename this one",
+                course_crate.name
+            )));
         }
-        let text = fs::read_to_string(&file).map_err(|error| wrong(error.to_string()))?;
-        let manifest = Manifest::parse(&text, None).map_err(|all| wrong(all[0].why.clone()))?;
-        let mut uses = Vec::new();
+        let text = fs::read_to_string(&file).map_err(|error| manifest_error(error.to_string()))?;
+        let manifest =
+            Manifest::parse(&text, None).map_err(|errors| manifest_error(errors[0].why.clone()))?;
+        let mut dependencies = Vec::new();
         for dependency in &manifest.dependencies {
             let package = &dependency.package;
-            let missing = || {
+            let missing_message = || {
                 format!("`{package}` is in none of `labs`; add it there or to [build.dependencies]")
             };
-            let library = libraries.get(package).ok_or_else(|| wrong(missing()))?;
-            if own.is_api && only_for_suites.contains(package) {
-                return Err(wrong(format!(
+            let library =
+                libraries.get(package).ok_or_else(|| manifest_error(missing_message()))?;
+            if course_crate.is_api && only_for_suites.contains(package) {
+                return Err(manifest_error(format!(
                     "submissions do not have `{package}`; move its use to suite/"
                 )));
             }
-            uses.push((dependency.name.clone(), library.clone()));
+            dependencies.push((dependency.name.clone(), library.clone()));
         }
         let mut arguments = rustc::flags(&manifest.edition);
-        if !own.is_api {
-            if rustc::optimizes() {
-                // As our own suites: at this level, rustc reuses the generic code of `labkit`.
+        if !course_crate.is_api {
+            if rustc::should_optimize() {
+                // Use the same level as the built-in suites, because rustc reuses the generic code
+                // of `labkit` at this level.
                 arguments.extend(option("-C", "opt-level=1"));
             }
-            // An edit compiles only the units that it touches.
+            // Use many codegen units, so that an edit recompiles only the few units that it
+            // affects.
             arguments.extend(option("-C", "codegen-units=256"));
         }
-        // Places are then the same wherever the course lies, and so is what is built.
-        arguments.extend(option("--remap-path-prefix", format!(".={}", own.name)));
+        // Remap the source paths, so that source locations and the compiled output do not depend on
+        // where the course's folder is.
+        arguments.extend(option("--remap-path-prefix", format!(".={}", course_crate.name)));
         arguments.push(Path::new(".").join(&manifest.library).into());
-        let files = course::files(&own.folder).map_err(Stop::usage)?;
-        let error =
-            format!("`{}` in `labs` cannot be built from {}", own.name, own.folder.display());
-        let as_if = if own.is_api { APIS } else { SUITES };
-        let incremental = (!own.is_api).then(|| own.folder.clone());
-        Ok(Unit { name, files, uses, arguments, as_if, incremental, error })
+        let files = course::read_files(&course_crate.folder).map_err(Stop::usage)?;
+        let error = format!(
+            "`{}` in `labs` cannot be built from {}",
+            course_crate.name,
+            course_crate.folder.display()
+        );
+        let debug_info_dir = if course_crate.is_api { APIS } else { SUITES };
+        let incremental_origin = (!course_crate.is_api).then(|| course_crate.folder.clone());
+        Ok(CompileUnit {
+            name,
+            files,
+            dependencies,
+            arguments,
+            debug_info_dir,
+            incremental_origin,
+            error,
+        })
     }
 
-    /// Returns the file of `unit`, which is compiled unless it is there.
-    fn build(&mut self, unit: &Unit) -> Result<PathBuf> {
-        let key = unit.key(&self.tools.rustc).map_err(failed)?;
+    /// Compiles `unit` unless it is cached, and returns the path of its output file.
+    fn build(&mut self, unit: &CompileUnit) -> Result<PathBuf> {
+        let key = unit.cache_key(&self.tools.rustc).map_err(build_io_error)?;
         let folder = self.cache.join(format!("{}-{key}", unit.name));
         let (kind, file) = match &*unit.name {
-            JUDGE => ("bin", folder.join(JUDGE)),
+            JUDGE_CRATE => ("bin", folder.join(JUDGE_CRATE)),
             name => ("lib", library_file(&folder, name)),
         };
         if !file.is_file() {
             let _activity = Activity::new("building the course's labs".to_owned());
-            fs::create_dir_all(&self.cache).map_err(failed)?;
+            fs::create_dir_all(&self.cache).map_err(build_io_error)?;
             prune(&self.cache);
             let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&self.cache);
-            let stage = stage.map_err(failed)?;
+            let stage = stage.map_err(build_io_error)?;
             self.compile(unit, kind, stage.path())?;
-            // Another grader may have made the same meanwhile.
-            let moved = fs::rename(stage.path(), &folder);
-            moved.or_else(|error| file.is_file().then_some(()).ok_or(error)).map_err(failed)?;
+            // The rename may fail because another grader process has built the same crate in the
+            // meantime, which is not an error.
+            let rename_result = fs::rename(stage.path(), &folder);
+            rename_result
+                .or_else(|error| file.is_file().then_some(()).ok_or(error))
+                .map_err(build_io_error)?;
         }
         touch(&folder);
-        self.files.push(file.clone());
+        self.built_files.push(file.clone());
         Ok(file)
     }
 
-    /// Locks the folder in which all versions of the crate from `origin` are compiled: rustc reuses
-    /// its work only if the paths stay the same. Fails where the file system has no locks.
-    fn work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {
+    /// Locks and returns the folder in which every version of the crate from `origin` is compiled.
+    /// A fixed folder is needed because rustc reuses its incremental cache only if the paths stay
+    /// the same.
+    ///
+    /// Fails if the file system does not support locks.
+    fn lock_work_folder(&self, origin: &Path) -> io::Result<(PathBuf, File)> {
         let key = short_name(Sha256::new_with_prefix(origin.as_os_str().as_encoded_bytes()));
         let folder = self.cache.join(format!("incremental-{key}"));
         fs::create_dir_all(&folder)?;
         let lock = File::create(folder.join("lock"))?;
         lock.lock()?;
-        if folder.join(SOURCES).exists() {
-            fs::remove_dir_all(folder.join(SOURCES))?;
+        if folder.join(SOURCES_DIR).exists() {
+            fs::remove_dir_all(folder.join(SOURCES_DIR))?;
         }
         Ok((folder, lock))
     }
 
-    fn compile(&self, unit: &Unit, kind: &str, out: &Path) -> Result<()> {
-        let work = unit.incremental.as_ref().and_then(|origin| self.work_folder(origin).ok());
-        let folder = work.as_ref().map_or(out, |(folder, _lock)| folder);
-        let sources = folder.canonicalize().map_err(failed)?.join(SOURCES);
+    fn compile(&self, unit: &CompileUnit, kind: &str, out: &Path) -> Result<()> {
+        let work_folder =
+            unit.incremental_origin.as_ref().and_then(|origin| self.lock_work_folder(origin).ok());
+        let folder = work_folder.as_ref().map_or(out, |(folder, _lock)| folder);
+        let sources = folder.canonicalize().map_err(build_io_error)?.join(SOURCES_DIR);
         for (path, text) in &unit.files {
             let file = sources.join(path);
-            let made = file.parent().map_or(Ok(()), fs::create_dir_all);
-            made.and_then(|()| fs::write(file, text)).map_err(failed)?;
+            let mkdir_result = file.parent().map_or(Ok(()), fs::create_dir_all);
+            mkdir_result.and_then(|()| fs::write(file, text)).map_err(build_io_error)?;
         }
         let mut command = Command::new(&self.tools.rustc);
         command.current_dir(&sources).args(["--crate-name", &unit.name, "--crate-type", kind]);
-        if work.is_some() {
-            command.args(option("-C", in_folder("incremental", &folder.join("state"))));
+        if work_folder.is_some() {
+            command.args(option("-C", path_argument("incremental", &folder.join("state"))));
         }
-        command.args(as_if_in(&sources, Path::new(unit.as_if)));
-        for folder in self.files.iter().filter_map(|it| it.parent()).chain([self.tools.folder]) {
-            command.args(option("-L", in_folder("dependency", folder)));
+        command.args(remap_path_arguments(&sources, Path::new(unit.debug_info_dir)));
+        for folder in self
+            .built_files
+            .iter()
+            .filter_map(|file| file.parent())
+            .chain([self.tools.dependency_dir])
+        {
+            command.args(option("-L", path_argument("dependency", folder)));
         }
-        command.args(unit.uses.iter().flat_map(|(name, file)| link_to(name, file)));
-        let done = command.args(option("--out-dir", folder)).args(&unit.arguments).output();
-        let done = done.map_err(|error| machine::fault("cannot run rustc", error))?;
-        if done.status.success() {
+        command
+            .args(unit.dependencies.iter().flat_map(|(name, file)| extern_arguments(name, file)));
+        let output = command.args(option("--out-dir", folder)).args(&unit.arguments).output();
+        let output = output.map_err(|error| machine::fault("cannot run rustc", error))?;
+        if output.status.success() {
             let [from, to] = [folder, out].map(|folder| library_file(folder, &unit.name));
-            return if work.is_some() { fs::rename(from, to).map_err(failed) } else { Ok(()) };
+            return if work_folder.is_some() {
+                fs::rename(from, to).map_err(build_io_error)
+            } else {
+                Ok(())
+            };
         }
-        let said = String::from_utf8_lossy(&done.stderr).into_owned();
-        Err(Stop::of_course(&unit.error).with_details(said))
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        Err(Stop::of_course(&unit.error).with_details(stderr))
     }
 }
 
-fn failed(error: io::Error) -> Stop {
+fn build_io_error(error: io::Error) -> Stop {
     machine::fault("cannot build the course's labs", error)
 }

@@ -1,57 +1,61 @@
-//! The suite that explores, which no harness has: the grader itself draws its scenarios.
+//! Defines the exploration suite. No harness contains this suite, because the grader itself
+//! generates its random scenarios.
 
 use protocol::{Catalogue, Clock, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
 
 use crate::exit::{NO_TESTS, Result, Stop};
-use crate::lab::{FILE, Lab, Labs, RAFT};
+use crate::lab::{LAB_FILE, Lab, Labs, RAFT};
 
-/// Id of the suite.
-const SUITE: &str = "explore";
-/// Full id of its only test.
-pub const TEST: &str = "explore/any-scenario";
-/// Seconds on the simulated clock within which half of the runs should end.
+/// ID of the exploration suite.
+const SUITE_ID: &str = "explore";
+/// Full ID of the only test in the exploration suite.
+pub const TEST_ID: &str = "explore/any-scenario";
+/// Time budget of the exploration suite, in simulated seconds. Half of the runs should finish
+/// within this time.
 const BUDGET_S: f64 = 60.0;
 
-/// The suite, for a submission that has the suites of `catalogue`.
+/// Returns the exploration suite for a submission that has the suites in `catalogue`.
 pub fn suite(catalogue: &Catalogue) -> SuiteInfo {
-    suite_of(Labs::explored(), catalogue)
+    suite_for_lab(Labs::default_to_explore(), catalogue)
 }
 
-/// Refuses a course's `lab` whose `lab.toml` promises an explorer that the judge does not have.
+/// Returns an error if the `lab.toml` of a course's `lab` enables exploration, but the judge has no
+/// explorer for that lab.
 pub(crate) fn check_explorer(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
     let kind = &lab.contracts[0];
     match (&lab.folder, &catalogue.explorers) {
         (Some(folder), Some(kinds)) if !kinds.contains(kind) => Err(Stop::of_course(format!(
             "{} has `explore-servers`, but its suite's `LAB` has no `explorer` that needs \
              `{kind}`; add one",
-            folder.join(FILE).display()
+            folder.join(LAB_FILE).display()
         ))),
         _ => Ok(()),
     }
 }
 
-/// Refuses to explore `lab` if it has no explorer, or if the submission solves a lab of the course
-/// instead that cannot be explored.
-pub fn check(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
-    let mut solved = Labs::all().each().filter(|it| it.is_implemented(catalogue));
-    if !solved.clone().any(Lab::is_explorable)
-        && let Some(folder) = solved.find_map(|it| it.folder.as_ref())
+/// Checks that `lab` can be explored. Fails if the lab has no explorer. Also fails if the
+/// submission implements a lab of the course, but no lab that supports exploration.
+pub fn check_explorable(lab: &Lab, catalogue: &Catalogue) -> Result<()> {
+    let mut implemented_labs =
+        Labs::all().iter().filter(|candidate| candidate.is_implemented(catalogue));
+    if !implemented_labs.clone().any(Lab::is_explorable)
+        && let Some(folder) = implemented_labs.find_map(|candidate| candidate.folder.as_ref())
     {
-        let file = folder.join(FILE);
-        let why = "has no `explore-servers`; add the sizes of its clusters, and an `explorer` to \
-                   its suite's `LAB`";
-        return Err(Stop::new(NO_TESTS, format!("{} {why}", file.display())));
+        let file = folder.join(LAB_FILE);
+        let reason = "has no `explore-servers`; add the sizes of its clusters, and an `explorer` \
+                   to its suite's `LAB`";
+        return Err(Stop::new(NO_TESTS, format!("{} {reason}", file.display())));
     }
     check_explorer(lab, catalogue)
 }
 
-/// Describes the exploration of `lab` as a suite.
-pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
+/// Returns the description of the exploration suite for `lab`.
+pub(super) fn suite_for_lab(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
     let kind = &lab.contracts[0];
-    let is_there = |suite: &SuiteInfo| suite.tests_kind(kind) && suite.implemented;
+    let is_implemented = |suite: &SuiteInfo| suite.tests_kind(kind) && suite.implemented;
     let name = if kind == RAFT { "Raft" } else { lab.name };
     let test = TestInfo {
-        id: TEST.to_owned(),
+        id: TEST_ID.to_owned(),
         course_name: String::new(),
         description: "Stays correct and makes progress, whatever happens to servers and messages"
             .to_owned(),
@@ -60,7 +64,7 @@ pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
         limits: Limits::default(),
     };
     SuiteInfo {
-        id: SUITE.to_owned(),
+        id: SUITE_ID.to_owned(),
         title: format!("{name} in scenarios that are drawn"),
         course: "the toolkit".to_owned(),
         budget_s: BUDGET_S,
@@ -71,7 +75,7 @@ pub(super) fn suite_of(lab: &Lab, catalogue: &Catalogue) -> SuiteInfo {
         processes: false,
         nodes: true,
         needs: Some(kind.clone()),
-        implemented: catalogue.suites.iter().any(is_there),
+        implemented: catalogue.suites.iter().any(is_implemented),
         tests: vec![test],
     }
 }

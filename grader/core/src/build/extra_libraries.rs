@@ -1,5 +1,7 @@
-//! Libraries that a course adds to those that all submissions may depend on: a package in the
-//! target folder that depends on both, so that cargo resolves and builds them together.
+//! Supports the additional libraries that a course allows submissions to use.
+//!
+//! This module generates a package in the target folder that depends on both the default and the
+//! additional libraries, so that cargo resolves and builds them together.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -16,28 +18,33 @@ use crate::machine;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 
-/// Name of the package.
-pub(super) const NAME: &str = "more";
+/// Name of the generated package.
+pub(super) const PACKAGE_NAME: &str = "more";
 
-/// Returns the names of the dependencies in `settings`, if the toolkit's own workspace provides all
-/// of them. From another workspace, cargo would compile all of the toolkit's crates a second time.
-pub(super) fn in_workspace(toolkit: &Toolkit, settings: &BuildSettings) -> Option<Vec<String>> {
-    let provided = |(name, dependency): (&String, &Value)| {
+/// Returns the names of the dependencies in `settings`, or `None` unless the toolkit's own
+/// workspace provides all of them. Using that workspace is faster, because a separate workspace
+/// makes cargo compile all of the toolkit's crates again.
+pub(super) fn provided_by_workspace(
+    toolkit: &Toolkit,
+    settings: &BuildSettings,
+) -> Option<Vec<String>> {
+    let name_if_provided = |(name, dependency): (&String, &Value)| {
         let dependency = dependency.as_table()?;
         let is_provided = is_member(toolkit, name, dependency)
             || shared_dependency(toolkit, name).as_ref() == Some(dependency);
         is_provided.then(|| name.clone())
     };
-    settings.dependencies.iter().map(provided).collect()
+    settings.dependencies.iter().map(name_if_provided).collect()
 }
 
-/// Whether `dependency` is the toolkit's package `name`, without extra features or other keys.
+/// Returns whether `dependency` is the toolkit's package `name`, without extra features or other
+/// keys.
 fn is_member(toolkit: &Toolkit, name: &str, dependency: &Table) -> bool {
     let mut keys = dependency.clone();
     keys.retain(|key, value| key != "features" || *value != Value::Array(Vec::new()));
     let path = keys.remove("path");
     let path = path.as_ref().and_then(Value::as_str).map(Path::new);
-    keys.is_empty() && path == Some(&toolkit.package(name))
+    keys.is_empty() && path == Some(&toolkit.package_folder(name))
 }
 
 /// Returns the version and the features with which `shared-features` depends on the crate `name`.
@@ -47,33 +54,33 @@ fn shared_dependency(toolkit: &Toolkit, name: &str) -> Option<Table> {
         std::fs::read_to_string(folder.join(Manifest::FILE)).ok()?.parse().ok()
     };
     let (workspace, shared) =
-        (manifest(toolkit.root())?, manifest(&toolkit.package(SHARED_FEATURES))?);
+        (manifest(toolkit.root())?, manifest(&toolkit.package_folder(SHARED_FEATURES))?);
     let mut dependency = workspace.get("workspace")?.get("dependencies")?.get(name)?.clone();
-    let added = shared.get("dependencies")?.get(name)?.get("features")?.as_array()?;
-    dependency.get_mut("features")?.as_array_mut()?.extend(added.iter().cloned());
+    let added_features = shared.get("dependencies")?.get(name)?.get("features")?.as_array()?;
+    dependency.get_mut("features")?.as_array_mut()?.extend(added_features.iter().cloned());
     dependency.as_table().cloned()
 }
 
-/// Writes the package and returns the path of its `Cargo.toml`. Of the toolkit, it also depends on
-/// these `packages`.
-pub(super) fn write(
+/// Writes the generated package and returns the path of its `Cargo.toml`. The package also depends
+/// on the toolkit's `packages`.
+pub(super) fn write_package(
     toolkit: &Toolkit,
     settings: &BuildSettings,
     packages: &[String],
 ) -> Result<PathBuf> {
     let path = |package: &str| {
-        let path = toolkit.package(package).to_string_lossy().into_owned();
+        let path = toolkit.package_folder(package).to_string_lossy().into_owned();
         Value::from(Table::from_iter([("path".to_owned(), Value::from(path))]))
     };
     let mut dependencies = settings.dependencies.clone();
-    for own in packages.iter().map(String::as_str).chain([SUBMISSION_DEPS, HARNESS]) {
-        dependencies.insert(own.to_owned(), path(own));
+    for package_name in packages.iter().map(String::as_str).chain([SUBMISSION_DEPS, HARNESS]) {
+        dependencies.insert(package_name.to_owned(), path(package_name));
     }
-    if toolkit.reference().is_some() {
+    if toolkit.reference_folder().is_some() {
         dependencies.insert(REFERENCE.to_owned(), path(REFERENCE));
     }
     let package = Table::from_iter([
-        ("name".to_owned(), Value::from(NAME)),
+        ("name".to_owned(), Value::from(PACKAGE_NAME)),
         ("version".to_owned(), Value::from("0.0.0")),
         ("edition".to_owned(), Value::from("2024")),
         ("publish".to_owned(), Value::from(false)),
@@ -84,9 +91,11 @@ pub(super) fn write(
         ("workspace".to_owned(), Value::from(Table::new())),
     ]);
     let root = std::fs::read_to_string(toolkit.root().join(Manifest::FILE)).unwrap_or_default();
-    if let Some(mut profile) = root.parse::<Table>().ok().and_then(|mut it| it.remove("profile")) {
-        // Submissions compute with the course's libraries. That they are optimized also tells them
-        // from the copies for macros.
+    if let Some(mut profile) =
+        root.parse::<Table>().ok().and_then(|mut workspace| workspace.remove("profile"))
+    {
+        // Optimize the course's libraries, because submissions spend CPU time in them. The
+        // optimization level also distinguishes them from the copies that are built for macros.
         if let Some(level) = profile.get_mut(PROFILE).and_then(|active| active.get_mut("opt-level"))
             && level.as_integer() == Some(0)
         {
@@ -97,14 +106,14 @@ pub(super) fn write(
     let mut text = String::from("# Written by grader; changes are lost.\n\n");
     let _ = write!(text, "{manifest}");
     let folder =
-        toolkit.target().join("grader").join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
+        toolkit.target_dir().join("grader").join(format!("more-{:016x}", xxh3_64(text.as_bytes())));
     let write = || -> std::io::Result<PathBuf> {
         std::fs::create_dir_all(folder.join("src"))?;
         let file = folder.join(Manifest::FILE);
         write_if_changed(&file, &text)?;
         write_if_changed(&folder.join("src/lib.rs"), "//! What a course allows besides.\n")?;
-        // From the toolkit's versions on, so that all that both need is the same; cargo adds the
-        // rest.
+        // Start from the toolkit's lock file, so that shared dependencies have the same versions.
+        // Cargo adds the missing entries.
         let lock = std::fs::read_to_string(toolkit.root().join("Cargo.lock")).unwrap_or_default();
         if write_if_changed(&folder.join("toolkit.lock"), &lock)? {
             write_if_changed(&folder.join("Cargo.lock"), &lock)?;

@@ -1,7 +1,8 @@
-//! Chooses the labs and libraries that cargo compiles.
+//! Selects the labs and libraries that cargo compiles.
 //!
-//! Each is a default feature of `harness`, `reference` or `submission-deps`. A feature that was
-//! built once stays on, so a running session never finds a smaller judge than it began with.
+//! Each lab or library is a default feature of `harness`, `reference` or `submission-deps`. A
+//! feature that was built once stays enabled, so that a later build never removes a lab from the
+//! judge of a running session.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -22,12 +23,15 @@ use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
-/// Features as cargo names them: `harness/raft`. Those that do not exist are ignored.
-pub(crate) type Wanted = BTreeSet<String>;
+/// A set of cargo features, written like `harness/raft`. Features that do not exist are ignored.
+pub(crate) type FeatureSet = BTreeSet<String>;
 
-/// The features that `source` and the course's crates may need. Code cannot implement a lab without
-/// naming it, so each of its words counts. `None` if `source` does not use the toolkit's judge.
-pub fn wanted(source: &Source, settings: &BuildSettings) -> Option<Wanted> {
+/// Returns the features that `source` and the course's crates may need, or `None` if `source` does
+/// not use the toolkit's judge.
+///
+/// Every word in the source code is treated as a possible lab name, because code cannot implement a
+/// lab without mentioning its name.
+pub fn required_by(source: &Source, settings: &BuildSettings) -> Option<FeatureSet> {
     let mut texts: Vec<String> = if let Some(servers) = source.servers() {
         servers.implements.clone()
     } else {
@@ -35,85 +39,100 @@ pub fn wanted(source: &Source, settings: &BuildSettings) -> Option<Wanted> {
         files.into_iter().map(|(_, text)| text).collect()
     };
     for folder in &settings.labs {
-        texts.extend(course::files(folder).ok()?.into_iter().map(|(_, text)| text));
+        texts.extend(course::read_files(folder).ok()?.into_iter().map(|(_, text)| text));
     }
-    // A scenario joins a suite that is explored, and would form a new one if that were missing.
-    if settings.scenarios().any(|(id, _)| !is_of_own_lab(id) && !settings.changes[id].is_own) {
+    // Build all explorable labs if the course has scenarios for them. A scenario may belong to one
+    // of their suites, and would create a new suite if that suite were not built.
+    if settings
+        .scenarios()
+        .any(|(id, _)| !is_course_lab_test(id) && !settings.changes[id].is_from_submission)
+    {
         texts.extend(Labs::explorable().map(|lab| lab.name.to_owned()));
     }
     let bridge = source.servers().map(|_| format!("{HARNESS}/json-lines"));
-    Some(texts.iter().flat_map(|text| named_in(text)).chain(bridge).collect())
+    Some(texts.iter().flat_map(|text| mentioned_in(text)).chain(bridge).collect())
 }
 
-/// The features for the reference solutions of these `labs`.
-pub(super) fn of_labs(labs: &[&str]) -> Wanted {
+/// Returns the features that are needed for the reference solutions of `labs`.
+pub(super) fn for_labs(labs: &[&str]) -> FeatureSet {
     labs.iter().map(|lab| format!("{HARNESS}/{lab}")).collect()
 }
 
-/// The names of our labs among the features `wanted`; all if that is `None`.
-pub(super) fn labs_in(wanted: Option<&Wanted>) -> impl Iterator<Item = &'static str> {
-    let names = Labs::built_in().each().map(|lab| lab.name);
-    names.filter(move |lab| wanted.is_none_or(|all| all.contains(&format!("{HARNESS}/{lab}"))))
+/// Returns the names of the built-in labs that `wanted` enables, or of all built-in labs if
+/// `wanted` is `None`.
+pub(super) fn labs_in(wanted: Option<&FeatureSet>) -> impl Iterator<Item = &'static str> {
+    let names = Labs::built_in().iter().map(|lab| lab.name);
+    names.filter(move |lab| {
+        wanted.is_none_or(|features| features.contains(&format!("{HARNESS}/{lab}")))
+    })
 }
 
-/// Whether the test with this full `id` is in a suite of the course's own labs.
-fn is_of_own_lab(id: &str) -> bool {
-    let own = Labs::of_course().into_iter().flat_map(Labs::each);
-    own.flat_map(|lab| &lab.starter.suites).any(|suite| id.split('/').next() == Some(suite))
+/// Returns whether the test with the full ID `id` belongs to a suite of the course's own labs.
+fn is_course_lab_test(id: &str) -> bool {
+    let course_labs = Labs::course_labs().into_iter().flat_map(Labs::iter);
+    course_labs.flat_map(|lab| &lab.starter.suites).any(|suite| id.split('/').next() == Some(suite))
 }
 
-/// The features for the words of `text` outside of comments, and for a manifest's dependencies.
-pub fn named_in(text: &str) -> Wanted {
+/// Returns a possible lab feature for each word in `text`, ignoring comment lines. If `text` is a
+/// manifest, also returns a feature for each dependency.
+pub fn mentioned_in(text: &str) -> FeatureSet {
     let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
     let words: BTreeSet<&str> =
-        code.flat_map(|it| it.split(|c: char| !c.is_alphanumeric())).collect();
+        code.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())).collect();
     let manifest = text.contains("dependencies").then(|| Manifest::parse(text, None).ok());
-    let libraries = manifest.flatten().into_iter().flat_map(|it| it.dependencies);
-    let libraries = libraries.map(|it| format!("{SUBMISSION_DEPS}/{}", it.package));
+    let libraries = manifest.flatten().into_iter().flat_map(|manifest| manifest.dependencies);
+    let libraries = libraries.map(|dependency| format!("{SUBMISSION_DEPS}/{}", dependency.package));
     words.into_iter().map(|word| format!("{HARNESS}/{word}")).chain(libraries).collect()
 }
 
-/// The file with the features that `toolkit` was built with.
-pub(super) fn list_of(toolkit: &Toolkit) -> PathBuf {
-    toolkit.target().join("grader/features")
+/// Returns the path of the file that lists the features that `toolkit` was built with.
+pub(super) fn built_features_file(toolkit: &Toolkit) -> PathBuf {
+    toolkit.target_dir().join("grader/features")
 }
 
-/// The features for servers in other languages that implement Raft.
-pub fn of_raft_servers() -> Wanted {
-    of_labs(&[RAFT, "json-lines"])
+/// Returns the features that are needed to test Raft servers in other languages.
+pub fn for_raft_servers() -> FeatureSet {
+    for_labs(&[RAFT, "json-lines"])
 }
 
-/// The features of one build. Other graders wait with their choice until it is dropped.
+/// The features that were selected for one cargo build. This value holds a file lock, so other
+/// grader processes wait until it is dropped.
 #[derive(Default)]
-pub(super) struct Choice {
-    /// The features to turn on; `None` for all.
+pub(super) struct FeatureSelection {
+    /// The features to enable, or `None` for all features.
     pub(super) features: Option<Vec<String>>,
     _lock: Option<File>,
 }
 
-impl Choice {
-    /// Adds `wanted`, or else all features of `packages`, to those that `toolkit` was built with.
+impl FeatureSelection {
+    /// Selects the features that `toolkit` was built with before, plus `wanted`. If `wanted` is
+    /// `None`, selects all features of `packages`.
     ///
     /// # Errors
-    /// If that list cannot be locked or written. The default, all features, is always right.
+    /// Fails if the file that lists the built features cannot be locked or written. The caller can
+    /// then use the default value, which enables all features.
     pub(super) fn new(
-        wanted: Option<&Wanted>,
+        wanted: Option<&FeatureSet>,
         packages: &[&str],
         toolkit: &Toolkit,
         interrupt: &Interrupt,
     ) -> io::Result<Self> {
-        let file = list_of(toolkit);
+        let file = built_features_file(toolkit);
         fs::create_dir_all(file.parent().unwrap_or(&file))?;
         let mut list = File::options().read(true).append(true).create(true).open(&file)?;
-        lock(&list, interrupt)?;
-        let before = io::read_to_string(&list)?;
-        let of = |package| {
-            if packages.contains(&package) { defaults(toolkit, package) } else { Ok(Vec::new()) }
+        wait_for_lock(&list, interrupt)?;
+        let built_features = io::read_to_string(&list)?;
+        let defaults_of = |package| {
+            if packages.contains(&package) {
+                default_features(toolkit, package)
+            } else {
+                Ok(Vec::new())
+            }
         };
-        let all = [of(HARNESS)?, of(SUBMISSION_DEPS)?].concat();
+        let all_features = [defaults_of(HARNESS)?, defaults_of(SUBMISSION_DEPS)?].concat();
         let mut features = Vec::new();
-        for feature in &all {
-            if !before.lines().any(|line| line == feature) {
+        for feature in &all_features {
+            if !built_features.lines().any(|line| line == feature) {
                 if wanted.is_some_and(|wanted| !wanted.contains(feature)) {
                     continue;
                 }
@@ -121,16 +140,16 @@ impl Choice {
             }
             features.push(feature.clone());
         }
-        let is_part = features != all;
-        // The reference solves each lab that the judge has.
-        let mut solutions = of(REFERENCE)?;
+        let is_subset = features != all_features;
+        // Enable the reference solution of each lab that is enabled in the judge.
+        let mut solutions = defaults_of(REFERENCE)?;
         solutions.retain(|solution| features.contains(&solution.replacen(REFERENCE, HARNESS, 1)));
         features.extend(solutions);
-        Ok(Self { features: is_part.then_some(features), _lock: Some(list) })
+        Ok(Self { features: is_subset.then_some(features), _lock: Some(list) })
     }
 
-    /// What is built, for people: "the suites of raft, kv".
-    pub(super) fn what(&self) -> String {
+    /// Returns a description of the build for progress messages, such as "the suites of raft, kv".
+    pub(super) fn description(&self) -> String {
         let features = self.features.iter().flatten().cloned().collect();
         let labs: Vec<&str> = labs_in(Some(&features)).collect();
         if labs.is_empty() {
@@ -141,13 +160,13 @@ impl Choice {
     }
 }
 
-/// Locks `file`, unless a signal comes first.
-fn lock(file: &File, interrupt: &Interrupt) -> io::Result<()> {
+/// Waits for the lock on `file`. Returns an error if a signal arrives first.
+fn wait_for_lock(file: &File, interrupt: &Interrupt) -> io::Result<()> {
     let mut activity = None;
     loop {
         match file.try_lock() {
             Err(TryLockError::WouldBlock) if interrupt.signal().is_none() => {}
-            locked => return Ok(locked?),
+            result => return Ok(result?),
         }
         if activity.is_none() {
             activity.insert(Activity::new("building the suites".to_owned())).waits(OTHER_BUILDS);
@@ -156,11 +175,11 @@ fn lock(file: &File, interrupt: &Interrupt) -> io::Result<()> {
     }
 }
 
-/// The default features of the toolkit's `package`.
-fn defaults(toolkit: &Toolkit, package: &str) -> io::Result<Vec<String>> {
-    let text = fs::read_to_string(toolkit.package(package).join(Manifest::FILE))?;
+/// Returns the default features of the toolkit's `package`, in the form `package/feature`.
+fn default_features(toolkit: &Toolkit, package: &str) -> io::Result<Vec<String>> {
+    let text = fs::read_to_string(toolkit.package_folder(package).join(Manifest::FILE))?;
     let manifest: Table = text.parse().map_err(io::Error::other)?;
-    let names = manifest.get("features").and_then(|all| all.get("default")?.as_array());
+    let names = manifest.get("features").and_then(|features| features.get("default")?.as_array());
     let names = names.into_iter().flatten().filter_map(toml::Value::as_str);
     Ok(names.map(|name| format!("{package}/{name}")).collect())
 }
@@ -174,28 +193,31 @@ mod tests {
     #[test]
     fn a_starter_needs_only_its_own_labs() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let all = defaults(&Toolkit::find(Some(&root)).expect("a clone"), HARNESS).expect("read");
-        for labs in Labs::singly() {
+        let all_features =
+            default_features(&Toolkit::find(Some(&root)).expect("a clone"), HARNESS).expect("read");
+        for labs in Labs::single_labs() {
             let texts = labs.with_bases().flat_map(|lab| &lab.starter.files);
-            let wanted: Wanted = texts.flat_map(|(_, text)| named_in(text)).collect();
-            let built: Vec<_> = all.iter().filter(|it| wanted.contains(*it)).cloned().collect();
-            let own: Vec<_> =
+            let wanted: FeatureSet = texts.flat_map(|(_, text)| mentioned_in(text)).collect();
+            let selected: Vec<_> =
+                all_features.iter().filter(|feature| wanted.contains(*feature)).cloned().collect();
+            let expected: Vec<_> =
                 labs.with_bases().map(|lab| format!("harness/{}", lab.name)).collect();
-            assert_eq!(built, own);
+            assert_eq!(selected, expected);
         }
     }
 
     #[test]
     fn a_build_names_its_labs() {
         let features = ["harness/raft", "harness/kv", "submission-deps/rand"].map(str::to_owned);
-        let choice = Choice { features: Some(features.into()), ..Choice::default() };
-        assert_eq!(choice.what(), "the suites of raft, kv");
+        let choice =
+            FeatureSelection { features: Some(features.into()), ..FeatureSelection::default() };
+        assert_eq!(choice.description(), "the suites of raft, kv");
     }
 
     #[test]
     fn a_library_is_wanted_by_the_name_of_its_package() {
         let manifest = "[package]\nname = 'a'\n[dependencies]\nre = { package = 'regex' }";
-        assert!(named_in(manifest).contains("submission-deps/regex"));
-        assert!(!named_in("let regex = 1;").contains("submission-deps/regex"));
+        assert!(mentioned_in(manifest).contains("submission-deps/regex"));
+        assert!(!mentioned_in("let regex = 1;").contains("submission-deps/regex"));
     }
 }

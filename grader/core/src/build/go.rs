@@ -1,4 +1,5 @@
-//! Adds scenarios to a lab in Go that has a Raft: the suite that explores, and the course's own.
+//! Adds scenario tests to a Go lab that contains a Raft implementation. These tests are the
+//! exploration suite and the scenarios from the course's settings.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,13 +14,13 @@ use reports::model::TestReport;
 use runner::Adjustment;
 use scenario::Scenario;
 
-use super::{COURSE, Harness, Needs, changes, course_terms, exploration};
+use super::{COURSE_INPUT_NAME, Harness, Needs, changes, course_hash, exploration};
 use crate::exit::{Result, Stop};
 use crate::lab::{Labs, RAFT};
 use crate::plan::submission::GoPackage;
 use crate::settings::BuildSettings;
 
-/// The tests of a course in Go, with the settings that have its scenarios.
+/// The Go tests of a course, together with the settings that define the course's scenarios.
 pub struct GoCourse<'a> {
     pub tests: CourseTests<'a>,
     pub settings: &'a BuildSettings,
@@ -31,7 +32,7 @@ impl List for GoCourse<'_> {
     }
 
     fn terms(&self) -> Result<Vec<(&'static str, String)>> {
-        let scenarios = course_terms(self.settings)?.map(|hash| (COURSE, hash));
+        let scenarios = course_hash(self.settings)?.map(|hash| (COURSE_INPUT_NAME, hash));
         Ok(self.tests.terms()?.into_iter().chain(scenarios).collect())
     }
 
@@ -40,36 +41,41 @@ impl List for GoCourse<'_> {
     }
 
     fn definition(&self, test: &TestReport) -> (Vec<(PathBuf, String)>, String) {
-        // A scenario has no function.
+        // A scenario test has no Go test function, so there is no definition to return.
         if test.course_name.is_empty() { Default::default() } else { self.tests.definition(test) }
     }
 }
 
-/// Builds labs in Go, and the player of scenarios if a wanted suite needs it.
-pub(super) struct WithScenarios<'a> {
+/// A builder for labs in Go that also builds the scenario player, which is the test binary that
+/// runs scenarios. The player is only built if a selected suite needs it.
+pub(super) struct GoScenarioBuilder<'a> {
     pub(super) builder: &'a GoBuilder<'a>,
     pub(super) settings: &'a BuildSettings,
 }
 
-impl Build<GoPackage> for WithScenarios<'_> {
+impl Build<GoPackage> for GoScenarioBuilder<'_> {
     fn build(&self, package: &GoPackage, needs: Needs<'_>) -> Result<Harness> {
-        // An error in the settings shows below.
-        let wanted = |own: &Catalogue| {
-            (needs.suites)(with_scenarios(own, self.settings).as_ref().unwrap_or(own))
+        // Ignore errors in the settings here, because the next call of `with_scenarios` reports
+        // them.
+        let select_suites = |go_catalogue: &Catalogue| {
+            (needs.suites)(
+                with_scenarios(go_catalogue, self.settings).as_ref().unwrap_or(go_catalogue),
+            )
         };
-        let mut harness = self.builder.harness(package, &wanted)?;
-        let wanted = wanted(&harness.catalogue);
+        let mut harness = self.builder.harness(package, &select_suites)?;
+        let selected_suites = select_suites(&harness.catalogue);
         harness.catalogue = with_scenarios(&harness.catalogue, self.settings)?;
-        let mut played = harness.catalogue.clone();
-        played.suites.retain_mut(|suite| {
-            // Each of the course's own tests has the name of its function.
+        let mut scenario_tests = harness.catalogue.clone();
+        scenario_tests.suites.retain_mut(|suite| {
+            // Keep only scenario tests. They have an empty `course_name`, because that field
+            // contains the name of a Go test function.
             suite.tests.retain(|test| test.course_name.is_empty());
-            !suite.tests.is_empty() && wanted.contains(&suite.id)
+            !suite.tests.is_empty() && selected_suites.contains(&suite.id)
         });
-        if played.suites.is_empty() {
+        if scenario_tests.suites.is_empty() {
             return Ok(harness);
         }
-        let mut player = self.builder.player(package, &played)?;
+        let mut player = self.builder.player(package, &scenario_tests)?;
         let adjustments = self.settings.scenarios().map(|(id, scenario)| {
             (
                 id.clone(),
@@ -77,7 +83,7 @@ impl Build<GoPackage> for WithScenarios<'_> {
             )
         });
         player.program.adjustments = Arc::new(adjustments.collect::<BTreeMap<_, _>>());
-        harness.course = course_terms(self.settings)?;
+        harness.course = course_hash(self.settings)?;
         harness.notes.extend(player.notes.iter().cloned());
         harness.parts.push(player);
         Ok(harness)
@@ -88,52 +94,62 @@ impl Build<GoPackage> for WithScenarios<'_> {
     }
 }
 
-/// Returns the course's `own` suites with those of scenarios, if it has a Raft.
-fn with_scenarios(own: &Catalogue, settings: &BuildSettings) -> Result<Catalogue> {
-    let mut catalogue = own.clone();
-    let raft = exploration::suite_of(Labs::to_explore(RAFT)?, own);
-    if own.explorers.is_none() || own.suites.iter().any(|suite| suite.id == raft.id) {
+/// Returns the course's `go_catalogue` extended with the exploration suite and the scenario tests.
+/// The catalogue is unchanged if the lab contains no Raft implementation.
+fn with_scenarios(go_catalogue: &Catalogue, settings: &BuildSettings) -> Result<Catalogue> {
+    let mut catalogue = go_catalogue.clone();
+    let raft = exploration::suite_for_lab(Labs::find_explorable(RAFT)?, go_catalogue);
+    if go_catalogue.explorers.is_none()
+        || go_catalogue.suites.iter().any(|suite| suite.id == raft.id)
+    {
         return Ok(catalogue);
     }
-    let mut explores =
+    let mut exploration_suite =
         SuiteInfo { processes: true, nodes: false, needs: None, implemented: true, ..raft };
-    explores.tests[0].points = 0;
-    catalogue.suites.push(explores.clone());
+    exploration_suite.tests[0].points = 0;
+    catalogue.suites.push(exploration_suite.clone());
     for (id, scenario) in settings.scenarios() {
-        scenarios::translate(scenario, true).map_err(|why| changes::refusal(id, &why))?;
-        check_suite(id, own)?;
-        changes::add(&mut catalogue, id, settings, &explores)?;
+        scenarios::translate(scenario, true)
+            .map_err(|reason| changes::scenario_error(id, &reason))?;
+        check_suite_name(id, go_catalogue)?;
+        changes::add_scenario_test(&mut catalogue, id, settings, &exploration_suite)?;
     }
     Ok(catalogue)
 }
 
-/// Refuses the test `id` if its suite is new and short for one of the course's `own`. `--suite 3a`
-/// would select that suite instead of `raft1-3a`.
-fn check_suite(id: &str, own: &Catalogue) -> Result<()> {
+/// Rejects the test `id` if it creates a new suite whose name abbreviates a suite in
+/// `go_catalogue`. For example, with a new suite `3a`, `--suite 3a` would stop selecting
+/// `raft1-3a`.
+fn check_suite_name(id: &str, go_catalogue: &Catalogue) -> Result<()> {
     let (name, test) = id.split_once('/').unwrap_or_default();
-    let is_new = own.suites.iter().all(|suite| suite.id != name);
-    let meant = own.suites.iter().find(|suite| {
+    let is_new = go_catalogue.suites.iter().all(|suite| suite.id != name);
+    let similar_suite = go_catalogue.suites.iter().find(|suite| {
         suite.id.ends_with(&format!("-{name}")) || suite.id.starts_with(&format!("{name}-"))
     });
-    let Some(SuiteInfo { id: suite, .. }) = meant.filter(|_| is_new) else { return Ok(()) };
-    let why = format!("a new suite `{name}` would hide `{suite}`; call the test `{suite}/{test}`");
-    Err(changes::refusal(id, &why))
+    let Some(SuiteInfo { id: suite, .. }) = similar_suite.filter(|_| is_new) else { return Ok(()) };
+    let reason =
+        format!("a new suite `{name}` would hide `{suite}`; call the test `{suite}/{test}`");
+    Err(changes::scenario_error(id, &reason))
 }
 
-/// The ids of the suites that explore.
-pub fn exploring(catalogue: &Catalogue) -> Vec<String> {
+/// Returns the IDs of the exploration suites in `catalogue`.
+pub fn exploration_suite_ids(catalogue: &Catalogue) -> Vec<String> {
     let suites = catalogue.suites.iter().filter(|suite| suite.kind == SuiteKind::Explores);
     suites.map(|suite| suite.id.clone()).collect()
 }
 
-/// The part of a lab's `harness` that explores; none if it was not built.
+/// Returns the part of a Go lab's `harness` that runs explorations, or `None` if that part was not
+/// built.
 pub(crate) fn explorer(harness: &Harness) -> Option<&Harness> {
-    harness.parts.iter().find(|part| !exploring(&part.catalogue).is_empty())
+    harness.parts.iter().find(|part| !exploration_suite_ids(&part.catalogue).is_empty())
 }
 
-/// Returns the part of a lab's `harness` that explores, or says why it cannot play `scenario`, or
-/// any scenario.
-pub fn player<'a>(harness: &'a Harness, scenario: Option<&Scenario>) -> Result<&'a Harness> {
+/// Returns the part of a Go lab's `harness` that runs scenarios. Fails if the lab cannot run
+/// scenarios at all, or cannot run the given `scenario`.
+pub fn scenario_player<'a>(
+    harness: &'a Harness,
+    scenario: Option<&Scenario>,
+) -> Result<&'a Harness> {
     let player = explorer(harness).ok_or_else(|| {
         Stop::usage(format!(
             "`{}` is no Raft in MIT's layout, and no other lab in Go can play scenarios; name the \

@@ -1,7 +1,8 @@
-//! Lets the compiler keep its work on a person's own package from one edit to the next.
+//! Enables incremental compilation for the package that the user is working on.
 //!
-//! A first build costs more that way, and a later one a fraction. The compiler forgets everything
-//! when the path of the sources changes, so each package has one folder in which it is compiled.
+//! The first incremental build is slower than a normal build, but later builds are much faster. The
+//! compiler discards its cache if the path of the sources changes, so each package is always
+//! compiled in the same folder.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,59 +18,72 @@ use super::rust::RustBuilder;
 use super::sources::Sources;
 use crate::package::Package;
 
-/// The subfolder in which the compiler keeps its work.
-pub(super) const CACHE: &str = "incremental";
-const LOCK: &str = "lock";
+/// Name of the subfolder that contains the compiler's incremental cache.
+pub(super) const CACHE_DIR: &str = "incremental";
+const LOCK_FILE: &str = "lock";
 
-/// The library whose hash maps are ordered by the addresses of code. These depend on how the code
-/// was divided into units.
-const ORDERS_BY_ADDRESS: &str = "hashbrown";
+/// The crate whose hash maps have an iteration order that depends on code addresses. The addresses
+/// depend on how the compiler splits the code into codegen units.
+const ADDRESS_DEPENDENT_CRATE: &str = "hashbrown";
 
 impl RustBuilder<'_> {
-    /// The folder in which `package` is compiled against `libraries`, if it is the one that the
-    /// caller works on. Whatever gives points is built for all labs, and so is compiled afresh.
-    pub(super) fn workshop_of(
+    /// Returns the folder for compiling `package` incrementally against `libraries`, or `None` if
+    /// the package must be compiled from scratch.
+    ///
+    /// Only the package that the user is working on is compiled incrementally. A build for a grade
+    /// includes all labs, and is never incremental.
+    pub(super) fn incremental_folder(
         &self,
         package: &Package,
         sources: &Sources,
         libraries: &Path,
     ) -> Option<PathBuf> {
-        let is_own = matches!(self.artifacts.whose, BuildFor::One(_))
-            && std::env::current_dir().is_ok_and(|here| here.starts_with(&package.path))
+        let is_users_package = matches!(self.artifacts.build_for, BuildFor::OneSubmission(_))
+            && std::env::current_dir()
+                .is_ok_and(|current_dir| current_dir.starts_with(&package.path))
             && !protocol::is_ci();
-        // A course's own libraries may have such maps, too.
+        // Incremental builds could change the order of hash maps that depend on code addresses. A
+        // course's additional libraries may also contain such maps.
         let runs_as_graded = self.settings.dependencies.is_empty()
-            && sources.manifest.dependencies.iter().all(|it| it.package != ORDERS_BY_ADDRESS);
-        // The search for locks reads the code as one unit, which every edit would change.
-        let gains = || !self.for_debugger && LockSearch::of(sources).is_none();
-        (is_own && runs_as_graded && gains()).then(|| {
+            && sources
+                .manifest
+                .dependencies
+                .iter()
+                .all(|dep| dep.package != ADDRESS_DEPENDENT_CRATE);
+        // Incremental compilation does not help if the code is searched for locks. The search needs
+        // a single codegen unit, which every edit would invalidate.
+        let is_faster = || !self.for_debugger && LockSearch::for_sources(sources).is_none();
+        (is_users_package && runs_as_graded && is_faster()).then(|| {
             let hash = Sha256::new_with_prefix(format!(
                 "{:?}",
                 (&package.path, libraries, self.sandbox.mode().to_string())
             ));
-            let name = format!("{}-{CACHE}-{}", sources.manifest.name, short_name(hash));
-            self.toolkit.programs().join(name)
+            let name = format!("{}-{CACHE_DIR}-{}", sources.manifest.name, short_name(hash));
+            self.toolkit.programs_folder().join(name)
         })
     }
 }
 
-/// The folder in which a package is compiled, for as long as this process has it to itself.
-pub(super) struct Workshop<'a> {
+/// The folder in which a package is compiled incrementally. The folder is locked for as long as
+/// this value exists.
+pub(super) struct IncrementalDir<'a> {
     pub(super) folder: &'a Path,
     _lock: File,
 }
 
-impl<'a> Workshop<'a> {
-    /// Takes `folder`, and removes all from it but the compiler's earlier work.
+impl<'a> IncrementalDir<'a> {
+    /// Locks `folder` and removes everything in it except the compiler's incremental cache.
     ///
     /// # Errors
-    /// When another process has it, or it cannot be made ready.
-    pub(super) fn enter(folder: &'a Path) -> io::Result<Self> {
+    /// Fails if another process holds the lock, or if the folder cannot be created or cleaned.
+    pub(super) fn acquire(folder: &'a Path) -> io::Result<Self> {
         fs::create_dir_all(folder)?;
-        let lock = File::create(folder.join(LOCK))?;
+        let lock = File::create(folder.join(LOCK_FILE))?;
         lock.try_lock()?;
         touch(folder);
-        for entry in walk::entries(folder).filter(|it| it.name() != CACHE && it.name() != LOCK) {
+        for entry in walk::entries(folder)
+            .filter(|entry| entry.name() != CACHE_DIR && entry.name() != LOCK_FILE)
+        {
             if entry.kind.is_dir() {
                 fs::remove_dir_all(entry.path)?;
             } else {
@@ -79,8 +93,8 @@ impl<'a> Workshop<'a> {
         Ok(Self { folder, _lock: lock })
     }
 
-    /// Throws the compiler's earlier work away.
-    pub(super) fn forget(self) {
-        let _ = fs::remove_dir_all(self.folder.join(CACHE));
+    /// Deletes the compiler's incremental cache.
+    pub(super) fn delete_cache(self) {
+        let _ = fs::remove_dir_all(self.folder.join(CACHE_DIR));
     }
 }

@@ -1,7 +1,8 @@
-//! The libraries that the compiler of a submission may read: those that a submission may depend on,
-//! and what they are made of. They lie in a folder of their own. In cargo's folder, the suites and
-//! the reference solutions lie beside them, and what a compiler may read, a submission can put into
-//! its program.
+//! Creates a separate folder with the libraries that the compiler may read while it builds a
+//! submission. These are the allowed dependencies and their transitive dependencies.
+//!
+//! Cargo's own folder cannot be used, because it also contains the suites and the reference
+//! solutions. A submission can embed any file that the compiler may read.
 
 use std::fs;
 use std::io;
@@ -12,55 +13,55 @@ use sha2::{Digest, Sha256};
 
 use super::cache::{prune, short_name, touch};
 
-/// A folder below `target` in which exactly `files` stand, under their own names. It is there
-/// already when it was made for the same files before.
+/// Returns a folder below `target` that contains exactly `files`, under their original names. An
+/// existing folder for the same files is reused.
 ///
 /// # Errors
-/// Those of making it.
-pub(super) fn lend(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
-    link_into(&target.join("grader/libraries"), &name_for(files), files)
+/// Fails if the folder cannot be created or filled.
+pub(super) fn isolated_folder(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+    link_into(&target.join("grader/libraries"), &folder_name_for(files), files)
 }
 
-/// A link to `program` below `target` that no later build replaces. Cargo gives every judge the
-/// same path, and a running judge starts its own file again.
+/// Returns a link to `program` below `target` that later builds do not overwrite. This is needed
+/// because cargo writes every judge to the same path, and a running judge re-executes its own file.
 ///
 /// # Errors
-/// Those of making it.
-pub(super) fn pin(program: &Path, target: &Path) -> io::Result<PathBuf> {
-    let file = program.metadata()?;
-    let version = format!("{}-{}.{}", file.len(), file.mtime(), file.mtime_nsec());
+/// Fails if the link cannot be created.
+pub(super) fn pin_executable(program: &Path, target: &Path) -> io::Result<PathBuf> {
+    let metadata = program.metadata()?;
+    let version = format!("{}-{}.{}", metadata.len(), metadata.mtime(), metadata.mtime_nsec());
     let folder = link_into(&target.join("grader/pinned"), &version, &[program.to_owned()])?;
     Ok(folder.join(program.file_name().unwrap_or_default()))
 }
 
-fn link_into(all: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf> {
-    let folder = all.join(name);
+fn link_into(parent: &Path, name: &str, files: &[PathBuf]) -> io::Result<PathBuf> {
+    let folder = parent.join(name);
     fs::create_dir_all(&folder)?;
     touch(&folder);
-    prune(all);
+    prune(parent);
     for file in files {
         let Some(name) = file.file_name() else { continue };
-        put(file, &folder.join(name), &folder)?;
+        link_or_copy(file, &folder.join(name), &folder)?;
     }
     Ok(folder)
 }
 
-/// A folder that has all `files`. Cargo may keep them in one folder, or spread them over one for
-/// each package or platform; then they are linked into a folder below `target`.
+/// Returns a folder that contains all `files`. If cargo has spread the files over several folders,
+/// such as one per package or platform, they are linked into a single folder below `target`.
 ///
 /// # Errors
-/// Those of making it.
-pub(super) fn gather(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
+/// Fails if that folder cannot be created or filled.
+pub(super) fn common_folder(files: &[PathBuf], target: &Path) -> io::Result<PathBuf> {
     match files.first().and_then(|file| file.parent()) {
         Some(folder) if files.iter().all(|file| file.parent() == Some(folder)) => {
             Ok(folder.to_owned())
         }
-        _ => lend(files, target),
+        _ => isolated_folder(files, target),
     }
 }
 
-/// A hash of the files' paths.
-fn name_for(files: &[PathBuf]) -> String {
+/// Returns a folder name that is a hash of the paths in `files`.
+fn folder_name_for(files: &[PathBuf]) -> String {
     let mut hash = Sha256::new();
     for file in files {
         let path = file.as_os_str().as_encoded_bytes();
@@ -70,30 +71,30 @@ fn name_for(files: &[PathBuf]) -> String {
     short_name(hash)
 }
 
-/// Makes `place` the same file as `file`, or where the file system has no links, a copy of it.
-/// Another grader may do the same at the same time, so it is there whole or not at all.
-fn put(file: &Path, place: &Path, folder: &Path) -> io::Result<()> {
-    let found = file.metadata()?;
-    let is_it = |there: &fs::Metadata| {
-        let same_file = (there.dev(), there.ino()) == (found.dev(), found.ino());
-        same_file || (there.len() == found.len() && there.mtime() > found.mtime())
+/// Hard-links `file` to `destination`, or copies it if the file system does not support links. The
+/// update is atomic, because another grader process may do the same concurrently.
+fn link_or_copy(file: &Path, destination: &Path, folder: &Path) -> io::Result<()> {
+    let source = file.metadata()?;
+    let is_up_to_date = |existing: &fs::Metadata| {
+        let same_file = (existing.dev(), existing.ino()) == (source.dev(), source.ino());
+        same_file || (existing.len() == source.len() && existing.mtime() > source.mtime())
     };
-    if place.metadata().is_ok_and(|there| is_it(&there)) {
+    if destination.metadata().is_ok_and(|existing| is_up_to_date(&existing)) {
         return Ok(());
     }
-    let new = tempfile::Builder::new().prefix(".new-").tempdir_in(folder)?;
-    let link = new.path().join("file");
+    let temp_dir = tempfile::Builder::new().prefix(".new-").tempdir_in(folder)?;
+    let link = temp_dir.path().join("file");
     if fs::hard_link(file, &link).is_err() {
         fs::copy(file, &link)?;
     }
-    fs::rename(&link, place)
+    fs::rename(&link, destination)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn names(folder: &Path) -> Vec<String> {
+    fn file_names(folder: &Path) -> Vec<String> {
         let entries = fs::read_dir(folder).expect("a folder").flatten();
         let mut names: Vec<String> =
             entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -107,7 +108,7 @@ mod tests {
         let judge = target.path().join("judge");
         let pinned = ["old", "newer"].map(|text| {
             crate::files::write_if_changed(&judge, text).expect("written");
-            pin(&judge, target.path()).expect("pinned")
+            pin_executable(&judge, target.path()).expect("pinned")
         });
         assert_eq!(pinned.map(|file| fs::read_to_string(file).expect("read")), ["old", "newer"]);
     }
@@ -120,13 +121,13 @@ mod tests {
             fs::write(file(name), name).expect("written");
         }
         let files = [file("a.rlib"), file("b.so")];
-        let folder = lend(&files, target.path()).expect("lent");
-        assert_eq!(names(&folder), ["a.rlib", "b.so"]);
-        // Built anew, it is lent anew.
+        let folder = isolated_folder(&files, target.path()).expect("lent");
+        assert_eq!(file_names(&folder), ["a.rlib", "b.so"]);
+        // A library that was rebuilt replaces its old version in the folder.
         fs::remove_file(&files[0]).expect("removed");
         fs::write(&files[0], "newer").expect("written");
-        assert_eq!(lend(&files, target.path()).expect("lent"), folder);
+        assert_eq!(isolated_folder(&files, target.path()).expect("lent"), folder);
         assert_eq!(fs::read_to_string(folder.join("a.rlib")).expect("a file"), "newer");
-        assert_ne!(lend(&files[..1], target.path()).expect("lent"), folder);
+        assert_ne!(isolated_folder(&files[..1], target.path()).expect("lent"), folder);
     }
 }

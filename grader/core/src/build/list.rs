@@ -1,9 +1,10 @@
-//! Asks which suites and tests there are, and which of them a submission implements.
+//! Queries programs for the available suites and tests, and for the suites that a submission
+//! implements.
 //!
-//! The judge, which has no submission in it, says which suites and tests there are and what their
-//! limits are. A harness that was built elsewhere is judge and submission in one. It is asked
-//! twice: first for the suites, before any of the submission's code runs, which could change the
-//! answer.
+//! The judge contains no submission, and reports the suites, the tests and their limits. A harness
+//! that was built elsewhere contains both the judge and the submission, so it is queried twice. The
+//! first query lists the suites before any submission code runs, because that code could change the
+//! response.
 
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -21,10 +22,11 @@ use crate::machine;
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 
-/// Time for an answer. The submission's `submission()` runs on the way, and it may hang.
+/// Timeout for a program's response. Listing calls the submission's `submission()` function, which
+/// may hang.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Limits for the program that is asked: much more than it needs.
+/// Resource limits for the queried program. They are far higher than listing needs.
 const LIMITS: Limits = Limits {
     address_bytes: Some(4 << 30),
     processes: Some(64),
@@ -33,68 +35,79 @@ const LIMITS: Limits = Limits {
     cpu_s: Some(TIMEOUT.as_secs()),
 };
 
-/// Most bytes of an answer; a longer one is not accepted.
-const MAX_ANSWER_BYTES: usize = 16 << 20;
+/// Maximum size of a program's response, in bytes. A longer response is rejected.
+const MAX_RESPONSE_BYTES: usize = 16 << 20;
 
-/// The arguments with which a harness lists its suites before any code of a submission runs.
-const SUITES_ONLY: &[&str] = &["list", "--json", "--suites-only"];
+/// The arguments that make a harness list its suites without running any submission code.
+const SUITES_ONLY_ARGS: &[&str] = &["list", "--json", "--suites-only"];
 
-/// The catalogue of the harness at `program`.
-pub(super) fn ask(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
-    let told: Catalogue = answer(Lister::Harness, program, SUITES_ONLY, sandbox, interrupt)?;
+/// Queries the harness `program` for its catalogue of suites and tests.
+pub(super) fn query_harness(
+    program: &Path,
+    sandbox: &Sandbox,
+    interrupt: &Interrupt,
+) -> Result<Catalogue> {
+    let trusted: Catalogue =
+        query(ProgramKind::Harness, program, SUITES_ONLY_ARGS, sandbox, interrupt)?;
     let implemented: Catalogue =
-        answer(Lister::Harness, program, &["list", "--json"], sandbox, interrupt)?;
+        query(ProgramKind::Harness, program, &["list", "--json"], sandbox, interrupt)?;
     let implements = |id: &str| {
         let mut suites = implemented.suites.iter();
         suites.find(|suite| suite.id == id).is_some_and(|suite| suite.implemented)
     };
-    let suites = told.suites.into_iter();
+    let suites = trusted.suites.into_iter();
     let suites = suites.map(|suite| SuiteInfo { implemented: implements(&suite.id), ..suite });
-    let sources = told.sources;
+    let sources = trusted.sources;
     Ok(Catalogue { suites: suites.collect(), sources, ..implemented })
 }
 
-/// The catalogue of `judge`, for the submission that `program` hosts.
-pub(super) fn ask_both(
+/// Returns the catalogue of `judge`, and marks the suites that the submission in `program`
+/// implements.
+pub(super) fn query_judge_and_node(
     judge: &Path,
     program: &Path,
     sandbox: &Sandbox,
     interrupt: &Interrupt,
 ) -> Result<Catalogue> {
-    let told = alone(judge, sandbox, interrupt)?;
-    let offer: Offer = answer(Lister::Submission, program, &["list"], sandbox, interrupt)?;
-    let implemented = |suite: &SuiteInfo| {
-        suite.needs.as_ref().is_none_or(|needed| offer.contracts.contains(needed))
+    let trusted = query_judge(judge, sandbox, interrupt)?;
+    let offer: Offer = query(ProgramKind::Submission, program, &["list"], sandbox, interrupt)?;
+    let is_implemented = |suite: &SuiteInfo| {
+        suite.needs.as_ref().is_none_or(|contract| offer.contracts.contains(contract))
     };
-    let suites = told.suites.into_iter();
-    let suites = suites.map(|suite| SuiteInfo { implemented: implemented(&suite), ..suite });
-    Ok(Catalogue { suites: suites.collect(), submission: cut(&offer.submission), ..told })
+    let suites = trusted.suites.into_iter();
+    let suites = suites.map(|suite| SuiteInfo { implemented: is_implemented(&suite), ..suite });
+    Ok(Catalogue { suites: suites.collect(), submission: cut(&offer.submission), ..trusted })
 }
 
-/// The catalogue of a judge, of which no submission implements anything.
-pub(super) fn alone(judge: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Catalogue> {
-    answer(Lister::Judge, judge, SUITES_ONLY, sandbox, interrupt)
+/// Returns the catalogue of `judge` alone, without querying a submission for the suites that it
+/// implements.
+pub(super) fn query_judge(
+    judge: &Path,
+    sandbox: &Sandbox,
+    interrupt: &Interrupt,
+) -> Result<Catalogue> {
+    query(ProgramKind::Judge, judge, SUITES_ONLY_ARGS, sandbox, interrupt)
 }
 
-/// The program that is asked.
+/// The kind of program that is queried.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Lister {
-    /// The judge, which has no submission in it: which suites there are.
+enum ProgramKind {
+    /// The judge, which contains no submission and reports the available suites.
     Judge,
-    /// A harness, which is judge and submission in one.
+    /// A harness, which contains both the judge and the submission.
     Harness,
-    /// The program of a submission: what it implements.
+    /// The program of a submission, which reports the contracts that it implements.
     Submission,
 }
 
-impl Lister {
-    /// The end of a command because `program` gave no answer.
-    fn failed(self, program: &Path, why: &str) -> Stop {
+impl ProgramKind {
+    /// Returns the error for a `program` that gave no valid response.
+    fn listing_error(self, program: &Path, reason: &str) -> Stop {
         let message = match self {
             Self::Judge | Self::Harness => {
-                format!("the harness {} did not list its tests: {why}", program.display())
+                format!("the harness {} did not list its tests: {reason}", program.display())
             }
-            Self::Submission => format!("the submission does not say what it implements: {why}"),
+            Self::Submission => format!("the submission does not say what it implements: {reason}"),
         };
         match self {
             Self::Judge => Stop::new(LISTING_FAILED, message),
@@ -103,39 +116,40 @@ impl Lister {
     }
 }
 
-/// Version of the protocol, which comes first in each answer.
+/// The protocol version, which is the first field of every response.
 #[derive(Deserialize)]
-struct Version {
+struct ProtocolVersion {
     protocol: u32,
 }
 
-/// Runs `program` with the arguments `words` and returns its answer.
-fn answer<T: DeserializeOwned>(
-    asked: Lister,
+/// Runs `program` in the sandbox with `arguments`, and parses its JSON response.
+fn query<T: DeserializeOwned>(
+    kind: ProgramKind,
     program: &Path,
-    words: &[&str],
+    arguments: &[&str],
     sandbox: &Sandbox,
     interrupt: &Interrupt,
 ) -> Result<T> {
-    let failed = |why: String| asked.failed(program, &why);
+    let failed = |reason: String| kind.listing_error(program, &reason);
     let job = sandbox.job().map_err(|error| machine::fault("cannot confine the harness", error))?;
     let mut command = job.command(program, &Rules { limits: LIMITS, ..Rules::of_system() });
-    let (mut answer, mut first_words, mut last_words) = (String::new(), None, None);
+    let (mut response, mut first_error_line, mut last_error_line) = (String::new(), None, None);
     let budget = Some(Budget::for_submission(TIMEOUT, None));
-    let end = process::run_within(command.args(words), Stdio::null(), interrupt, budget, |line| {
-        match line {
-            Line::Out(line) if answer.len() < MAX_ANSWER_BYTES => answer.push_str(&line),
-            Line::Out(_) => {}
-            Line::Err(line) => {
-                first_words.get_or_insert_with(|| line.clone());
-                last_words = Some(cut(&harmless::line(&cut(&line))));
+    let end =
+        process::run_within(command.args(arguments), Stdio::null(), interrupt, budget, |line| {
+            match line {
+                Line::Out(line) if response.len() < MAX_RESPONSE_BYTES => response.push_str(&line),
+                Line::Out(_) => {}
+                Line::Err(line) => {
+                    first_error_line.get_or_insert_with(|| line.clone());
+                    last_error_line = Some(cut(&harmless::line(&cut(&line))));
+                }
             }
-        }
-        ControlFlow::Continue(())
-    });
+            ControlFlow::Continue(())
+        });
     children::end_orphans();
-    if let Some(why) = first_words.as_deref().and_then(|words| job.refusal(words)) {
-        return Err(machine::fault("cannot start the harness", why));
+    if let Some(reason) = first_error_line.as_deref().and_then(|message| job.refusal(message)) {
+        return Err(machine::fault("cannot start the harness", reason));
     }
     match end.map_err(|error| machine::fault("cannot start the harness", error))?.map_err(failed)? {
         End::Interrupted => return Err(interrupt.stop()),
@@ -143,28 +157,30 @@ fn answer<T: DeserializeOwned>(
             return Err(failed(format!("no answer within {} s", TIMEOUT.as_secs())));
         }
         End::Exited(status) if !status.success() => {
-            let words = last_words.as_deref().map(|words| words.trim_start_matches("error: "));
-            return Err(failed(match (asked, words) {
-                // It says itself what became of it.
-                (Lister::Submission, Some(words)) => words.to_owned(),
+            let message =
+                last_error_line.as_deref().map(|message| message.trim_start_matches("error: "));
+            return Err(failed(match (kind, message) {
+                // Use the message unchanged, because the submission's program already explains why
+                // it failed.
+                (ProgramKind::Submission, Some(message)) => message.to_owned(),
                 (_, None) => format!("it ended with {status}"),
-                (_, Some(words)) => format!("it ended with {status}: {words}"),
+                (_, Some(message)) => format!("it ended with {status}: {message}"),
             }));
         }
-        End::Exited(_) if answer.trim().is_empty() => {
+        End::Exited(_) if response.trim().is_empty() => {
             return Err(failed("its process ended before it answered".to_owned()));
         }
         End::Exited(_) => {}
     }
-    let no_answer = |error: serde_json::Error| {
+    let parse_error = |error: serde_json::Error| {
         failed(harmless::line(&format!("its answer is not a catalogue: {error}")))
     };
-    let Version { protocol } = serde_json::from_str(&answer).map_err(no_answer)?;
+    let ProtocolVersion { protocol } = serde_json::from_str(&response).map_err(parse_error)?;
     if protocol != PROTOCOL {
         return Err(failed(format!(
             "it speaks version {protocol} of the protocol, this grader version {PROTOCOL}; build \
              both from one toolkit"
         )));
     }
-    harmless::from_json(answer.as_bytes(), &["sources"]).map_err(no_answer)
+    harmless::from_json(response.as_bytes(), &["sources"]).map_err(parse_error)
 }

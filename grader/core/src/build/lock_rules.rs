@@ -1,106 +1,125 @@
-//! Which labs care about locks that the runtime does not see, and what is searched for each.
+//! Specifies, for each lab, which locks to search for in a submission. The search finds locks that
+//! the runtime cannot observe.
 
 use protocol::Locks;
 use ra_ap_rustc_lexer::{FrontmatterAllowed, TokenKind, tokenize};
 
 use super::Harness;
-use super::code::Code;
-use super::locks::{self, Kind};
+use super::code::IrModule;
+use super::locks::{self, LockKind};
 use super::sources::Sources;
 
-/// A lab whose tests find races only where the scheduler can switch threads.
-struct Lab {
-    /// The kind of its contract. A submission has to write this word to hand a solution in.
+/// The lock rules of a lab whose tests can only find races at points where the scheduler can switch
+/// threads.
+struct LabRules {
+    /// The name of the lab's contract. A submission's source code must contain this word to
+    /// register a solution.
     contract: &'static str,
-    /// Parts of the symbols through which a solution is entered: the crate with the contract's
-    /// traits, and the functions of `contracts::Submission` that take it.
-    marks: &'static [&'static str],
-    kinds: &'static [Kind],
-    /// Whether a finding costs points. If not, it is only said.
+    /// Substrings of the mangled symbols of a solution's entry points. They match the crate that
+    /// defines the contract's traits, and the functions of `contracts::Submission` that register
+    /// the solution.
+    entry_patterns: &'static [&'static str],
+    kinds: &'static [LockKind],
+    /// Whether a lock that is found costs points. Otherwise, it only causes a warning.
     is_graded: bool,
 }
 
-/// A Raft may keep a flag in any atomic, but a bank could keep its balances there.
-const LABS: [Lab; 3] = [
-    Lab {
+/// The lock rules of each lab. Atomics are only searched for in the bank lab, because a bank could
+/// store its balances in them. A Raft may use an atomic as a flag.
+const LAB_RULES: [LabRules; 3] = [
+    LabRules {
         contract: "bank",
-        marks: &["bank_api", "10Submission4bank", "10Submission9bank_from"],
-        kinds: &[Kind::Guarding, Kind::Holding],
+        entry_patterns: &["bank_api", "10Submission4bank", "10Submission9bank_from"],
+        kinds: &[LockKind::ForeignWithData, LockKind::AtomicWithData],
         is_graded: true,
     },
-    Lab {
+    LabRules {
         contract: "raft",
-        marks: &["raft_api", "10Submission4raft", "10Submission9open_raft"],
-        kinds: &[Kind::Guarding],
+        entry_patterns: &["raft_api", "10Submission4raft", "10Submission9open_raft"],
+        kinds: &[LockKind::ForeignWithData],
         is_graded: false,
     },
-    Lab { contract: "kv", marks: &["kv_api"], kinds: &[Kind::Guarding], is_graded: false },
+    LabRules {
+        contract: "kv",
+        entry_patterns: &["kv_api"],
+        kinds: &[LockKind::ForeignWithData],
+        is_graded: false,
+    },
 ];
 
-/// What is searched in one submission.
+/// The lock searches to run on one submission.
 pub(super) struct LockSearch {
     has_weather: bool,
-    labs: Vec<&'static Lab>,
+    labs: Vec<&'static LabRules>,
 }
 
 impl LockSearch {
-    /// `None` if there is nothing to search, which saves the compiler much time. Sources are
-    /// searched if they mention `bank` or `weather`, or if a Raft or a key/value service may name a
-    /// lock that is not `labrt`'s.
-    pub(super) fn of(sources: &Sources) -> Option<Self> {
+    /// Returns the searches that `sources` need, or `None` if no search is needed, which saves much
+    /// compile time.
+    ///
+    /// Sources are searched if they mention `bank` or `weather`. A Raft or a key/value service is
+    /// searched if it may use a lock that is not from `labrt`.
+    pub(super) fn for_sources(sources: &Sources) -> Option<Self> {
         let texts = || sources.files.iter().map(|(_, text)| text);
-        // No macro can put a name together.
-        let has = |word: &str| texts().any(|text| text.contains(word));
-        let is_suspect = texts().any(|text| may_name_a_lock(text));
-        let is_searched = |lab: &&Lab| has(lab.contract) && (lab.is_graded || is_suspect);
-        let labs: Vec<&Lab> = LABS.iter().filter(is_searched).collect();
-        let has_weather = has("weather");
+        // A text search is sufficient, because no macro can assemble a name from parts.
+        let mentions = |word: &str| texts().any(|text| text.contains(word));
+        let is_suspect = texts().any(|text| may_use_foreign_lock(text));
+        let is_searched = |lab: &&LabRules| mentions(lab.contract) && (lab.is_graded || is_suspect);
+        let labs: Vec<&LabRules> = LAB_RULES.iter().filter(is_searched).collect();
+        let has_weather = mentions("weather");
         (has_weather || !labs.is_empty()).then_some(Self { has_weather, labs })
     }
 
-    /// Searches the submission's compiled `code`.
-    pub(super) fn run(&self, code: &Code) -> Locks {
-        let mut found = if self.has_weather { locks::by_function(code) } else { Locks::default() };
-        for Lab { contract, marks, kinds, .. } in &self.labs {
-            let lock = kinds.iter().find_map(|kind| locks::of_solution(code, *kind, marks));
-            found.foreign.extend(lock.map(|lock| ((*contract).to_owned(), lock)));
+    /// Searches the submission's compiled `code` and returns the locks that it finds.
+    pub(super) fn run(&self, code: &IrModule) -> Locks {
+        let mut found_locks =
+            if self.has_weather { locks::find_by_function(code) } else { Locks::default() };
+        for LabRules { contract, entry_patterns: marks, kinds, .. } in &self.labs {
+            let lock = kinds.iter().find_map(|kind| locks::find_in_solution(code, *kind, marks));
+            found_locks.foreign.extend(lock.map(|lock| ((*contract).to_owned(), lock)));
         }
-        found
+        found_locks
     }
 }
 
-/// Whether the code in `text` names a package of locks, or a module `sync` other than in a harmless
-/// way.
-fn may_name_a_lock(text: &str) -> bool {
-    let words = words(text);
-    // Of each brace that is open, whether it follows `labrt::`.
+/// Returns whether the Rust code in `text` may refer to a lock that is not from `labrt`. This is
+/// the case if it mentions a lock crate, or uses a `sync` module for more than a few harmless
+/// items.
+fn may_use_foreign_lock(text: &str) -> bool {
+    let tokens = code_tokens(text);
+    // For each open brace, this stack records whether the brace follows `labrt::`.
     let mut braces = Vec::new();
-    words.iter().enumerate().any(|(at, word)| {
-        let (is_ours, after) = (words[..at].ends_with(&["labrt", ":", ":"]), &words[at + 1..]);
-        match *word {
-            "{" => braces.push(is_ours),
+    tokens.iter().enumerate().any(|(index, token)| {
+        let (is_in_labrt, following) =
+            (tokens[..index].ends_with(&["labrt", ":", ":"]), &tokens[index + 1..]);
+        match *token {
+            "{" => braces.push(is_in_labrt),
             "}" => drop(braces.pop()),
             "parking_lot" | "lock_api" => return true,
-            "spin" => return after.starts_with(&[":", ":"]),
-            "sync" => return !(is_ours || braces.last() == Some(&true) || are_no_locks(after)),
+            "spin" => return following.starts_with(&[":", ":"]),
+            "sync" => {
+                return !(is_in_labrt
+                    || braces.last() == Some(&true)
+                    || selects_no_locks(following));
+            }
             _ => {}
         }
         false
     })
 }
 
-/// Whether the words `after` a module `sync` name only items of it that are no locks.
-fn are_no_locks(after: &[&str]) -> bool {
+/// Returns whether the tokens `following` a `sync` module select only items that are not locks.
+fn selects_no_locks(following: &[&str]) -> bool {
     let is_harmless = |name: &str| ["Arc", "Weak", "OnceLock", "atomic"].contains(&name);
-    match after {
+    match following {
         [":", ":", "{", group @ ..] => {
             let (mut depth, mut is_first) = (1, true);
-            for &word in group {
-                if depth == 1 && is_first && word != "}" && !is_harmless(word) {
+            for &token in group {
+                if depth == 1 && is_first && token != "}" && !is_harmless(token) {
                     return false;
                 }
-                depth += i32::from(word == "{") - i32::from(word == "}");
-                is_first = word == ",";
+                depth += i32::from(token == "{") - i32::from(token == "}");
+                is_first = token == ",";
                 if depth == 0 {
                     break;
                 }
@@ -112,34 +131,36 @@ fn are_no_locks(after: &[&str]) -> bool {
     }
 }
 
-/// The tokens of `text`, without space and comments.
-fn words(mut text: &str) -> Vec<&str> {
+/// Splits Rust source `text` into tokens, skipping whitespace and comments.
+fn code_tokens(mut text: &str) -> Vec<&str> {
     use TokenKind::{BlockComment, LineComment, Whitespace};
 
     let tokens = tokenize(text, FrontmatterAllowed::No);
-    let word = |token: ra_ap_rustc_lexer::Token| {
+    let token_text = |token: ra_ap_rustc_lexer::Token| {
         let word;
         (word, text) = text.split_at(token.len as usize);
         let is_code = !matches!(token.kind, BlockComment { .. } | LineComment { .. } | Whitespace);
         is_code.then(|| word.trim_start_matches("r#"))
     };
-    tokens.filter_map(word).collect()
+    tokens.filter_map(token_text).collect()
 }
 
-/// Whether one of these locks costs points.
-pub fn cost_points(locks: &Locks) -> bool {
-    LABS.iter().any(|lab| lab.is_graded && locks.foreign.contains_key(lab.contract))
+/// Returns whether any of `locks` was found in a lab where such a lock costs points.
+pub fn any_costs_points(locks: &Locks) -> bool {
+    LAB_RULES.iter().any(|lab| lab.is_graded && locks.foreign.contains_key(lab.contract))
 }
 
-/// The warning for simulated runs of these contracts, if their solution has such a lock.
+/// Returns a warning for simulated runs if the solution for one of `contracts` uses a lock that the
+/// runtime cannot observe. Locks that cost points cause no warning.
 pub fn warning<'a>(
     harness: &Harness,
     contracts: impl IntoIterator<Item = &'a str>,
 ) -> Option<String> {
     let locks = harness.program().judge?.locks;
     let lock = contracts.into_iter().find_map(|contract| {
-        // `raft-snapshots` is a contract of the same solution.
-        let lab = LABS.iter().find(|lab| contract.split('-').next() == Some(lab.contract))?;
+        // Compare only the part before the hyphen, because `raft-snapshots` is implemented by the
+        // same solution as `raft`.
+        let lab = LAB_RULES.iter().find(|lab| contract.split('-').next() == Some(lab.contract))?;
         locks.foreign.get(lab.contract).filter(|_| !lab.is_graded)
     })?;
     Some(format!("{}: {lock}", reports::remarks::UNSEEN_LOCK))
@@ -163,7 +184,7 @@ mod tests {
             "use {labrt::{time}, std::r#sync::Mutex};",
             "let url = \"http://a\"; std::sync::Mutex::new(url)",
         ] {
-            assert!(may_name_a_lock(text), "{text}");
+            assert!(may_use_foreign_lock(text), "{text}");
         }
         for text in [
             "use std::sync::{Arc, Weak}; use labrt::sync::Mutex; // asynchronous",
@@ -171,7 +192,7 @@ mod tests {
             "use std::{fmt, sync::{atomic::{AtomicBool, Ordering}, Arc,}};",
             "/// Keeps the logs in sync.\nfn sync_log() { debug!(\"out of sync\"); }",
         ] {
-            assert!(!may_name_a_lock(text), "{text}");
+            assert!(!may_use_foreign_lock(text), "{text}");
         }
     }
 }

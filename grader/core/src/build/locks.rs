@@ -1,4 +1,4 @@
-//! Locks that a submission's code takes and the runtime does not see.
+//! Searches a submission's compiled code for locks that the runtime cannot observe.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::fmt;
@@ -6,11 +6,11 @@ use std::path::Path;
 
 use protocol::Locks;
 
-use super::code::{Code, Frame};
+use super::code::{Frame, IrModule};
 
-/// Functions of locks that go around the runtime: their package, the beginning of their file in it,
-/// and what people call them.
-const LOCKS: &[(&str, &str, &str)] = &[
+/// Lock implementations that bypass the runtime. Each entry has the package, the path prefix of the
+/// source files in its `src`, and the name to show in messages.
+const FOREIGN_LOCKS: &[(&str, &str, &str)] = &[
     ("std", "sync/poison/mutex", "std::sync::Mutex"),
     ("std", "sync/poison/rwlock", "std::sync::RwLock"),
     ("std", "sync/poison/condvar", "std::sync::Condvar"),
@@ -25,8 +25,9 @@ const LOCKS: &[(&str, &str, &str)] = &[
     ("tokio", "sync/", "tokio::sync"),
 ];
 
-/// Operations of atomics that tell who was first, as taking a lock does, and what people call them.
-const CLAIMS: &[(&str, &str)] = &[
+/// Atomic operations that can implement a lock, because they reveal which thread came first. Each
+/// entry has the function name and the name to show in messages.
+const LOCKING_ATOMIC_OPS: &[(&str, &str)] = &[
     ("compare_exchange", "compare_exchange of an atomic"),
     ("compare_exchange_weak", "compare_exchange_weak of an atomic"),
     ("fetch_and", "fetch_and of an atomic"),
@@ -40,9 +41,9 @@ const CLAIMS: &[(&str, &str)] = &[
     ("update", "update of an atomic"),
 ];
 
-/// Packages that take locks for themselves: the runtime is made of them, a channel is, and a
-/// regular expression keeps its memory behind one.
-const TRUSTED: &[(&str, &str)] = &[
+/// Packages and path prefixes whose internal locks are allowed. The runtime and the channels are
+/// implemented with locks, and a regular expression protects its cache with a lock.
+const TRUSTED_SOURCES: &[(&str, &str)] = &[
     ("contracts", ""),
     ("crossbeam-channel", ""),
     ("labrpc", ""),
@@ -51,247 +52,287 @@ const TRUSTED: &[(&str, &str)] = &[
     ("std", "sync/"),
 ];
 
-/// The author of a function.
-enum Author {
-    /// Whoever handed in the submission; the file, relative to the package.
+/// The origin of a function's source code, which determines how the lock search treats the
+/// function.
+enum CodeOrigin {
+    /// Code of the submission. Contains the source file's path, relative to the package.
     Submission(String),
-    /// Whoever made this lock.
+    /// The implementation of a lock. Contains the lock's name for messages.
     Lock(&'static str),
-    /// Somebody whose locks are no business of ours.
+    /// Trusted library code, whose internal locks are ignored.
     Trusted,
-    /// Somebody who does what the caller wants, as `Option::map` does.
-    Anybody,
+    /// Other library code, such as `Option::map`, which acts on behalf of its caller.
+    Neutral,
 }
 
-impl Author {
-    fn of(file: &Path) -> Self {
+impl CodeOrigin {
+    fn from_file(file: &Path) -> Self {
         if file.is_relative() {
             return Self::Submission(file.display().to_string());
         }
-        let (package, file) = package_of(file);
-        let is = |of: &str, begin: &str| of == package && file.starts_with(begin);
-        if let Some((_, _, lock)) = LOCKS.iter().find(|(of, begin, _)| is(of, begin)) {
+        let (package, file) = split_package_path(file);
+        let is_in = |name: &str, prefix: &str| name == package && file.starts_with(prefix);
+        if let Some((_, _, lock)) =
+            FOREIGN_LOCKS.iter().find(|(name, prefix, _)| is_in(name, prefix))
+        {
             Self::Lock(lock)
-        } else if TRUSTED.iter().any(|(of, begin)| is(of, begin)) {
+        } else if TRUSTED_SOURCES.iter().any(|(name, prefix)| is_in(name, prefix)) {
             Self::Trusted
         } else {
-            Self::Anybody
+            Self::Neutral
         }
     }
 }
 
-/// The package of a file, without its version, and the file in its `src`.
-fn package_of(file: &Path) -> (&str, &str) {
+/// Splits the path of a source file into the package name without its version, and the path inside
+/// the package's `src` folder.
+fn split_package_path(file: &Path) -> (&str, &str) {
     let (folder, file) =
         file.to_str().and_then(|file| file.rsplit_once("/src/")).unwrap_or_default();
     let package = folder.rsplit('/').next().unwrap_or_default();
     let version = package
         .match_indices('-')
-        .find(|(at, _)| package[at + 1..].starts_with(|c: char| c.is_ascii_digit()));
-    (version.map_or(package, |(at, _)| &package[..at]), file)
+        .find(|(index, _)| package[index + 1..].starts_with(|c: char| c.is_ascii_digit()));
+    (version.map_or(package, |(index, _)| &package[..index]), file)
 }
 
-/// Which locks are looked for.
+/// The kind of locks to search for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
-    /// Those of other libraries.
+pub(super) enum LockKind {
+    /// Locks from libraries other than the runtime, including the locks of the standard streams.
     Foreign,
-    /// Those that the submission makes itself.
+    /// Locks that the submission builds itself from atomic operations.
     Atomic,
-    /// Those of other libraries that can hold data, which the lock of a stream cannot.
-    Guarding,
-    /// Atomics of the standard library that are more than a counter: they can hold data, too.
-    Holding,
+    /// Locks from other libraries that can protect data. This excludes the locks of the standard
+    /// streams.
+    ForeignWithData,
+    /// Atomics of the standard library that are used as more than a counter, and can therefore
+    /// store shared data.
+    AtomicWithData,
 }
 
-/// In whose name a piece of code runs, and the last place of the submission on the way there.
+/// The calling context of a piece of code. It records whether the code runs on behalf of the
+/// submission, and the last source location in the submission on the call path.
 #[derive(Clone, Debug)]
 struct Caller {
     is_submission: bool,
-    place: Option<String>,
+    location: Option<String>,
 }
 
-/// A lock, and the place in the submission that takes it.
+/// A lock, and the source location in the submission that acquires it.
 #[derive(Clone, Debug)]
 struct LockUse {
     lock: &'static str,
-    place: Option<String>,
+    location: Option<String>,
 }
 
 impl fmt::Display for LockUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.place.iter().try_for_each(|place| write!(f, "{place}: "))?;
+        self.location.iter().try_for_each(|location| write!(f, "{location}: "))?;
         f.write_str(self.lock)
     }
 }
 
-/// The locks of weather stations, by the symbols of all functions: only a run learns which of them
-/// the aggregators are.
-pub(super) fn by_function(code: &Code) -> Locks {
-    let of = |kind| {
-        let all = taken_of(kind, code).into_iter();
-        all.map(|(symbol, taken)| (symbol.to_owned(), taken.to_string())).collect()
+/// Returns the locks that each function can reach, keyed by the function's symbol. This is used for
+/// the weather lab, where only a run reveals which functions are the aggregators.
+pub(super) fn find_by_function(code: &IrModule) -> Locks {
+    let find = |kind| {
+        let locks = reachable_locks(kind, code).into_iter();
+        locks.map(|(symbol, lock_use)| (symbol.to_owned(), lock_use.to_string())).collect()
     };
-    Locks { foreign: of(Kind::Foreign), atomic: of(Kind::Atomic) }
+    Locks { foreign: find(LockKind::Foreign), atomic: find(LockKind::Atomic) }
 }
 
-/// The nearest of the locks of a `kind` that the solution of a contract comes to, with its remedy.
-/// The symbols of the solution's entries have one of the `marks` in them.
-pub(super) fn of_solution(code: &Code, kind: Kind, marks: &[&str]) -> Option<String> {
-    let mut all = taken_of(kind, code);
-    all.retain(|symbol, _| marks.iter().any(|mark| symbol.contains(mark)));
-    let taken = all.into_values().min_by_key(|taken| taken.place.is_none())?;
-    let ours = taken.lock.strip_prefix("std::sync::").filter(|name| *name != "nonpoison");
-    let ours =
-        ours.map_or_else(|| "the locks of labrt::sync".into(), |it| format!("labrt::sync::{it}"));
-    Some(format!("{taken}; use {ours} instead"))
+/// Finds the nearest lock of the given `kind` that is reachable from a solution's entry points.
+/// Returns a message with the lock and a suggested replacement.
+///
+/// An entry point is a function whose symbol contains one of `entry_patterns`.
+pub(super) fn find_in_solution(
+    code: &IrModule,
+    kind: LockKind,
+    entry_patterns: &[&str],
+) -> Option<String> {
+    let mut locks = reachable_locks(kind, code);
+    locks.retain(|symbol, _| entry_patterns.iter().any(|pattern| symbol.contains(pattern)));
+    let lock_use = locks.into_values().min_by_key(|lock_use| lock_use.location.is_none())?;
+    let std_name = lock_use.lock.strip_prefix("std::sync::").filter(|name| *name != "nonpoison");
+    let replacement = std_name
+        .map_or_else(|| "the locks of labrt::sync".into(), |name| format!("labrt::sync::{name}"));
+    Some(format!("{lock_use}; use {replacement} instead"))
 }
 
-/// The functions from which the code comes to such a lock, by their symbols, each with the nearest.
-fn taken_of(kind: Kind, code: &Code) -> BTreeMap<&str, LockUse> {
-    let mut ways = CallGraph::of(code, kind);
-    ways.go_back();
-    let own = code.items.iter().enumerate().filter_map(|(number, item)| {
-        Some((item.name.as_str(), ways.taken[node(number, true)].take()?))
+/// Returns the nearest reachable lock of the given `kind` for each function that can reach such a
+/// lock, keyed by the function's symbol.
+fn reachable_locks(kind: LockKind, code: &IrModule) -> BTreeMap<&str, LockUse> {
+    let mut graph = CallGraph::build(code, kind);
+    graph.propagate_to_callers();
+    let locks = code.items.iter().enumerate().filter_map(|(index, item)| {
+        Some((item.name.as_str(), graph.lock_uses[node_index(index, true)].take()?))
     });
-    own.collect()
+    locks.collect()
 }
 
-/// A function may run in the submission's name and in that of somebody trusted: these are two
-/// nodes.
-fn node(number: usize, is_submission: bool) -> usize {
-    2 * number + usize::from(is_submission)
+/// Returns the index of a function's node in the call graph. Each function has two nodes, because
+/// it can run on behalf of the submission or on behalf of trusted code.
+fn node_index(index: usize, is_submission: bool) -> usize {
+    2 * index + usize::from(is_submission)
 }
 
-/// Calls from function to function, up to a lock.
+/// The call graph of a library, used to find the functions that can reach a lock.
 struct CallGraph {
-    /// Of each node, those that refer to it, and from where in the submission.
+    /// For each node, the nodes that refer to it, each with the source location of the reference in
+    /// the submission.
     callers: Vec<Vec<(usize, Option<String>)>>,
-    /// Of each node, the lock that it takes.
-    taken: Vec<Option<LockUse>>,
+    /// For each node, the lock that it acquires, if any.
+    lock_uses: Vec<Option<LockUse>>,
 }
 
 impl CallGraph {
-    /// Those of one step.
-    fn of(code: &Code, kind: Kind) -> Self {
+    /// Builds the call graph of `code`. Only locks that a function acquires directly are recorded
+    /// at this stage.
+    fn build(code: &IrModule, kind: LockKind) -> Self {
         let names = code.items.iter().enumerate();
-        let numbers: HashMap<&str, usize> =
-            names.map(|(number, item)| (item.name.as_str(), number)).collect();
-        let nodes = 2 * code.items.len();
-        let mut ways = Self { callers: vec![Vec::new(); nodes], taken: vec![None; nodes] };
-        for (number, item) in code.items.iter().enumerate() {
-            for one in &item.uses {
-                let frames = code.frames(one);
-                let named = one.names.iter().filter_map(|name| numbers.get(name.as_str()).copied());
-                let named: Vec<usize> = named.collect();
-                let locks_stream =
-                    kind == Kind::Foreign && one.names.iter().any(|name| gives_stream(name));
+        let index_by_symbol: HashMap<&str, usize> =
+            names.map(|(index, item)| (item.name.as_str(), index)).collect();
+        let node_count = 2 * code.items.len();
+        let mut graph =
+            Self { callers: vec![Vec::new(); node_count], lock_uses: vec![None; node_count] };
+        for (index, item) in code.items.iter().enumerate() {
+            for instruction in &item.instructions {
+                let frames = code.frames(instruction);
+                let callees = instruction
+                    .symbols
+                    .iter()
+                    .filter_map(|name| index_by_symbol.get(name.as_str()).copied());
+                let callees: Vec<usize> = callees.collect();
+                let locks_stream = kind == LockKind::Foreign
+                    && instruction.symbols.iter().any(|name| returns_stream_lock(name));
                 for is_submission in [false, true] {
-                    let to = match follow(&frames, is_submission, kind) {
-                        Ok(Caller { is_submission: true, place }) if locks_stream => {
-                            Err(LockUse { lock: "a lock of std::io", place })
+                    let context = match classify_instruction(&frames, is_submission, kind) {
+                        Ok(Caller { is_submission: true, location }) if locks_stream => {
+                            Err(LockUse { lock: "a lock of std::io", location })
                         }
-                        to => to,
+                        context => context,
                     };
-                    ways.add(node(number, is_submission), to, &named);
+                    graph.add_instruction(node_index(index, is_submission), context, &callees);
                 }
             }
         }
-        ways
+        graph
     }
 
-    /// Adds an instruction of the node `from` that refers to the items `named`.
-    fn add(&mut self, from: usize, to: Result<Caller, LockUse>, named: &[usize]) {
-        match to {
-            Err(taken) => {
-                if self.taken[from].as_ref().is_none_or(|known| known.place.is_none()) {
-                    self.taken[from] = Some(taken);
+    /// Records an instruction of the node `from`. The instruction either acquires a lock or refers
+    /// to the items in `callees`.
+    fn add_instruction(
+        &mut self,
+        from: usize,
+        context: Result<Caller, LockUse>,
+        callees: &[usize],
+    ) {
+        match context {
+            Err(lock_use) => {
+                if self.lock_uses[from].as_ref().is_none_or(|existing| existing.location.is_none())
+                {
+                    self.lock_uses[from] = Some(lock_use);
                 }
             }
-            Ok(Caller { is_submission, place }) => {
-                for number in named {
-                    self.callers[node(*number, is_submission)].push((from, place.clone()));
+            Ok(Caller { is_submission, location }) => {
+                for index in callees {
+                    self.callers[node_index(*index, is_submission)].push((from, location.clone()));
                 }
             }
         }
     }
 
-    /// Marks the callers of all who take a lock: they take it, too.
-    fn go_back(&mut self) {
-        let takes = |node: &usize| self.taken[*node].is_some();
-        let mut open: VecDeque<usize> = (0..self.taken.len()).filter(takes).collect();
-        while let Some(node) = open.pop_front() {
-            let Some(taken) = self.taken[node].clone() else { continue };
-            for (caller, place) in std::mem::take(&mut self.callers[node]) {
-                if self.taken[caller].is_none() {
-                    let place = taken.place.clone().or(place);
-                    self.taken[caller] = Some(LockUse { place, ..taken });
-                    open.push_back(caller);
+    /// Propagates each lock to all direct and indirect callers of the function that acquires it.
+    fn propagate_to_callers(&mut self) {
+        let takes_lock = |node: &usize| self.lock_uses[*node].is_some();
+        let mut queue: VecDeque<usize> = (0..self.lock_uses.len()).filter(takes_lock).collect();
+        while let Some(node) = queue.pop_front() {
+            let Some(lock_use) = self.lock_uses[node].clone() else { continue };
+            for (caller, location) in std::mem::take(&mut self.callers[node]) {
+                if self.lock_uses[caller].is_none() {
+                    let location = lock_use.location.clone().or(location);
+                    self.lock_uses[caller] = Some(LockUse { location, ..lock_use });
+                    queue.push_back(caller);
                 }
             }
         }
     }
 }
 
-/// In whose name an instruction runs that stands in `frames`; or the lock that it is part of.
-fn follow(frames: &[Frame<'_>], is_submission: bool, kind: Kind) -> Result<Caller, LockUse> {
-    let mut caller = Caller { is_submission, place: None };
-    for (number, frame) in frames.iter().enumerate() {
-        // Only what the submission itself asks of an atomic counts: everybody is made of them.
-        let is_asked = || matches!(Author::of(frames[number - 1].file), Author::Submission(_));
-        if number > 0
-            && let Some(lock) = atomic(frame, kind)
-            && is_asked()
+/// Walks the inlined call stack `frames` of an instruction, and returns on whose behalf the
+/// instruction runs. Returns `Err` if the instruction is part of a lock that the submission
+/// acquires.
+fn classify_instruction(
+    frames: &[Frame<'_>],
+    is_submission: bool,
+    kind: LockKind,
+) -> Result<Caller, LockUse> {
+    let mut caller = Caller { is_submission, location: None };
+    for (index, frame) in frames.iter().enumerate() {
+        // Report an atomic operation only if the submission calls it directly, because many
+        // libraries use atomics internally.
+        let is_direct_call =
+            || matches!(CodeOrigin::from_file(frames[index - 1].file), CodeOrigin::Submission(_));
+        if index > 0
+            && let Some(lock) = atomic_operation_name(frame, kind)
+            && is_direct_call()
         {
-            return Err(LockUse { lock, place: caller.place });
+            return Err(LockUse { lock, location: caller.location });
         }
-        match Author::of(frame.file) {
-            Author::Submission(file) => {
-                // An instruction that was merged of several lines has none.
-                let place = (frame.line > 0).then(|| format!("{file}:{}", frame.line));
-                caller = Caller { is_submission: true, place };
+        match CodeOrigin::from_file(frame.file) {
+            CodeOrigin::Submission(file) => {
+                // The line number is 0 if the compiler merged the instruction from several source
+                // lines.
+                let location = (frame.line > 0).then(|| format!("{file}:{}", frame.line));
+                caller = Caller { is_submission: true, location };
             }
-            // Whoever may hold one may let go of it.
-            Author::Lock(lock)
-                if matches!(kind, Kind::Foreign | Kind::Guarding)
+            // Ignore drop functions, because code that is allowed to hold a lock is also allowed to
+            // release it.
+            CodeOrigin::Lock(lock)
+                if matches!(kind, LockKind::Foreign | LockKind::ForeignWithData)
                     && caller.is_submission
-                    && !drops(frame) =>
+                    && !is_destructor(frame) =>
             {
-                return Err(LockUse { lock, place: caller.place });
+                return Err(LockUse { lock, location: caller.location });
             }
-            Author::Trusted => caller = Caller { is_submission: false, place: None },
-            Author::Lock(_) | Author::Anybody => {}
+            CodeOrigin::Trusted => caller = Caller { is_submission: false, location: None },
+            CodeOrigin::Lock(_) | CodeOrigin::Neutral => {}
         }
     }
     Ok(caller)
 }
 
-/// Whether this is the symbol of a function that gives its caller a locked standard stream, such as
-/// `std::io::Stderr::lock`. Those that print let go of it themselves.
-fn gives_stream(symbol: &str) -> bool {
+/// Returns whether `symbol` is a function that returns a locked standard stream, such as
+/// `std::io::Stderr::lock`. Printing functions do not match, because they release the lock before
+/// they return.
+fn returns_stream_lock(symbol: &str) -> bool {
     symbol.contains("2io5stdio") && (symbol.contains("4lock") || symbol.contains("5lines"))
 }
 
-/// Whether the function is the end of a value.
-fn drops(frame: &Frame<'_>) -> bool {
+/// Returns whether the function of `frame` is a destructor.
+fn is_destructor(frame: &Frame<'_>) -> bool {
     frame.function.starts_with("drop")
 }
 
-/// What people call the function, if it is an operation of an atomic that is looked for.
-fn atomic(frame: &Frame<'_>, kind: Kind) -> Option<&'static str> {
-    // What is generic has its types behind its name.
+/// Returns the name to show in messages if `frame` is an atomic operation that the search for
+/// `kind` looks for.
+fn atomic_operation_name(frame: &Frame<'_>, kind: LockKind) -> Option<&'static str> {
+    // Strip the type arguments that follow the name of a generic function.
     let name = frame.function.split('<').next().unwrap_or_default();
-    let claim = || CLAIMS.iter().find(|(function, _)| *function == name).map(|(_, name)| *name);
-    let holds = || {
-        let changes = name.starts_with("fetch_") && name != "fetch_add";
-        changes || matches!(name, "load" | "store") || claim().is_some()
+    let locking_operation =
+        || LOCKING_ATOMIC_OPS.iter().find(|(function, _)| *function == name).map(|(_, name)| *name);
+    let stores_data = || {
+        let is_modifying = name.starts_with("fetch_") && name != "fetch_add";
+        is_modifying || matches!(name, "load" | "store") || locking_operation().is_some()
     };
-    let found = match kind {
-        Kind::Atomic => claim(),
-        Kind::Holding => holds().then_some("std::sync::atomic"),
-        Kind::Foreign | Kind::Guarding => None,
+    let operation = match kind {
+        LockKind::Atomic => locking_operation(),
+        LockKind::AtomicWithData => stores_data().then_some("std::sync::atomic"),
+        LockKind::Foreign | LockKind::ForeignWithData => None,
     };
-    found.filter(|_| package_of(frame.file) == ("core", "sync/atomic.rs"))
+    operation.filter(|_| split_package_path(frame.file) == ("core", "sync/atomic.rs"))
 }
 
 #[cfg(test)]
@@ -300,19 +341,22 @@ mod tests {
 
     #[test]
     fn some_libraries_take_locks_for_themselves_and_not_for_a_submission() {
-        let is = |file: &str| match Author::of(Path::new(file)) {
-            Author::Submission(_) => "the submission's",
-            Author::Lock(lock) => lock,
-            Author::Trusted => "its own",
-            Author::Anybody => "whoever calls it",
+        let origin_of = |file: &str| match CodeOrigin::from_file(Path::new(file)) {
+            CodeOrigin::Submission(_) => "the submission's",
+            CodeOrigin::Lock(lock) => lock,
+            CodeOrigin::Trusted => "its own",
+            CodeOrigin::Neutral => "whoever calls it",
         };
-        let of = |package: &str| format!("/home/me/.cargo/registry/src/index/{package}");
-        assert_eq!(is("src/channels.rs"), "the submission's");
-        assert_eq!(is("/rustc/0123/library/core/src/option.rs"), "whoever calls it");
-        assert_eq!(is("/rustc/0123/library/std/src/sync/mpmc/list.rs"), "its own");
-        assert_eq!(is("/rustc/0123/library/std/src/sync/poison/mutex.rs"), "std::sync::Mutex");
-        assert_eq!(is(&of("regex-automata-0.4.19/src/util/pool.rs")), "its own");
-        assert_eq!(is(&of("either-1.19.0/src/lib.rs")), "whoever calls it");
-        assert_eq!(is(&of("lock_api-0.4.14/src/mutex.rs")), "parking_lot");
+        let registry_path = |package: &str| format!("/home/me/.cargo/registry/src/index/{package}");
+        assert_eq!(origin_of("src/channels.rs"), "the submission's");
+        assert_eq!(origin_of("/rustc/0123/library/core/src/option.rs"), "whoever calls it");
+        assert_eq!(origin_of("/rustc/0123/library/std/src/sync/mpmc/list.rs"), "its own");
+        assert_eq!(
+            origin_of("/rustc/0123/library/std/src/sync/poison/mutex.rs"),
+            "std::sync::Mutex"
+        );
+        assert_eq!(origin_of(&registry_path("regex-automata-0.4.19/src/util/pool.rs")), "its own");
+        assert_eq!(origin_of(&registry_path("either-1.19.0/src/lib.rs")), "whoever calls it");
+        assert_eq!(origin_of(&registry_path("lock_api-0.4.14/src/mutex.rs")), "parking_lot");
     }
 }

@@ -1,10 +1,13 @@
 //! Reads a submission's `Cargo.toml`.
 //!
-//! Cargo never reads it: it is other people's, and what it may say (scripts to run, wrappers, other
-//! sources of packages) would run outside of every limit. What is taken is the package's name,
-//! version and edition, where its library is, its features, and which libraries it uses; those come
-//! from the [`Prebuilt`](super::prebuilt::Prebuilt). What would change how the submission is built
-//! is refused, by line; what has no effect here (other targets, profiles, lints) is passed over.
+//! The file is never passed to cargo, because it is untrusted. Its build scripts, compiler wrappers
+//! and package sources would run outside of all limits.
+//!
+//! This module extracts the package's name, version and edition, the path of its library, its
+//! features and its dependencies. The dependencies are provided by
+//! [`Prebuilt`](super::prebuilt::Prebuilt). Keys that would change how the submission is built are
+//! rejected with their line number. Keys that have no effect here, such as other targets, profiles
+//! and lints, are ignored.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -17,51 +20,52 @@ use toml::de::{DeTable, DeValue};
 
 use crate::files::{self, Links, SETTINGS_CAP};
 
-/// A `Cargo.toml`, as far as it is taken.
+/// The parts of a submission's `Cargo.toml` that the grader uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
     /// The package's name.
     pub name: String,
-    /// The package's version, `0.0.0` where it has none.
+    /// The package's version, or `0.0.0` if the manifest specifies no version.
     pub version: String,
-    /// The package's edition: `2024`.
+    /// The package's Rust edition, such as `2024`.
     pub edition: String,
-    /// The name of its library in Rust code.
+    /// The name of the package's library in Rust code.
     pub crate_name: String,
-    /// The library's root file, relative to the package: `src/lib.rs`.
+    /// The library's root file, relative to the package, such as `src/lib.rs`.
     pub library: PathBuf,
-    /// Features that are on: the default feature, and those that it turns on.
+    /// The enabled features, which are the default feature and all features that it enables.
     pub features: Vec<String>,
-    /// Libraries that it uses.
+    /// The libraries that the package depends on.
     pub dependencies: Vec<Dependency>,
 }
 
-/// A library that a submission uses.
+/// A library that a submission depends on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dependency {
-    /// The line that names it, from 1.
+    /// The 1-based line number of the dependency in the manifest.
     pub line: usize,
     /// The library's name in the submission's code.
     pub name: String,
-    /// The package.
+    /// The name of the dependency's package.
     pub package: String,
-    /// Which versions will do; none for any.
-    pub versions: Option<String>,
-    /// Features that it is wanted with.
+    /// The version requirement, or `None` if any version is accepted.
+    pub version_req: Option<String>,
+    /// The features that the submission requests for the dependency.
     pub features: Vec<String>,
-    /// The key that says where the package comes from: `git`, `path`.
+    /// The manifest key that selects a non-default source for the package, such as `git` or `path`.
     pub origin: Option<&'static str>,
 }
 
 impl Manifest {
-    /// Name of the file.
+    /// File name of a cargo manifest.
     pub const FILE: &str = "Cargo.toml";
 
-    /// Reads `text`. Where the edition is that of a workspace, `inherited` knows it.
+    /// Parses the manifest `text`. `workspace_edition` is used if the package inherits its edition
+    /// from a workspace.
     ///
     /// # Errors
-    /// All that is refused.
-    pub fn parse(text: &str, inherited: Option<String>) -> Result<Self, Vec<Refusal>> {
+    /// Returns one `Refusal` for each part of the manifest that is rejected.
+    pub fn parse(text: &str, workspace_edition: Option<String>) -> Result<Self, Vec<Refusal>> {
         let mut reader = Reader { text, refusals: Vec::new() };
         let table = match DeTable::parse(text) {
             Ok(table) => table.into_inner(),
@@ -70,13 +74,13 @@ impl Manifest {
                 return Err(reader.refusals);
             }
         };
-        let manifest = reader.manifest(&table, inherited);
+        let manifest = reader.read_manifest(&table, workspace_edition);
         if reader.refusals.is_empty() { Ok(manifest) } else { Err(reader.refusals) }
     }
 }
 
-/// Names of tables and keys at the top that are passed over.
-const NO_EFFECT: &[&str] = &[
+/// Top-level tables and keys of a manifest that are ignored.
+const IGNORED_KEYS: &[&str] = &[
     "badges",
     "bench",
     "bin",
@@ -88,8 +92,8 @@ const NO_EFFECT: &[&str] = &[
     "workspace",
 ];
 
-/// Names of tables and keys at the top that are refused, with the reason.
-const REFUSED: &[(&str, &str)] = &[
+/// Top-level tables and keys of a manifest that are rejected, each with the reason.
+const REJECTED_KEYS: &[(&str, &str)] = &[
     ("build-dependencies", "build scripts are not run, so remove it"),
     ("cargo-features", "a submission may not use unstable features of cargo"),
     ("patch", "a submission may not replace packages; remove it"),
@@ -112,18 +116,18 @@ impl Reader<'_> {
         files::line_at(self.text, span.start)
     }
 
-    fn refuse(&mut self, at: Option<&Range<usize>>, why: impl Into<String>) {
-        let line = at.map(|span| self.line(span));
-        self.refusals.push(Refusal { file: Manifest::FILE.into(), line, why: why.into() });
+    fn refuse(&mut self, span: Option<&Range<usize>>, reason: impl Into<String>) {
+        let line = span.map(|span| self.line(span));
+        self.refusals.push(Refusal { file: Manifest::FILE.into(), line, why: reason.into() });
     }
 
-    fn manifest(&mut self, table: &Table<'_>, inherited: Option<String>) -> Manifest {
+    fn read_manifest(&mut self, table: &Table<'_>, workspace_edition: Option<String>) -> Manifest {
         for (key, _) in table {
             let name = key.get_ref().as_ref();
-            if let Some((_, why)) = REFUSED.iter().find(|(refused, _)| *refused == name) {
-                self.refuse(Some(&key.span()), format!("[{name}] is refused: {why}"));
+            if let Some((_, reason)) = REJECTED_KEYS.iter().find(|(refused, _)| *refused == name) {
+                self.refuse(Some(&key.span()), format!("[{name}] is refused: {reason}"));
             } else if !["package", "lib", "dependencies", "features"].contains(&name)
-                && !NO_EFFECT.contains(&name)
+                && !IGNORED_KEYS.contains(&name)
             {
                 self.refuse(
                     Some(&key.span()),
@@ -131,16 +135,17 @@ impl Reader<'_> {
                 );
             }
         }
-        let (name, version, edition) = self.package(table, inherited);
-        let (crate_name, library) = self.library(table, &name);
-        let (dependencies, optional) = self.dependencies(table);
-        let features = self.features(table, &optional);
-        let on =
-            |dependency: &(Dependency, bool)| !dependency.1 || features.uses(&dependency.0.name);
+        let (name, version, edition) = self.read_package(table, workspace_edition);
+        let (crate_name, library) = self.read_library(table, &name);
+        let (dependencies, optional) = self.read_dependencies(table);
+        let features = self.read_features(table, &optional);
+        let is_enabled = |dependency: &(Dependency, bool)| {
+            !dependency.1 || features.enables_dependency(&dependency.0.name)
+        };
         let dependencies = dependencies
             .into_iter()
-            .filter(on)
-            .map(|(dependency, _)| features.asked_of(dependency))
+            .filter(is_enabled)
+            .map(|(dependency, _)| features.add_features_to(dependency))
             .collect();
         Manifest {
             name,
@@ -148,15 +153,15 @@ impl Reader<'_> {
             edition,
             crate_name,
             library,
-            features: features.on.into_iter().collect(),
+            features: features.package_features.into_iter().collect(),
             dependencies,
         }
     }
 
-    fn package(
+    fn read_package(
         &mut self,
         table: &Table<'_>,
-        inherited: Option<String>,
+        workspace_edition: Option<String>,
     ) -> (String, String, String) {
         let Some(package) = table.get("package") else {
             self.refuse(None, "there is no [package]");
@@ -175,53 +180,54 @@ impl Reader<'_> {
         if let Some(links) = package.get("links") {
             self.refuse(Some(&links.span()), "native libraries are refused; remove `links`");
         }
-        let name = self.text_of(package, "name").unwrap_or_default();
-        let at = |key: &str| package.get(key).map_or_else(|| span.clone(), Spanned::span);
-        if !is_name(&name.replace('-', "_")) || name.starts_with('-') {
-            let why = format!(
+        let name = self.string_value(package, "name").unwrap_or_default();
+        let span_of = |key: &str| package.get(key).map_or_else(|| span.clone(), Spanned::span);
+        if !is_identifier(&name.replace('-', "_")) || name.starts_with('-') {
+            let reason = format!(
                 "a package's name may have only letters, digits, `-` and `_`, must not begin with \
-                 a digit or `-`, and has at most {MAX_NAME} characters"
+                 a digit or `-`, and has at most {MAX_NAME_LEN} characters"
             );
-            self.refuse(Some(&at("name")), why);
+            self.refuse(Some(&span_of("name")), reason);
         }
-        let version = self.text_of(package, "version").unwrap_or_else(|| "0.0.0".to_owned());
-        if version.len() > MAX_NAME || Version::parse(&version).is_err() {
-            self.refuse(Some(&at("version")), "expected a version: `version = \"0.1.0\"`");
+        let version = self.string_value(package, "version").unwrap_or_else(|| "0.0.0".to_owned());
+        if version.len() > MAX_NAME_LEN || Version::parse(&version).is_err() {
+            self.refuse(Some(&span_of("version")), "expected a version: `version = \"0.1.0\"`");
         }
-        (name, version, self.edition(package, inherited))
+        (name, version, self.read_edition(package, workspace_edition))
     }
 
-    fn edition(&mut self, package: &Table<'_>, inherited: Option<String>) -> String {
+    fn read_edition(&mut self, package: &Table<'_>, workspace_edition: Option<String>) -> String {
         let Some(value) = package.get("edition") else { return "2015".to_owned() };
-        let of_workspace = value.get_ref().as_table().is_some();
+        let is_inherited = value.get_ref().as_table().is_some();
         let edition = match value.get_ref() {
             DeValue::String(edition) => Some(edition.clone().into_owned()),
-            DeValue::Table(_) => inherited,
+            DeValue::Table(_) => workspace_edition,
             _ => None,
         };
         match edition {
             Some(edition) if EDITIONS.contains(&edition.as_str()) => edition,
             _ => {
-                let why = if of_workspace {
+                let reason = if is_inherited {
                     "the edition is inherited from a workspace that is not here; write `edition = \
                      \"2024\"`"
                 } else {
                     "expected an edition: 2015, 2018, 2021 or 2024"
                 };
-                self.refuse(Some(&value.span()), why);
+                self.refuse(Some(&value.span()), reason);
                 String::new()
             }
         }
     }
 
-    fn library(&mut self, table: &Table<'_>, package: &str) -> (String, PathBuf) {
+    fn read_library(&mut self, table: &Table<'_>, package: &str) -> (String, PathBuf) {
         let default = (package.replace('-', "_"), PathBuf::from("src/lib.rs"));
         let Some(library) = table.get("lib").and_then(|library| library.get_ref().as_table())
         else {
             return default;
         };
-        let is_true =
-            |key: &str| library.get(key).is_some_and(|on| on.get_ref().as_bool() != Some(false));
+        let is_true = |key: &str| {
+            library.get(key).is_some_and(|value| value.get_ref().as_bool() != Some(false))
+        };
         if let Some(key) =
             ["proc-macro", "proc_macro", "plugin"].into_iter().find(|key| is_true(key))
         {
@@ -233,56 +239,65 @@ impl Reader<'_> {
         }
         for key in ["crate-type", "crate_type"] {
             let Some(kinds) = library.get(key) else { continue };
-            let plain = |kind: &Value<'_>| matches!(kind.get_ref().as_str(), Some("lib" | "rlib"));
-            if !kinds.get_ref().as_array().is_some_and(|kinds| kinds.iter().all(plain)) {
+            let is_plain_library =
+                |kind: &Value<'_>| matches!(kind.get_ref().as_str(), Some("lib" | "rlib"));
+            if !kinds.get_ref().as_array().is_some_and(|kinds| kinds.iter().all(is_plain_library)) {
                 self.refuse(
                     Some(&kinds.span()),
                     "a submission must be a plain library: `crate-type = [\"lib\"]`",
                 );
             }
         }
-        let name = self.text_of(library, "name").unwrap_or(default.0);
-        let path = self.text_of(library, "path").map_or(default.1, PathBuf::from);
+        let name = self.string_value(library, "name").unwrap_or(default.0);
+        let path = self.string_value(library, "path").map_or(default.1, PathBuf::from);
         let span = |key: &str| library.get(key).map(Spanned::span);
-        // One that comes from the package's name was looked at there.
-        if library.contains_key("name") && !is_name(&name) {
-            let why = format!(
+        // Check only an explicit library name, because the default name is derived from the package
+        // name, which was already checked.
+        if library.contains_key("name") && !is_identifier(&name) {
+            let reason = format!(
                 "the library's name may have only letters, digits and `_`, must not begin with a \
-                 digit, and has at most {MAX_NAME} characters"
+                 digit, and has at most {MAX_NAME_LEN} characters"
             );
-            self.refuse(span("name").as_ref(), why);
+            self.refuse(span("name").as_ref(), reason);
         }
-        let inside = path.components().all(|part| matches!(part, Component::Normal(_)));
-        if !inside || path.components().count() < 2 {
-            let why = "the library's root file must be in a folder of the package: `src/lib.rs`";
-            self.refuse(span("path").as_ref(), why);
-        } else if !is_plain(&path) {
-            self.refuse(span("path").as_ref(), format!("the path of the library {PLAIN}"));
+        let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
+        if !is_inside || path.components().count() < 2 {
+            let reason = "the library's root file must be in a folder of the package: `src/lib.rs`";
+            self.refuse(span("path").as_ref(), reason);
+        } else if !is_plain_path(&path) {
+            self.refuse(
+                span("path").as_ref(),
+                format!("the path of the library {PLAIN_PATH_RULE}"),
+            );
         }
         (name, path)
     }
 
-    /// The dependencies, each with whether it is optional; and the names of the optional ones.
-    fn dependencies(&mut self, table: &Table<'_>) -> (Vec<(Dependency, bool)>, BTreeSet<String>) {
-        let (mut all, mut optional) = (Vec::new(), BTreeSet::new());
+    /// Returns all dependencies, each with a flag that is `true` if it is optional. Also returns
+    /// the names of the optional dependencies.
+    fn read_dependencies(
+        &mut self,
+        table: &Table<'_>,
+    ) -> (Vec<(Dependency, bool)>, BTreeSet<String>) {
+        let (mut entries, mut optional) = (Vec::new(), BTreeSet::new());
         let Some(dependencies) =
             table.get("dependencies").and_then(|list| list.get_ref().as_table())
         else {
-            return (all, optional);
+            return (entries, optional);
         };
         for (key, value) in dependencies {
-            let (dependency, is_optional) = self.dependency(key, value);
+            let (dependency, is_optional) = self.read_dependency(key, value);
             if is_optional {
                 optional.insert(dependency.name.clone());
             }
-            all.push((dependency, is_optional));
+            entries.push((dependency, is_optional));
         }
-        // As they stand in the file: what is refused first is what a reader meets first.
-        all.sort_by_key(|(dependency, _)| dependency.line);
-        (all, optional)
+        // Sort by line number, so that errors are reported in the order of the file.
+        entries.sort_by_key(|(dependency, _)| dependency.line);
+        (entries, optional)
     }
 
-    fn dependency(
+    fn read_dependency(
         &mut self,
         key: &Spanned<std::borrow::Cow<'_, str>>,
         value: &Value<'_>,
@@ -293,20 +308,20 @@ impl Reader<'_> {
             line,
             name: name.replace('-', "_"),
             package: name,
-            versions: None,
+            version_req: None,
             features: Vec::new(),
             origin: None,
         };
-        if !is_name(&dependency.name) {
-            let why = format!(
+        if !is_identifier(&dependency.name) {
+            let reason = format!(
                 "a dependency's name may have only letters, digits, `-` and `_`, must not begin \
-                 with a digit, and has at most {MAX_NAME} characters"
+                 with a digit, and has at most {MAX_NAME_LEN} characters"
             );
-            self.refuse(Some(&key.span()), why);
+            self.refuse(Some(&key.span()), reason);
         }
         let table = match value.get_ref() {
             DeValue::String(versions) => {
-                dependency.versions = Some(versions.clone().into_owned());
+                dependency.version_req = Some(versions.clone().into_owned());
                 return (dependency, false);
             }
             DeValue::Table(table) => table,
@@ -315,8 +330,8 @@ impl Reader<'_> {
                 return (dependency, false);
             }
         };
-        dependency.versions = self.text_of(table, "version");
-        if let Some(package) = self.text_of(table, "package") {
+        dependency.version_req = self.string_value(table, "version");
+        if let Some(package) = self.string_value(table, "package") {
             dependency.package = package;
         }
         let origins = ["git", "path", "registry", "registry-index", "artifact"];
@@ -325,34 +340,36 @@ impl Reader<'_> {
         let features = features.into_iter().flat_map(|features| features.iter());
         dependency.features =
             features.filter_map(|feature| Some(feature.get_ref().as_str()?.to_owned())).collect();
-        let optional = table.get("optional").is_some_and(|on| on.get_ref().as_bool() == Some(true));
+        let optional =
+            table.get("optional").is_some_and(|value| value.get_ref().as_bool() == Some(true));
         (dependency, optional)
     }
 
-    /// Finds the features and dependencies that the default feature turns on.
-    fn features(&mut self, table: &Table<'_>, optional: &BTreeSet<String>) -> Features {
-        let mut features = Features::default();
-        let Some(declared) = table.get("features").and_then(|all| all.get_ref().as_table()) else {
+    /// Returns the features and the optional dependencies that the default feature enables.
+    fn read_features(&mut self, table: &Table<'_>, optional: &BTreeSet<String>) -> EnabledFeatures {
+        let mut features = EnabledFeatures::default();
+        let Some(declared) = table.get("features").and_then(|value| value.get_ref().as_table())
+        else {
             return features;
         };
         for (name, _) in declared {
-            if !is_feature(name.get_ref()) {
-                let why = format!(
+            if !is_feature_name(name.get_ref()) {
+                let reason = format!(
                     "a feature's name may have only letters, digits, `-`, `_`, `+` and `.`, must \
-                     begin with a letter, a digit or `_`, and has at most {MAX_NAME} characters"
+                     begin with a letter, a digit or `_`, and has at most {MAX_NAME_LEN} characters"
                 );
-                self.refuse(Some(&name.span()), why);
+                self.refuse(Some(&name.span()), reason);
             }
         }
-        let mut open = vec!["default".to_owned()];
-        while let Some(name) = open.pop() {
+        let mut pending = vec!["default".to_owned()];
+        while let Some(name) = pending.pop() {
             if let Some(dependency) = name.strip_prefix("dep:") {
                 features.dependencies.insert(dependency.replace('-', "_"));
             } else if let Some((dependency, feature)) = name.split_once('/') {
-                let weak = dependency.ends_with('?');
+                let is_weak = dependency.ends_with('?');
                 let dependency = dependency.trim_end_matches('?').replace('-', "_");
-                features.of_dependencies.push((dependency.clone(), feature.to_owned()));
-                if !weak {
+                features.dependency_features.push((dependency.clone(), feature.to_owned()));
+                if !is_weak {
                     features.dependencies.insert(dependency);
                 }
             } else if let Some(value) = declared.get(name.as_str()) {
@@ -360,12 +377,12 @@ impl Reader<'_> {
                 let list: Vec<String> = list
                     .filter_map(|feature| Some(feature.get_ref().as_str()?.to_owned()))
                     .collect();
-                if features.on.insert(name) {
-                    open.extend(list);
+                if features.package_features.insert(name) {
+                    pending.extend(list);
                 }
             } else if optional.contains(&name.replace('-', "_")) {
                 features.dependencies.insert(name.replace('-', "_"));
-                features.on.insert(name);
+                features.package_features.insert(name);
             } else if name != "default" {
                 let span = table.get("features").map(Spanned::span);
                 self.refuse(span.as_ref(), format!("the feature `{name}` is not declared"));
@@ -374,12 +391,14 @@ impl Reader<'_> {
         features
     }
 
-    /// The text under `key`, which is refused when it is something else.
-    fn text_of(&mut self, table: &Table<'_>, key: &str) -> Option<String> {
+    /// Returns the string value of `key`, or `None` if the key is missing or inherited from a
+    /// workspace. Records an error if the value has another type.
+    fn string_value(&mut self, table: &Table<'_>, key: &str) -> Option<String> {
         let value = table.get(key)?;
         match value.get_ref() {
             DeValue::String(text) => Some(text.clone().into_owned()),
-            // Inherited from a workspace, which has no say here.
+            // A table means that the value is inherited from a workspace, and workspace values are
+            // ignored here.
             DeValue::Table(_) => None,
             _ => {
                 self.refuse(Some(&value.span()), format!("`{key}` must be a string"));
@@ -389,70 +408,74 @@ impl Reader<'_> {
     }
 }
 
-/// Characters of a name; more is no name, and no file could have it.
-const MAX_NAME: usize = 64;
+/// Maximum length of a name in the manifest, in characters. Names become part of file names, whose
+/// length is limited.
+const MAX_NAME_LEN: usize = 64;
 
-/// Whether `name` can stand in Rust code, and so for nothing else in a command line.
-fn is_name(name: &str) -> bool {
-    let good = |c: char| c.is_ascii_alphanumeric() || c == '_';
+/// Returns whether `name` has the form of a Rust identifier. Such a name cannot be misinterpreted
+/// on a command line.
+fn is_identifier(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '_';
     !name.is_empty()
-        && name.len() <= MAX_NAME
+        && name.len() <= MAX_NAME_LEN
         && !name.starts_with(|c: char| c.is_ascii_digit())
-        && name.chars().all(good)
+        && name.chars().all(is_allowed)
 }
 
-fn is_feature(name: &str) -> bool {
-    let good = |c: char| c.is_ascii_alphanumeric() || "-_+.".contains(c);
-    name.len() <= MAX_NAME
+fn is_feature_name(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_+.".contains(c);
+    name.len() <= MAX_NAME_LEN
         && name.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_')
-        && name.chars().all(good)
+        && name.chars().all(is_allowed)
 }
 
-/// Bytes of a path within a package.
-const MAX_PATH: usize = 512;
+/// Maximum length of a path within a package, in bytes.
+const MAX_PATH_BYTES: usize = 512;
 
-/// The rule for [plain](is_plain) paths, for messages about one that breaks it.
-pub(super) const PLAIN: &str =
+/// Describes the rule for [plain](is_plain_path) paths. Used in error messages about a path that
+/// breaks the rule.
+pub(super) const PLAIN_PATH_RULE: &str =
     "must be plain text of at most 512 bytes, and no part of it may begin with `@` or `-`";
 
-/// Whether a path within a package is one that every tool takes for a path, and every message can
-/// show.
-pub(super) fn is_plain(path: &Path) -> bool {
+/// Returns whether `path` is safe to pass to tools and to print in messages. No tool can mistake
+/// such a path for an option or an argument file.
+pub(super) fn is_plain_path(path: &Path) -> bool {
     path.to_str().is_some_and(|text| {
-        text.len() <= MAX_PATH
+        text.len() <= MAX_PATH_BYTES
             && !text.contains(char::is_control)
             && !text.split('/').any(|part| part.starts_with(['@', '-']))
     })
 }
 
-/// Features and dependencies that the default feature turns on.
+/// The features and optional dependencies that a package's default feature enables.
 #[derive(Default)]
-struct Features {
-    /// Features of the package.
-    on: BTreeSet<String>,
-    /// Optional dependencies.
+struct EnabledFeatures {
+    /// The enabled features of the package itself.
+    package_features: BTreeSet<String>,
+    /// The names of the enabled optional dependencies.
     dependencies: BTreeSet<String>,
-    /// Features of dependencies.
-    of_dependencies: Vec<(String, String)>,
+    /// The enabled features of dependencies, as pairs of dependency name and feature name.
+    dependency_features: Vec<(String, String)>,
 }
 
-impl Features {
-    fn uses(&self, optional: &str) -> bool {
+impl EnabledFeatures {
+    fn enables_dependency(&self, optional: &str) -> bool {
         self.dependencies.contains(optional)
     }
 
-    /// `dependency`, with the features that are asked of it by features of the package.
-    fn asked_of(&self, mut dependency: Dependency) -> Dependency {
-        let asked = self.of_dependencies.iter().filter(|(of, _)| *of == dependency.name);
-        dependency.features.extend(asked.map(|(_, feature)| feature.clone()));
+    /// Adds to `dependency` the features that the package's own features enable for it.
+    fn add_features_to(&self, mut dependency: Dependency) -> Dependency {
+        let requested =
+            self.dependency_features.iter().filter(|(name, _)| *name == dependency.name);
+        dependency.features.extend(requested.map(|(_, feature)| feature.clone()));
         dependency
     }
 }
 
-/// The edition that the workspace around `folder` gives its members, where there is one.
+/// Returns the edition that an enclosing workspace of `folder` defines for its members, if any.
 pub fn inherited_edition(folder: &Path) -> Option<String> {
-    folder.ancestors().skip(1).find_map(|up| {
-        let file = up.join(Manifest::FILE);
+    folder.ancestors().skip(1).find_map(|ancestor| {
+        let file = ancestor.join(Manifest::FILE);
         let text = files::text(&file, SETTINGS_CAP, Links::Refused).ok()?;
         let table: toml::Table = text.parse().ok()?;
         Some(table.get("workspace")?.get("package")?.get("edition")?.as_str()?.to_owned())
@@ -465,7 +488,7 @@ mod tests {
 
     use super::*;
 
-    fn refused(text: &str) -> Vec<String> {
+    fn parse_errors(text: &str) -> Vec<String> {
         let refusals = Manifest::parse(text, None).expect_err("refused");
         refusals.iter().map(Refusal::to_string).collect()
     }
@@ -480,13 +503,13 @@ mod tests {
         let manifest = Manifest::parse(text, None).expect("taken");
         assert_eq!(manifest.crate_name, "my_raft");
         assert_eq!(manifest.library, Path::new("src/lib.rs"));
-        let short: Vec<_> = manifest
+        let summary: Vec<_> = manifest
             .dependencies
             .iter()
-            .map(|one| (one.line, one.name.as_str(), one.package.as_str(), one.origin))
+            .map(|dep| (dep.line, dep.name.as_str(), dep.package.as_str(), dep.origin))
             .collect();
         assert_eq!(
-            short,
+            summary,
             [
                 (6, "serde", "serde", None),
                 (7, "json", "serde_json", None),
@@ -499,42 +522,51 @@ mod tests {
     #[test]
     fn what_would_run_or_replace_something_is_refused_by_line() {
         let package = "[package]\nname = 'me'\nedition = '2021'\n";
-        let one = |more: &str| refused(&format!("{package}{more}")).join("\n");
+        let error_for =
+            |extra_lines: &str| parse_errors(&format!("{package}{extra_lines}")).join("\n");
         assert_eq!(
-            one("build = 'evil.rs'"),
+            error_for("build = 'evil.rs'"),
             "Cargo.toml:4: build scripts are refused; remove `build`"
         );
-        assert!(one("links = 'z'").starts_with("Cargo.toml:4: native libraries"));
+        assert!(error_for("links = 'z'").starts_with("Cargo.toml:4: native libraries"));
         assert!(
-            one("[lib]\nproc-macro = true")
+            error_for("[lib]\nproc-macro = true")
                 .starts_with("Cargo.toml:5: a submission must be a plain")
         );
         assert!(
-            one("[lib]\ncrate-type = ['cdylib']")
+            error_for("[lib]\ncrate-type = ['cdylib']")
                 .starts_with("Cargo.toml:5: a submission must be a")
         );
-        assert!(one("[lib]\npath = '../x/lib.rs'").starts_with("Cargo.toml:5: the library's root"));
-        assert!(one("[lib]\npath = '/x/lib.rs'").starts_with("Cargo.toml:5: the library's root"));
-        let patch = one("\n[patch.crates-io]\nserde = { path = '.' }");
+        assert!(
+            error_for("[lib]\npath = '../x/lib.rs'")
+                .starts_with("Cargo.toml:5: the library's root")
+        );
+        assert!(
+            error_for("[lib]\npath = '/x/lib.rs'").starts_with("Cargo.toml:5: the library's root")
+        );
+        let patch = error_for("\n[patch.crates-io]\nserde = { path = '.' }");
         assert!(patch.starts_with("Cargo.toml:5: [patch] is refused"), "{patch}");
-        assert!(one("[target.'cfg(unix)'.dependencies]").contains(":4: [target] is refused"));
+        assert!(error_for("[target.'cfg(unix)'.dependencies]").contains(":4: [target] is refused"));
         assert!(
-            one("[build-dependencies]\ncc = '1'").contains(":4: [build-dependencies] is refused")
+            error_for("[build-dependencies]\ncc = '1'")
+                .contains(":4: [build-dependencies] is refused")
         );
-        assert!(one("[wat]").contains(":4: `wat` is not supported here"));
+        assert!(error_for("[wat]").contains(":4: `wat` is not supported here"));
         assert!(
-            refused("[package]\nname = 'me'\nedition = '1999'")[0].starts_with("Cargo.toml:3: exp")
+            parse_errors("[package]\nname = 'me'\nedition = '1999'")[0]
+                .starts_with("Cargo.toml:3: exp")
         );
         assert!(
-            refused("[package]\nname = 'a b'")[0].starts_with("Cargo.toml:2: a package's name")
+            parse_errors("[package]\nname = 'a b'")[0]
+                .starts_with("Cargo.toml:2: a package's name")
         );
-        assert!(refused("[package\n")[0].starts_with("Cargo.toml:1: "));
+        assert!(parse_errors("[package\n")[0].starts_with("Cargo.toml:1: "));
     }
 
     #[test]
     fn everything_that_is_refused_is_told_at_once() {
         let text = "[package]\nname = 'me'\nbuild = 'b.rs'\n[patch.x]\n[lib]\nproc-macro = true\n";
-        assert_eq!(refused(text).len(), 3);
+        assert_eq!(parse_errors(text).len(), 3);
     }
 
     #[test]
@@ -546,33 +578,37 @@ mod tests {
                     optional = true }\n";
         let manifest = Manifest::parse(text, None).expect("taken");
         assert_eq!(manifest.features, ["default", "fast", "rand"]);
-        let names: Vec<&str> = manifest.dependencies.iter().map(|one| one.name.as_str()).collect();
+        let names: Vec<&str> = manifest.dependencies.iter().map(|dep| dep.name.as_str()).collect();
         assert_eq!(names, ["serde", "smallvec", "rand"]);
         assert_eq!(manifest.dependencies[0].features, ["rc"]);
-        assert_eq!(refused("[package]\nname = 'me'\n[features]\ndefault = ['x']").len(), 1);
+        assert_eq!(parse_errors("[package]\nname = 'me'\n[features]\ndefault = ['x']").len(), 1);
     }
 
     #[test]
     fn an_inherited_edition_needs_its_workspace() {
         let text = "[package]\nname = 'me'\nedition.workspace = true\n";
         assert_eq!(Manifest::parse(text, Some("2024".into())).expect("taken").edition, "2024");
-        assert!(refused(text)[0].starts_with("Cargo.toml:3: the edition is inherited"));
+        assert!(parse_errors(text)[0].starts_with("Cargo.toml:3: the edition is inherited"));
     }
 
     #[test]
     fn what_a_tool_might_take_for_something_else_is_refused() {
-        let first = |text: &str| refused(text).remove(0);
+        let first_error = |text: &str| parse_errors(text).remove(0);
         let library = |path: &str| format!("[package]\nname = 'a'\n[lib]\npath = '{path}'\n");
         for path in ["@/lib.rs", "src/@args", "-Cpanic/lib.rs", "src/-o", "src/a\tb.rs"] {
-            let why = first(&library(path));
-            assert_eq!(why, format!("Cargo.toml:4: the path of the library {PLAIN}"), "{path}");
+            let reason = first_error(&library(path));
+            assert_eq!(
+                reason,
+                format!("Cargo.toml:4: the path of the library {PLAIN_PATH_RULE}"),
+                "{path}"
+            );
         }
-        let named = |name: &str| format!("[package]\nname = 'a'\n[lib]\nname = \"{name}\"\n");
+        let with_name = |name: &str| format!("[package]\nname = 'a'\n[lib]\nname = \"{name}\"\n");
         for name in ["-Cpanic", "@args", "a/b", "..", "", "a b", "a\\u0000b", &"a".repeat(65)] {
-            let why = first(&named(name));
+            let reason = first_error(&with_name(name));
             assert!(
-                why.starts_with("Cargo.toml:4: the library's name may have only letters"),
-                "{why}"
+                reason.starts_with("Cargo.toml:4: the library's name may have only letters"),
+                "{reason}"
             );
         }
         for (text, line) in [
@@ -584,9 +620,9 @@ mod tests {
             ("[package]\nname = 'a'\n[features]\n'-x' = []\n", 4),
             ("[package]\nname = 'a'\n[features]\n\"x\\u0000\" = []\n", 4),
         ] {
-            let why = first(text);
-            assert!(why.starts_with(&format!("Cargo.toml:{line}: ")), "{text}: {why}");
-            assert!(!why.contains(char::is_control), "{why:?}");
+            let reason = first_error(text);
+            assert!(reason.starts_with(&format!("Cargo.toml:{line}: ")), "{text}: {reason}");
+            assert!(!reason.contains(char::is_control), "{reason:?}");
         }
     }
 
@@ -609,7 +645,7 @@ mod tests {
             let Ok(manifest) = Manifest::parse(&text, None) else { return Ok(()) };
             let mut words = vec![manifest.name, manifest.crate_name, manifest.version];
             words.extend(manifest.features);
-            words.extend(manifest.dependencies.into_iter().map(|one| one.name));
+            words.extend(manifest.dependencies.into_iter().map(|dep| dep.name));
             for word in words {
                 prop_assert!(!word.is_empty() && !word.starts_with(['-', '@', '.']), "{text}");
                 prop_assert!(!word.contains(['\0', '\n', '=', ':', '/']), "{text}");

@@ -1,5 +1,5 @@
-//! Remembers what cargo answered, as long as nothing has changed that it would look at. To find
-//! that nothing is to be built takes cargo longer than most tests take.
+//! Caches the result of a cargo call until one of cargo's inputs changes. Even a cargo call that
+//! has nothing to build takes longer than most tests.
 
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
@@ -15,70 +15,85 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::files;
 
-/// The place for the answer to one command.
-pub(super) struct Memo {
+/// The cache for the result of one cargo command.
+pub(super) struct CargoCache {
     file: PathBuf,
-    /// Files that cargo obeys, whether they exist or not.
-    settings: Vec<PathBuf>,
-    /// When the command could first have read anything.
+    /// Paths of cargo's configuration files and of the compiler. A path is listed even if the file
+    /// does not exist.
+    config_files: Vec<PathBuf>,
+    /// A time before the cargo command started. An input that was modified later may have been
+    /// missed by cargo.
     start: SystemTime,
 }
 
 #[derive(Serialize, Deserialize)]
 struct Entry<T> {
     answer: T,
-    files: Vec<(PathBuf, Option<Stamp>)>,
+    files: Vec<(PathBuf, Option<FileStamp>)>,
 }
 
-/// A file's inode, length and time of change; any write gives another.
-type Stamp = (u64, u64, i64, i64);
+/// A file's inode number, length and modification time in seconds and nanoseconds. Any write to the
+/// file changes this value.
+type FileStamp = (u64, u64, i64, i64);
 
-impl Memo {
-    /// The memo in `target` for `command`, which is started in `folder` and uses `compiler`.
+impl CargoCache {
+    /// Creates the cache in `target` for `command`, which runs in `folder` and uses `compiler`.
     pub(super) fn new(command: &Command, folder: &Path, target: &Path, compiler: &Path) -> Self {
-        let is_read =
-            |name: &str| ["CARGO", "RUST", "CC", "PATH"].iter().any(|it| name.starts_with(it));
-        let variables = env::vars_os().filter(|(name, _)| is_read(&name.to_string_lossy()));
-        let all =
+        let affects_cargo = |name: &str| {
+            ["CARGO", "RUST", "CC", "PATH"].iter().any(|prefix| name.starts_with(prefix))
+        };
+        let variables = env::vars_os().filter(|(name, _)| affects_cargo(&name.to_string_lossy()));
+        let cache_key =
             format!("{command:?} {:?} {}", variables.collect::<BTreeSet<_>>(), compiler.display());
         let home = env::var_os("CARGO_HOME").map(PathBuf::from);
         let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
-        let places = folder.ancestors().map(|up| up.join(".cargo")).chain(home);
-        let settings = places.flat_map(|place| [place.join("config.toml"), place.join("config")]);
+        let config_dirs = folder.ancestors().map(|ancestor| ancestor.join(".cargo")).chain(home);
+        let config_files =
+            config_dirs.flat_map(|dir| [dir.join("config.toml"), dir.join("config")]);
         Self {
-            file: target.join(format!("grader/cargo/{:016x}.json", xxh3_64(all.as_bytes()))),
-            settings: settings.chain([compiler.to_owned()]).collect(),
+            file: target.join(format!("grader/cargo/{:016x}.json", xxh3_64(cache_key.as_bytes()))),
+            config_files: config_files.chain([compiler.to_owned()]).collect(),
             start: SystemTime::now(),
         }
     }
 
-    /// The answer, if it still holds.
-    pub(super) fn recall<T: DeserializeOwned>(&self) -> Option<T> {
+    /// Returns the cached result, or `None` if there is no entry or a file has changed since it was
+    /// stored.
+    pub(super) fn load<T: DeserializeOwned>(&self) -> Option<T> {
         let Entry { answer, files } = serde_json::from_slice(&fs::read(&self.file).ok()?).ok()?;
-        files.iter().all(|(file, before)| stamp(file) == *before).then_some(answer)
+        files.iter().all(|(file, old_stamp)| file_stamp(file) == *old_stamp).then_some(answer)
     }
 
-    /// Keeps `answer` for as long as `manifests`, `outputs` and the sources that the `lists` name
-    /// stay as they are. Where that cannot be known, cargo is asked again.
-    pub(super) fn keep(
+    /// Caches `answer` until a file changes in `manifests`, in `outputs` or among the sources that
+    /// the dep-info files `lists` refer to. Nothing is cached if the inputs cannot be determined.
+    pub(super) fn store(
         &self,
         answer: impl Serialize,
         manifests: Vec<PathBuf>,
         lists: &[PathBuf],
         outputs: Vec<PathBuf>,
     ) {
-        let Ok(sources) = lists.iter().map(|list| sources(list)).collect::<io::Result<Vec<_>>>()
+        let Ok(sources) =
+            lists.iter().map(|list| read_dep_info(list)).collect::<io::Result<Vec<_>>>()
         else {
             return;
         };
-        let inputs: BTreeSet<PathBuf> =
-            sources.into_iter().flatten().chain(manifests).chain(self.settings.clone()).collect();
-        // Cargo may have missed a change that was made while it worked.
+        let inputs: BTreeSet<PathBuf> = sources
+            .into_iter()
+            .flatten()
+            .chain(manifests)
+            .chain(self.config_files.clone())
+            .collect();
+        // Do not cache the result if an input changed during the build, because cargo may have
+        // missed that change.
         let is_older = |file: &PathBuf| {
-            file.metadata().and_then(|it| it.modified()).map_or(true, |time| time < self.start)
+            file.metadata()
+                .and_then(|metadata| metadata.modified())
+                .map_or(true, |time| time < self.start)
         };
         if inputs.iter().all(is_older) {
-            let files = inputs.into_iter().chain(outputs).map(|file| (file.clone(), stamp(&file)));
+            let files =
+                inputs.into_iter().chain(outputs).map(|file| (file.clone(), file_stamp(&file)));
             let entry = serde_json::to_vec(&Entry { answer, files: files.collect() });
             let _ = fs::create_dir_all(self.file.parent().unwrap_or(&self.file))
                 .and_then(|()| files::write_if_changed(&self.file, entry?));
@@ -86,22 +101,24 @@ impl Memo {
     }
 }
 
-fn stamp(file: &Path) -> Option<Stamp> {
-    let of = |it: Metadata| (it.ino(), it.len(), it.mtime(), it.mtime_nsec());
-    file.metadata().ok().map(of)
+fn file_stamp(file: &Path) -> Option<FileStamp> {
+    let to_stamp = |metadata: Metadata| {
+        (metadata.ino(), metadata.len(), metadata.mtime(), metadata.mtime_nsec())
+    };
+    file.metadata().ok().map(to_stamp)
 }
 
-/// The files that cargo's dep-info file `list` names, in the syntax of make.
-fn sources(list: &Path) -> io::Result<Vec<PathBuf>> {
+/// Returns the source files in cargo's dep-info file `list`, which uses Makefile syntax.
+fn read_dep_info(list: &Path) -> io::Result<Vec<PathBuf>> {
     let text = fs::read_to_string(list)?.replace("\\ ", "\0");
     let (_, names) = text.split_once(": ").ok_or(io::ErrorKind::InvalidData)?;
     let files = names.split_whitespace().map(|name| PathBuf::from(name.replace('\0', " ")));
-    let is_there = |file: PathBuf| {
+    let require_file = |file: PathBuf| {
         if file.is_absolute() && file.is_file() {
             Ok(file)
         } else {
             Err(io::ErrorKind::NotFound.into())
         }
     };
-    files.map(is_there).collect()
+    files.map(require_file).collect()
 }

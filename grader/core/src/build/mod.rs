@@ -1,36 +1,36 @@
-//! From a submission to the program that runs its tests.
+//! Builds the harness, which is the program that runs a submission's tests.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`backends`] | the builder of each kind of submission |
-//! | [`artifacts`] | the judge and the libraries, each built when it is first needed |
-//! | [`packaged`] | the judge and the libraries that a prebuilt `grader` brings |
-//! | [`compiler`] | the toolchain that builds libraries and submissions |
-//! | [`prebuilt`] | the libraries that submissions are linked to, built once by `cargo` |
-//! | [`features`] | the labs and libraries that are built of them |
-//! | `extra_libraries` | libraries that a course adds to them |
+//! | [`backends`] | selects the builder for each kind of submission |
+//! | [`artifacts`] | builds the judge and the libraries on first use |
+//! | [`packaged`] | unpacks the judge and the libraries that ship with a prebuilt `grader` |
+//! | [`compiler`] | finds the toolchain that builds libraries and submissions |
+//! | [`prebuilt`] | builds the libraries that submissions link to, once, with `cargo` |
+//! | [`features`] | selects the labs and libraries to build |
+//! | `extra_libraries` | handles the additional libraries that a course allows |
 //! | `course` | compiles a course's own labs and tests, and links a judge with them |
-//! | `changes` | a course's scenarios and limits, applied to the suites |
+//! | `changes` | applies a course's scenarios and limits to the suites |
 //! | [`manifest`] | reads a submission's `Cargo.toml` |
-//! | `allowed` | whether it may have a dependency, and what it can write instead |
-//! | [`sources`] | the files of a submission that are taken |
-//! | [`rust`] | builds the programs of a submission in Rust, and keeps them |
-//! | `stage` | compiles and links one of them |
-//! | `incremental` | keeps the compiler's work on a person's own package |
-//! | `rustc` | one call of the compiler |
-//! | [`rustdoc`] | the documentation of the toolkit's crates |
-//! | `code` | references in compiled code, and where they were written |
-//! | `locks` | locks in it that the runtime does not see |
-//! | [`lock_rules`] | the labs that care about such locks |
-//! | `cargo` | one call of cargo |
-//! | `memo` | cargo's last answer, while it holds |
-//! | `libraries` | the libraries that the compiler of a submission may read |
-//! | [`exploration`] | the suite that explores |
-//! | [`go`] | scenarios for a lab in Go |
-//! | `style_check` | runs the toolchain's formatter and linter, for the suite `style` |
-//! | `list` | asks a program for its suites and tests |
-//! | [`servers`] | servers in other languages: builds them, and talks to one |
-//! | `starts` | lets those in Python and Java start faster |
+//! | `allowed` | checks a submission's dependencies and suggests replacements |
+//! | [`sources`] | collects the source files of a submission |
+//! | [`rust`] | builds and caches the programs of a Rust submission |
+//! | `stage` | compiles and links one program of a Rust submission |
+//! | `incremental` | caches incremental compilation data for the user's own package |
+//! | `rustc` | runs the compiler |
+//! | [`rustdoc`] | builds the documentation of the toolkit's crates |
+//! | `code` | finds symbol references in compiled code, with their source locations |
+//! | `locks` | finds locks in compiled code that the runtime cannot observe |
+//! | [`lock_rules`] | specifies the labs for which such locks matter |
+//! | `cargo` | runs cargo |
+//! | `memo` | caches the result of the last cargo build until its inputs change |
+//! | `libraries` | lists the libraries that the compiler may read for a submission |
+//! | [`exploration`] | defines the exploration suite |
+//! | [`go`] | adds scenarios to a lab in Go |
+//! | `style_check` | runs the toolchain's formatter and linter for the suite `style` |
+//! | `list` | queries a program for its suites and tests |
+//! | [`servers`] | builds servers in other languages and checks that they respond |
+//! | `starts` | speeds up the startup of Python and Java servers |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
 
 mod allowed;
@@ -82,55 +82,66 @@ use sha2::{Digest, Sha256};
 
 use crate::exit::{Result, SETUP, Stop, USAGE};
 use crate::package::{NoPackage, Package};
-use crate::plan::command::Servers;
+use crate::plan::command::ServerSpec;
 use crate::plan::select::Selection;
 use crate::plan::submission::Source;
-use crate::plan::{Base, embedded};
+use crate::plan::{BaseConfig, embedded};
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 use artifacts::Artifacts;
-use backends::{Builder, Tools};
-use features::Wanted;
+use backends::{BuildContext, Builder};
+use features::FeatureSet;
 use prebuilt::BuildFor;
 use rust::{Programs, RustBuilder};
-use servers::Ready;
+use servers::PreparedServers;
 
-/// The harness of the executable `program`, which is asked for its suites.
-fn given(program: &Path, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<Harness> {
-    let placed = place(program, sandbox)?;
+/// Creates a harness from the prebuilt executable `program`, and queries the executable for its
+/// suites.
+fn harness_from_executable(
+    program: &Path,
+    sandbox: &Sandbox,
+    interrupt: &Interrupt,
+) -> Result<Harness> {
+    let executable = place(program, sandbox)?;
     adopt_orphans();
-    let catalogue = with_exploration(list::ask(placed.path(), sandbox, interrupt)?);
+    let catalogue = with_exploration(list::query_harness(executable.path(), sandbox, interrupt)?);
     let sources = catalogue.sources.clone();
-    let program = Program { sources, ..Program::confined(placed.path(), sandbox) };
-    Ok(Harness::new(program, (vec![placed], None), sandbox, catalogue))
+    let program = Program { sources, ..Program::confined(executable.path(), sandbox) };
+    Ok(Harness::new(program, (vec![executable], None), sandbox, catalogue))
 }
 
 /// Applies the course's scenarios and limits to `harness`.
-fn changed(mut harness: Harness, settings: &BuildSettings) -> Result<Harness> {
+fn apply_course_changes(mut harness: Harness, settings: &BuildSettings) -> Result<Harness> {
     harness.program.adjustments = Arc::new(changes::apply(&mut harness.catalogue, settings)?);
-    harness.course = course_terms(settings)?;
+    harness.course = course_hash(settings)?;
     Ok(harness)
 }
 
-/// All that the runs of `harness` are made with, by name: the same on every machine that has it.
-pub(crate) fn made_with(harness: &Harness, source: &Source) -> BTreeMap<String, String> {
-    let made_with =
-        [("the submission's content", digest(Ok(source))), ("the toolkit", embedded::name())];
-    let shared = harness.isolation.filter(|it| *it != Isolation::Full);
-    let all = made_with.into_iter().chain(shared.map(|it| ("--isolation", it.to_string())));
-    let all = all.chain(harness.course.clone().map(|course| (COURSE, course)));
-    all.map(|(name, content)| (name.to_owned(), content)).collect()
+/// Returns the inputs that determine the runs of `harness`, keyed by a descriptive name. The values
+/// do not depend on the machine.
+pub(crate) fn run_inputs(harness: &Harness, source: &Source) -> BTreeMap<String, String> {
+    let base_inputs = [
+        ("the submission's content", digest(Ok(source))),
+        ("the toolkit", embedded::folder_name()),
+    ];
+    let isolation = harness.isolation.filter(|level| *level != Isolation::Full);
+    let inputs =
+        base_inputs.into_iter().chain(isolation.map(|level| ("--isolation", level.to_string())));
+    let inputs = inputs.chain(harness.course.clone().map(|course| (COURSE_INPUT_NAME, course)));
+    inputs.map(|(name, content)| (name.to_owned(), content)).collect()
 }
 
-/// A hash of all that is taken of the submission `source`, or of the reason why there is none.
+/// Returns a hash of the submission's files that are used for grading. If `source` is an error,
+/// hashes the reason why no submission was found.
 pub fn digest(source: Result<&Source, &NoPackage>) -> String {
     digest_by(|hash| match source {
         Ok(source) => source.hash(hash),
-        Err(NoPackage(why)) => backend::interface::add(hash, why),
+        Err(NoPackage(reason)) => backend::interface::add(hash, reason),
     })
 }
 
-/// The digest of all that `fill` adds to a hash.
+/// Calls `fill` with a new SHA-256 hasher, and returns the first 16 bytes of the hash in
+/// hexadecimal.
 pub fn digest_by(fill: impl FnOnce(&mut Sha256)) -> String {
     let mut hash = Sha256::new();
     fill(&mut hash);
@@ -142,91 +153,106 @@ pub fn digest_by(fill: impl FnOnce(&mut Sha256)) -> String {
     text
 }
 
-/// The name under which results say which labs, scenarios and limits of its own a course had.
-const COURSE: &str = "the course's own tests";
+/// The key under which results record the hash of a course's custom labs, scenarios and limits.
+const COURSE_INPUT_NAME: &str = "the course's own tests";
 
-/// A hash of those, if it has any.
-fn course_terms(settings: &BuildSettings) -> Result<Option<String>> {
+/// Returns a hash of the course's custom labs, scenarios and limits, or `None` if the course has no
+/// such customizations.
+fn course_hash(settings: &BuildSettings) -> Result<Option<String>> {
     let mut hash = course::digest(&settings.labs)?;
-    for (id, change) in settings.changes.iter().filter(|(_, change)| !change.is_own) {
+    for (id, change) in settings.changes.iter().filter(|(_, change)| !change.is_from_submission) {
         let limits: Vec<_> = change.limits.iter().map(|(name, amount)| (name, amount.0)).collect();
         let scenario = change.scenario.as_ref().map(ToString::to_string);
         hash.update(json!([id, scenario, change.description, limits]).to_string());
     }
-    Ok(settings.has_course().then(|| cache::short_name(hash)))
+    Ok(settings.has_course_definitions().then(|| cache::short_name(hash)))
 }
 
-/// Adds the suite that explores, whose scenarios the grader itself draws.
+/// Adds the exploration suite to `catalogue`. The grader itself generates the random scenarios of
+/// this suite.
 fn with_exploration(mut catalogue: Catalogue) -> Catalogue {
     catalogue.suites.push(exploration::suite(&catalogue));
     catalogue
 }
 
-/// Builds the submission, unless a harness is given, and asks it for its tests. If that fails in a
-/// way that points at the machine, a [trial] decides who is to blame.
-pub fn harness(source: &Source, base: &Base, interrupt: &Interrupt) -> Result<Harness> {
-    let all = Selection::default();
-    harness_with(source, Needs::all(Isolation::Full), &all, base, interrupt, |_| true)
+/// Builds the submission, unless `source` is a prebuilt harness, and lists its tests. If the build
+/// fails in a way that suggests a problem with the machine, a [trial] build decides whether the
+/// submission or the machine is at fault.
+pub fn harness(source: &Source, base: &BaseConfig, interrupt: &Interrupt) -> Result<Harness> {
+    let all_tests = Selection::default();
+    minimal_harness(source, Needs::all(Isolation::Full), &all_tests, base, interrupt, |_| true)
 }
 
-/// Like [`harness`], for the runs that `needs` names, and with the suites of all labs.
+/// Builds the submission like [`harness`], for the kinds of runs that `needs` specifies. The
+/// harness includes the suites of all labs.
 pub fn harness_for(
     source: &Source,
     needs: Needs<'_>,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    build_or_blame(Tools::new(base, interrupt), source, needs)
+    build_or_blame(BuildContext::new(base, interrupt), source, needs)
 }
 
-/// Like [`harness_for`], but builds only the labs of `source`, if their catalogue `is_enough` for
-/// the command. Of the reference solutions, it builds those that `selection` names.
-pub fn harness_with(
+/// Builds the submission like [`harness_for`], but first tries to build only the labs that `source`
+/// uses. Falls back to all labs if `is_enough` rejects the resulting catalogue.
+///
+/// For the reference solutions, the first attempt builds only the labs that `selection` specifies.
+pub fn minimal_harness(
     source: &Source,
     needs: Needs<'_>,
     selection: &Selection,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
     is_enough: impl Fn(&Catalogue) -> bool,
 ) -> Result<Harness> {
     let settings = &base.settings.build;
-    let built = match source.package() {
+    let partial_build = match source.package() {
         Some(package) if is_reference(package, base)? => {
-            let labs = selection.labs().filter(|_| !settings.has_course());
-            labs.map(|labs| reference(Some(&features::of_labs(&labs)), needs, base, interrupt))
+            let labs = selection.labs().filter(|_| !settings.has_course_definitions());
+            labs.map(|labs| {
+                build_reference(Some(&features::for_labs(&labs)), needs, base, interrupt)
+            })
         }
-        _ => features::wanted(source, settings).map(|wanted| {
-            with_builder(BuildFor::One(&wanted), base, interrupt, |builder| {
+        _ => features::required_by(source, settings).map(|feature_set| {
+            with_builder(BuildFor::OneSubmission(&feature_set), base, interrupt, |builder| {
                 let shared = Some(&Builder::Rust(RustBuilder { ..*builder }));
-                build_or_blame(Tools { base, interrupt, shared }, source, needs)
+                build_or_blame(
+                    BuildContext { base, interrupt, shared_builder: shared },
+                    source,
+                    needs,
+                )
             })
         }),
     };
-    match built {
+    match partial_build {
         Some(Ok(harness)) if is_enough(&harness.catalogue) => Ok(harness),
-        // With that code, the course's settings may have named another lab's suite.
+        // A usage error falls through to the full build, because the course's settings may refer to
+        // a suite of a lab that was not built.
         Some(Err(stop)) if stop.code != USAGE => Err(stop),
         _ => harness_for(source, needs, base, interrupt),
     }
 }
 
-/// Builds the reference solutions with at least the features `wanted`, or else of all labs.
-fn reference(
-    wanted: Option<&Wanted>,
+/// Builds the reference solutions with at least the features in `wanted`. If `wanted` is `None`,
+/// builds the solutions of all labs.
+fn build_reference(
+    wanted: Option<&FeatureSet>,
     needs: Needs<'_>,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
     with_builder(BuildFor::Reference(wanted), base, interrupt, |builder| {
-        builder.hosted(&builder.reference(needs.isolation)?, needs.isolation)
+        builder
+            .harness_for_submission(&builder.reference_programs(needs.isolation)?, needs.isolation)
     })
 }
 
-/// Lets `check` refuse a mistyped name before the Rust package `source` is built. That is possible
-/// where the judge is packaged.
+/// Calls `check` with the catalogue of tests before the Rust package `source` is built, so that a
+/// mistyped name is rejected early. Does nothing unless a prebuilt judge ships with `grader`.
 pub fn check_names(
     source: &Source,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
     check: impl FnOnce(&Catalogue) -> Result<()>,
 ) -> Result<()> {
@@ -238,147 +264,185 @@ pub fn check_names(
     })
 }
 
-/// Whether the suites should be built now that isolated runs would lose the time `lost` without
-/// them.
-pub fn suites_pay_after(lost: Duration, base: &Base, interrupt: &Interrupt) -> Result<bool> {
+/// Records that isolated runs would waste the time `lost` because the suites are not built. Returns
+/// whether building the suites has become worthwhile.
+pub fn should_build_suites(
+    lost: Duration,
+    base: &BaseConfig,
+    interrupt: &Interrupt,
+) -> Result<bool> {
     with_builder(BuildFor::Submissions(&[]), base, interrupt, |builder| {
-        builder.artifacts.suites_pay_after(lost)
+        builder.artifacts.should_build_suites(lost)
     })
 }
 
-fn build_or_blame(tools: Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
+fn build_or_blame(tools: BuildContext<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
     tools.build(source, needs).map_err(|stop| {
-        if !trial::is_suspect(&stop, source) {
+        if !trial::may_be_machine_fault(&stop, source) {
             return stop;
         }
         trial::blame(stop, |output| tools.trial(source, output))
     })
 }
 
-/// Like [`harness_for`], where a failure would cost points: then the [trial] is always made.
+/// Builds the submission like [`harness_for`], for a session that gives points. A failed build
+/// would cost points, so the machine is checked with a [trial] build after every failure.
 pub fn harness_for_points(
     source: &Source,
     needs: Needs<'_>,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
 ) -> Result<Harness> {
-    for_points(&Tools::new(base, interrupt), source, needs)
+    build_for_points(&BuildContext::new(base, interrupt), source, needs)
 }
 
-/// Builds a submission. A failure is blamed on it only if it repeats, and the machine passes the
-/// [trial].
-pub fn for_points(tools: &Tools<'_>, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-    let first = match tools.build(source, needs) {
+/// Builds a submission for grading. A build failure is blamed on the submission only if a second
+/// build also fails and the machine passes the [trial] build.
+pub fn build_for_points(
+    tools: &BuildContext<'_>,
+    source: &Source,
+    needs: Needs<'_>,
+) -> Result<Harness> {
+    let first_error = match tools.build(source, needs) {
         Err(stop) => stop,
-        built => return built,
+        result => return result,
     };
-    let is_own = first.defect().is_some();
-    // The trial comes between the builds, so that one shortage cannot hit both and miss the trial.
-    let blamed = trial::blame(first, |output| tools.trial(source, output));
-    if !is_own {
-        return Err(blamed);
+    let is_submission_fault = first_error.defect().is_some();
+    // Run the trial between the two builds. A temporary resource shortage that breaks both builds
+    // then also breaks the trial.
+    let blamed_error = trial::blame(first_error, |output| tools.trial(source, output));
+    if !is_submission_fault {
+        return Err(blamed_error);
     }
-    tools.build(source, needs).map_err(|again| {
-        if again.defect().is_some() && blamed.defect().is_none() { blamed } else { again }
+    tools.build(source, needs).map_err(|second_error| {
+        if second_error.defect().is_some() && blamed_error.defect().is_none() {
+            blamed_error
+        } else {
+            second_error
+        }
     })
 }
 
-/// Whether these are the toolkit's own solutions.
-pub fn is_reference(package: &Package, base: &Base) -> Result<bool> {
-    Ok(base.toolkit()?.reference().as_ref() == Some(&package.path))
+/// Returns whether `package` contains the toolkit's reference solutions.
+pub fn is_reference(package: &Package, base: &BaseConfig) -> Result<bool> {
+    Ok(base.toolkit()?.reference_folder().as_ref() == Some(&package.path))
 }
 
 /// Checks the style of a submission.
-pub fn look(package: &Package, base: &Base, interrupt: &Interrupt) -> Result<style::Findings> {
-    let wanted = features::wanted(&Source::Package(package.clone()), &base.settings.build);
-    with_builder(BuildFor::One(&wanted.unwrap_or_default()), base, interrupt, |builder| {
-        builder.look(package)
+pub fn check_style(
+    package: &Package,
+    base: &BaseConfig,
+    interrupt: &Interrupt,
+) -> Result<style::Findings> {
+    let wanted = features::required_by(&Source::Package(package.clone()), &base.settings.build);
+    with_builder(BuildFor::OneSubmission(&wanted.unwrap_or_default()), base, interrupt, |builder| {
+        builder.check_style(package)
     })
 }
 
-/// Does `work` with a builder that shows its progress.
+/// Calls `work` with a `RustBuilder` that displays its progress.
 pub fn with_builder<T>(
-    whose: BuildFor<'_>,
-    base: &Base,
+    build_for: BuildFor<'_>,
+    base: &BaseConfig,
     interrupt: &Interrupt,
     work: impl FnOnce(&RustBuilder<'_>) -> Result<T>,
 ) -> Result<T> {
     let toolkit = base.toolkit()?;
-    let artifacts = Artifacts::new(whose, &toolkit, &base.settings.build, interrupt);
-    work(&RustBuilder { shows: true, ..RustBuilder::quiet(&artifacts, base) })
+    let artifacts = Artifacts::new(build_for, &toolkit, &base.settings.build, interrupt);
+    work(&RustBuilder { show_progress: true, ..RustBuilder::quiet(&artifacts, base) })
 }
 
 impl RustBuilder<'_> {
-    /// The harness of a `program` that it has made, and of its judge.
-    fn built(&self, program: &Path) -> Result<Harness> {
+    /// Creates the harness that combines the judge with `program`, an executable that this builder
+    /// has compiled.
+    fn harness_for_program(&self, program: &Path) -> Result<Harness> {
         let Self { sandbox, interrupt, artifacts, settings, .. } = self;
-        let placed = place(program, sandbox)?;
+        let executable = place(program, sandbox)?;
         let judge = place(artifacts.judge()?, sandbox)?;
         adopt_orphans();
-        let catalogue = list::ask_both(judge.path(), placed.path(), sandbox, interrupt)?;
+        let catalogue =
+            list::query_judge_and_node(judge.path(), executable.path(), sandbox, interrupt)?;
         let catalogue = with_exploration(catalogue);
         changes::check_labs(&catalogue, settings)?;
-        let locks = rust::locks_of(program)?;
+        let locks = rust::read_found_locks(program)?;
         let (path, anew) = (judge.path().to_owned(), settings.may_run_before_main());
-        let how = Some(Judge { path, locks, anew, obeys: true });
-        let program = Program { judge: how, ..Program::confined(placed.path(), sandbox) };
-        let harness = Harness::new(program, (vec![placed, judge], None), sandbox, catalogue);
-        Ok(Harness { isolation: Some(Isolation::Full), toolkit_time: artifacts.time(), ..harness })
+        let judge_config = Some(Judge { path, locks, anew, obeys: true });
+        let program =
+            Program { judge: judge_config, ..Program::confined(executable.path(), sandbox) };
+        let harness = Harness::new(program, (vec![executable, judge], None), sandbox, catalogue);
+        Ok(Harness {
+            isolation: Some(Isolation::Full),
+            toolkit_time: artifacts.build_time(),
+            ..harness
+        })
     }
 
-    /// Creates the harness for a submission's `programs`, for runs with this isolation.
-    fn hosted(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
-        let mut harness = self.built(&programs.node)?;
-        if let Some(joined) = &programs.joined {
-            let placed = place(joined, self.sandbox)?;
-            harness.program.joined = Some(placed.path().to_owned());
-            harness.files.0.push(placed);
+    /// Creates the harness for a submission's `programs`, for runs with the given `isolation`.
+    fn harness_for_submission(&self, programs: &Programs, isolation: Isolation) -> Result<Harness> {
+        let mut harness = self.harness_for_program(&programs.node)?;
+        if let Some(joined) = &programs.single_process {
+            let executable = place(joined, self.sandbox)?;
+            harness.program.joined = Some(executable.path().to_owned());
+            harness.files.0.push(executable);
         }
-        changed(Harness { isolation: Some(isolation), ..harness }, self.settings)
+        apply_course_changes(Harness { isolation: Some(isolation), ..harness }, self.settings)
     }
 
-    /// The judge of `servers` that a command starts, and the suites that they implement.
-    pub(crate) fn judge_of(&self, servers: &Servers) -> Result<Harness> {
-        // Those of a whole class would fill a disk.
-        let kept = self.shows.then(|| self.toolkit.target().join("grader/servers"));
-        let Ready { command, reads, stage, notes } =
-            servers::prepare(servers, kept.as_deref(), self)?;
-        let placed = place(self.artifacts.judge()?, self.sandbox)?;
+    /// Creates the harness for `servers`, which are started by a command. The catalogue marks the
+    /// suites that the servers implement.
+    pub(crate) fn harness_for_servers(&self, servers: &ServerSpec) -> Result<Harness> {
+        // Cache the built servers only for a single submission, because the servers of a whole
+        // class would fill the disk.
+        let cache_dir =
+            self.show_progress.then(|| self.toolkit.target_dir().join("grader/servers"));
+        let PreparedServers { command, readable_folders: reads, staging_dir: stage, notes } =
+            servers::prepare(servers, cache_dir.as_deref(), self)?;
+        let executable = place(self.artifacts.judge()?, self.sandbox)?;
         adopt_orphans();
-        let mut catalogue = list::alone(placed.path(), self.sandbox, self.interrupt)?;
+        let mut catalogue = list::query_judge(executable.path(), self.sandbox, self.interrupt)?;
         changes::check_labs(&catalogue, self.settings)?;
         for suite in &mut catalogue.suites {
-            let is_named = servers.implements.iter().any(|kind| suite.tests_kind(kind));
-            suite.implemented = suite.needs.is_none() || (is_named && servers::can_run(suite));
+            let is_declared = servers.implements.iter().any(|kind| suite.tests_kind(kind));
+            suite.implemented = suite.needs.is_none() || (is_declared && servers::can_run(suite));
         }
         let style = style::suite::info(style::Rule::default_points);
         catalogue.suites.push(SuiteInfo { implemented: false, ..style });
         let name = servers.folder.file_name().unwrap_or(servers.folder.as_os_str());
         catalogue.submission = harmless::line(&name.to_string_lossy());
-        let program = Program::confined(placed.path(), self.sandbox);
-        // It has no code of the submission, so it needs no launcher.
+        let program = Program::confined(executable.path(), self.sandbox);
+        // The judge contains no code of the submission, so it can confine itself and needs no
+        // launcher.
         let (path, locks) = (program.path.clone(), protocol::Locks::default());
         let judge = Some(Judge { path, locks, anew: false, obeys: true });
         let program = Program { sources: reads, command: Some(command), judge, ..program };
         let mut harness = Harness {
-            notes: servers::not_apart(self.sandbox).into_iter().chain(notes.clone()).collect(),
+            notes: servers::isolation_warning(self.sandbox)
+                .into_iter()
+                .chain(notes.clone())
+                .collect(),
             subjects: notes.iter().map(|note| Note::new(note, Subject::Files)).collect(),
-            toolkit_time: self.artifacts.time(),
+            toolkit_time: self.artifacts.build_time(),
             ..Harness::new(
                 program,
-                (vec![placed], stage),
+                (vec![executable], stage),
                 self.sandbox,
                 with_exploration(catalogue),
             )
         };
-        let greeting = servers::greet(&harness, servers, self);
-        if !starts::shorten(&mut harness, servers, greeting.is_ok(), kept.as_deref(), self)? {
-            greeting.map_err(|stop| servers::noted(stop, &notes))?;
+        let greeting = servers::check_server_starts(&harness, servers, self);
+        if !starts::speed_up_startup(
+            &mut harness,
+            servers,
+            greeting.is_ok(),
+            cache_dir.as_deref(),
+            self,
+        )? {
+            greeting.map_err(|stop| servers::with_file_notes(stop, &notes))?;
         }
-        changed(harness, self.settings)
+        apply_course_changes(harness, self.settings)
     }
 
-    /// The full ids of the tests in each of the course's crates, by the name of its package.
+    /// Returns the full IDs of the tests in each of the course's crates, keyed by package name.
     pub fn tests_by_crate(&self) -> Result<BTreeMap<String, Vec<String>>> {
         if self.settings.labs.is_empty() {
             return Ok(BTreeMap::new());
@@ -386,10 +450,10 @@ impl RustBuilder<'_> {
         course::tests_by_crate(self.artifacts.judge()?)
     }
 
-    /// The suites that submissions are graded by.
+    /// Returns the catalogue of the suites that submissions are graded with.
     pub fn suites(&self) -> Result<Catalogue> {
         let judge = place(self.artifacts.judge()?, self.sandbox)?;
-        let catalogue = list::alone(judge.path(), self.sandbox, self.interrupt)?;
+        let catalogue = list::query_judge(judge.path(), self.sandbox, self.interrupt)?;
         let mut catalogue = with_exploration(catalogue);
         changes::check_labs(&catalogue, self.settings)?;
         changes::apply(&mut catalogue, self.settings)?;
@@ -398,10 +462,10 @@ impl RustBuilder<'_> {
     }
 }
 
-/// Builds the command `mapreduce` and returns its executable.
-pub fn mapreduce(base: &Base, interrupt: &Interrupt) -> Result<PathBuf> {
+/// Builds the command `mapreduce` and returns the path of its executable.
+pub fn mapreduce(base: &BaseConfig, interrupt: &Interrupt) -> Result<PathBuf> {
     let toolkit = base.toolkit()?;
-    if !toolkit.package("mapreduce").is_dir() {
+    if !toolkit.package_folder("mapreduce").is_dir() {
         let message = "only a clone of the toolkit has the command `mapreduce`; name one with \
                        --toolkit, or an executable with --mapreduce";
         return Err(Stop::new(SETUP, message));

@@ -1,9 +1,9 @@
-//! The libraries that submissions are linked to, and the program that judges them.
+//! Builds the libraries that submissions are linked to, and the judge.
 //!
-//! Cargo builds them once, from the toolkit's own lock file, and says where each of them is: its
-//! settings and its version decide that. A submission is then compiled against these files. So the
-//! suites are not rebuilt for a submission, and nothing of a submission is seen by cargo. A
-//! prebuilt `grader` may bring the same files [ready-made](packaged::crates).
+//! Cargo builds them once from the toolkit's own lock file. The paths of the output files are taken
+//! from cargo's messages, because they depend on cargo's settings and version. Each submission is
+//! then compiled against these files, so the suites are not rebuilt and cargo never sees a
+//! submission. A prebuilt `grader` may include the same files [ready-made](packaged::crates).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,185 +15,197 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::allowed;
 use super::artifacts::Artifacts;
-use super::cargo::{Artifact, Built, Order};
+use super::cargo::{Artifact, BuildOutputs, BuildRequest};
 use super::compiler::Compiler;
-use super::course::{self, Tools};
+use super::course::{self, CompilerSetup};
 use super::extra_libraries;
-use super::features::{Choice, Wanted};
-use super::libraries::{gather, lend, pin};
+use super::features::{FeatureSelection, FeatureSet};
+use super::libraries::{common_folder, isolated_folder, pin_executable};
 use super::manifest::{Dependency, Manifest, Refusal};
 use super::packaged;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 
-/// The package whose dependencies are the list of what a submission may depend on.
+/// Name of the package whose dependencies are the crates that a submission may depend on.
 pub(super) const SUBMISSION_DEPS: &str = "submission-deps";
-/// The package of the program that judges a submission.
+/// Name of the package that contains the judge.
 pub(super) const HARNESS: &str = "harness";
-/// That program.
+/// Name of the judge's executable.
 const JUDGE: &str = "judge";
-/// The library with the program that hosts a submission.
+/// Name of the library that implements the node, which is the program that hosts a submission.
 const NODE: &str = "node";
-/// The package that gives each library the same features on both sides.
+/// Name of the package that gives each library the same features in the node and in the judge.
 pub(super) const SHARED_FEATURES: &str = "shared-features";
-/// The library with the type of a submission.
+/// Name of the library that defines the type `Submission`.
 pub(super) const CONTRACTS: &str = "contracts";
-/// The reference solutions of all labs.
+/// Name of the package with the reference solutions of all labs.
 pub(super) const REFERENCE: &str = "reference";
 
-/// The processor time in which a slow machine builds the node's side, and then the suites.
-const NODE_COST: Duration = Duration::from_mins(4);
-pub(super) const SUITES_COST: Duration = Duration::from_mins(3);
+/// Estimated CPU time to build the node's libraries on a slow machine.
+const NODE_BUILD_CPU_TIME: Duration = Duration::from_mins(4);
+/// Estimated additional CPU time to build the suites on a slow machine.
+pub(super) const SUITES_BUILD_CPU_TIME: Duration = Duration::from_mins(3);
 
-/// Packages that are the toolkit's own, wherever a submission says that it has them from.
-const OWN: &[&str] = &["contracts", "labapi", "labrpc", "labrt"];
+/// Packages that are always taken from the toolkit, regardless of the source that a submission's
+/// manifest specifies.
+const TOOLKIT_PACKAGES: &[&str] = &["contracts", "labapi", "labrpc", "labrt"];
 
-/// The libraries, built.
+/// The compiled libraries that submissions are linked to.
 #[derive(Debug)]
 pub struct Prebuilt {
-    /// The compiler that built them, and must build what is linked to them.
+    /// The compiler that built the libraries. Code that links to them must be built with the same
+    /// compiler.
     pub compiler: Compiler,
-    /// The library with the type of a submission.
+    /// Path of the library that defines the type `Submission`.
     pub contracts: PathBuf,
-    /// The library that hosts a submission.
+    /// Path of the library that hosts a submission in a node process.
     pub node: PathBuf,
-    /// `None` if only the node's side was built.
+    /// The judge and its suites, or `None` if only the node's libraries were built.
     suites: Option<Suites>,
-    /// The reference solutions, where they are what is graded.
+    /// Path of the library with the reference solutions, if these solutions are being graded.
     pub reference: Option<PathBuf>,
-    /// Libraries that a submission may depend on, by package.
+    /// The libraries that a submission may depend on, keyed by package name.
     libraries: BTreeMap<String, Library>,
-    /// The course's own APIs. Their paths in a submission's manifest are ignored.
-    own_apis: Vec<String>,
-    /// The folder with the files of all libraries and of their dependencies, which a linker reads.
+    /// Package names of the course's own API crates. If a submission's manifest specifies a path
+    /// for them, the path is ignored.
+    course_apis: Vec<String>,
+    /// The folder that the linker reads. It contains all libraries and their dependencies.
     pub folder: PathBuf,
-    /// The folder with the libraries that a submission may depend on and with their dependencies,
-    /// which the compiler of a submission reads.
+    /// The folder that the compiler reads when it builds a submission. It contains only the allowed
+    /// libraries and their dependencies.
     pub(crate) library_folder: PathBuf,
-    /// Wall time that it took to bring them up to date.
-    pub time: Duration,
-    /// All that cargo built.
-    pub(super) built: Built,
-    /// The dependencies among that.
-    lock: Lock,
+    /// The wall-clock time that it took to build or update the libraries.
+    pub build_time: Duration,
+    /// All libraries and executables that cargo built.
+    pub(super) outputs: BuildOutputs,
+    /// The parsed `Cargo.lock`, which describes the dependencies between the built packages.
+    lock: LockFile,
 }
 
-/// The judge's side, built.
+/// The compiled judge with its suites, as a library and as an executable.
 #[derive(Debug)]
 pub struct Suites {
-    /// The library that judges a submission, for runs in one process.
+    /// The judge as a library, which is linked with a submission for runs in a single process.
     pub harness: PathBuf,
     /// The executable that judges isolated runs.
     pub judge: PathBuf,
-    /// The toolkit's own judge, which has none of a course's labs.
+    /// The toolkit's own judge executable, which does not contain a course's labs.
     toolkit_judge: PathBuf,
 }
 
-/// How much of the toolkit cargo builds.
+/// The parts of the toolkit that cargo builds.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Sides {
-    /// What a submission's own processes are linked to.
+pub(super) enum BuildScope {
+    /// Only the libraries that a submission's node processes are linked to.
     Node,
-    /// That, and the judge with its suites.
-    Both,
+    /// The node's libraries, and also the judge with its suites.
+    NodeAndJudge,
 }
 
-/// The owner of the programs that are to be built.
+/// Specifies which programs the libraries are built for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BuildFor<'a> {
-    /// Those of submissions, which may depend on many libraries. Those of an audit may also depend
-    /// on these packages of the toolkit.
+    /// Any number of submissions, which may depend on many libraries. The slice lists additional
+    /// toolkit packages that the submissions of an audit may depend on.
     Submissions(&'a [String]),
-    /// That of one submission, which needs at most these features.
-    One(&'a Wanted),
-    /// That of the reference solutions, with at least these features; `None` for all labs.
-    Reference(Option<&'a Wanted>),
+    /// A single submission, which needs at most the given features.
+    OneSubmission(&'a FeatureSet),
+    /// The reference solutions, with at least the given features. `None` selects all labs.
+    Reference(Option<&'a FeatureSet>),
 }
 
 impl<'a> BuildFor<'a> {
-    /// The features that are needed; `None` for all.
-    pub(super) fn wanted(self) -> Option<&'a Wanted> {
+    /// Returns the required features, or `None` if all features are required.
+    pub(super) fn required_features(self) -> Option<&'a FeatureSet> {
         match self {
             Self::Submissions(_) => None,
-            Self::One(wanted) => Some(wanted),
+            Self::OneSubmission(wanted) => Some(wanted),
             Self::Reference(wanted) => wanted,
         }
     }
 }
 
-/// One of the libraries.
+/// A compiled library that a submission may depend on.
 #[derive(Clone, Debug)]
 pub struct Library {
-    /// The library's file.
+    /// Path of the compiled library file.
     pub file: PathBuf,
     version: Version,
-    /// Features that it was built with.
+    /// The cargo features that the library was built with.
     features: Vec<String>,
 }
 
 impl Prebuilt {
-    /// Builds what is not built yet.
-    pub(super) fn build(artifacts: &Artifacts<'_>, sides: Sides) -> Result<Self> {
+    /// Builds the parts of the toolkit that `scope` selects, unless they are up to date.
+    pub(super) fn build(artifacts: &Artifacts<'_>, scope: BuildScope) -> Result<Self> {
         let Artifacts { toolkit, settings, .. } = *artifacts;
         let start = Instant::now();
         let compiler = artifacts.compiler()?.clone();
-        let (built, lock, own) = match artifacts.packaged_crates() {
+        let (built, lock, extra_packages) = match artifacts.packaged_crates() {
             Some(built) => {
-                (built.clone(), Lock::read(&toolkit.root().join("Cargo.lock"))?, Vec::new())
+                (built.clone(), LockFile::read(&toolkit.root().join("Cargo.lock"))?, Vec::new())
             }
-            None => run_cargo(artifacts, sides)?,
+            None => run_cargo(artifacts, scope)?,
         };
-        let file = |package: &str| built.find(package, None).map(|library| library.file.clone());
-        let missing = |what| Stop::new(SETUP, format!("cargo built no `{what}` in the toolkit"));
+        let file =
+            |package: &str| built.find_library(package, None).map(|library| library.file.clone());
+        let missing = |name| Stop::new(SETUP, format!("cargo built no `{name}` in the toolkit"));
         let node = file(NODE).ok_or_else(|| missing(NODE))?;
         let mut suites = None;
-        if sides == Sides::Both {
+        if scope == BuildScope::NodeAndJudge {
             let harness = file(HARNESS).ok_or_else(|| missing(HARNESS))?;
             let judge = built.executable(JUDGE).ok_or_else(|| missing(JUDGE))?.to_owned();
             suites = Some(Suites { harness, toolkit_judge: judge.clone(), judge });
         }
         let mut libraries = lock.dependencies_of(SUBMISSION_DEPS, &built);
-        libraries.extend(lock.dependencies_of(extra_libraries::NAME, &built));
-        libraries.extend(own.iter().filter_map(|package| lock.library(package, &built)));
+        libraries.extend(lock.dependencies_of(extra_libraries::PACKAGE_NAME, &built));
+        libraries.extend(extra_packages.iter().filter_map(|package| lock.library(package, &built)));
         libraries.retain(|package, _| {
             ![SUBMISSION_DEPS, HARNESS, REFERENCE].contains(&package.as_str())
         });
-        let target = toolkit.target();
-        let not_copied = |error| {
+        let target = toolkit.target_dir();
+        let copy_error = |error| {
             let target = target.display();
             Stop::new(SETUP, format!("cannot copy libraries to {target}: {error}"))
         };
-        let (mut lent, mut files) = (lock.files_of(&libraries, &built), built.files());
-        let mut own_apis = Vec::new();
+        let (mut allowed_files, mut files) =
+            (lock.transitive_files(&libraries, &built), built.library_files());
+        let mut course_apis = Vec::new();
         if let Some(suites) = suites.as_mut().filter(|_| !settings.labs.is_empty()) {
             let mut for_apis = lock.dependencies_of(CONTRACTS, &built);
             for_apis.extend(libraries.clone());
-            let mut all = lock.dependencies_of(HARNESS, &built);
-            all.retain(|package, _| !for_apis.contains_key(package));
-            let only_for_suites = all.keys().cloned().chain([HARNESS.to_owned()]).collect();
-            let all = all.into_iter().chain(for_apis).map(|(package, it)| (package, it.file));
-            let tools = Tools {
+            let mut judge_libraries = lock.dependencies_of(HARNESS, &built);
+            judge_libraries.retain(|package, _| !for_apis.contains_key(package));
+            let only_for_suites =
+                judge_libraries.keys().cloned().chain([HARNESS.to_owned()]).collect();
+            let course_libraries = judge_libraries
+                .into_iter()
+                .chain(for_apis)
+                .map(|(package, library)| (package, library.file));
+            let tools = CompilerSetup {
                 rustc: compiler.tool("rustc"),
-                libraries: all.chain([(HARNESS.to_owned(), suites.harness.clone())]).collect(),
+                libraries: course_libraries
+                    .chain([(HARNESS.to_owned(), suites.harness.clone())])
+                    .collect(),
                 only_for_suites,
-                folder: &gather(&files, &target).map_err(not_copied)?,
+                dependency_dir: &common_folder(&files, &target).map_err(copy_error)?,
             };
             let course = course::build(&settings.labs, tools, &target)?;
             (suites.harness, suites.judge) = (course.harness, course.judge);
             files.extend(course.files);
             for (package, file) in course.apis {
-                lent.push(file.clone());
-                own_apis.push(package.clone());
+                allowed_files.push(file.clone());
+                course_apis.push(package.clone());
                 let (version, features) = (Version::new(0, 0, 0), Vec::new());
                 libraries.insert(package, Library { file, version, features });
             }
         }
-        let library_folder = lend(&lent, &target).map_err(not_copied)?;
+        let library_folder = isolated_folder(&allowed_files, &target).map_err(copy_error)?;
         for library in libraries.values_mut() {
-            // There is a folder, and it has them all.
+            // Use the link in `library_folder`, which contains every allowed library.
             library.file = library_folder.join(library.file.file_name().unwrap_or_default());
         }
-        let folder = gather(&files, &target).map_err(not_copied)?;
+        let folder = common_folder(&files, &target).map_err(copy_error)?;
         let contracts = file(CONTRACTS).ok_or_else(|| missing(CONTRACTS))?;
         let contracts = folder.join(contracts.file_name().unwrap_or_default());
         Ok(Self {
@@ -203,39 +215,45 @@ impl Prebuilt {
             suites,
             reference: file(REFERENCE),
             libraries,
-            own_apis,
+            course_apis,
             folder,
             library_folder,
-            time: start.elapsed(),
-            built,
+            build_time: start.elapsed(),
+            outputs: built,
             lock,
         })
     }
 
-    /// The judge's side.
+    /// Returns the compiled judge and its suites.
     ///
     /// # Panics
-    /// Unless this came from [`Artifacts::both_sides`].
+    /// Panics if this value was not returned by [`Artifacts::both_sides`].
     pub fn suites(&self) -> &Suites {
         self.suites.as_ref().expect("both sides are built")
     }
 
-    /// The features and the dependencies that `package` was built with; `None` if it was not built.
+    /// Returns the features and the dependencies that `package` was built with, or `None` if it was
+    /// not built.
     pub(super) fn inputs_of(
         &self,
         package: &str,
     ) -> Option<(&[String], BTreeMap<String, Library>)> {
-        let features = &self.built.find(package, None)?.features;
-        Some((features, self.lock.dependencies_of(package, &self.built)))
+        let features = &self.outputs.find_library(package, None)?.features;
+        Some((features, self.lock.dependencies_of(package, &self.outputs)))
     }
 
-    /// A hash of what submissions are linked to and judged by, but no solution and nothing of a
-    /// course's. A library has the hashes of those that it is built on.
-    pub fn content(&self) -> Result<String> {
+    /// Returns a hash of the libraries that submissions are linked to, and of the toolkit's judge.
+    /// Reference solutions and a course's own crates are excluded.
+    ///
+    /// Transitive dependencies are covered, because each library file contains the hashes of its
+    /// dependencies.
+    pub fn content_hash(&self) -> Result<String> {
         let mut hashes = Vec::new();
-        let ours = self.libraries.iter().filter(|(package, _)| !self.own_apis.contains(package));
-        for file in
-            ours.map(|(_, library)| &library.file).chain([&self.node, &self.suites().toolkit_judge])
+        let toolkit_libraries =
+            self.libraries.iter().filter(|(package, _)| !self.course_apis.contains(package));
+        for file in toolkit_libraries
+            .map(|(_, library)| &library.file)
+            .chain([&self.node, &self.suites().toolkit_judge])
         {
             let content = std::fs::read(file).map_err(|error| {
                 Stop::new(SETUP, format!("cannot read {}: {error}", file.display()))
@@ -245,135 +263,158 @@ impl Prebuilt {
         Ok(format!("{:016x}", xxh3_64(&hashes)))
     }
 
-    /// The file of what `dependency` asks for.
+    /// Returns the prebuilt library that satisfies `dependency`.
     ///
     /// # Errors
-    /// When it is not among them, or only in another version or without a feature.
-    pub fn find(&self, dependency: &Dependency) -> Result<&Library, Refusal> {
+    /// Fails if the package is not allowed, is only available in another version, or lacks a
+    /// requested feature.
+    pub fn resolve_dependency(&self, dependency: &Dependency) -> Result<&Library, Refusal> {
         let Dependency { package, line, .. } = dependency;
         let refuse = |why| Refusal { file: Manifest::FILE.into(), line: Some(*line), why };
         let Some(library) = self.libraries.get(package) else {
-            let built = self.libraries.keys().map(String::as_str);
+            let built_names = self.libraries.keys().map(String::as_str);
             let names: BTreeSet<&str> =
-                built.chain(self.lock.names_below(SUBMISSION_DEPS)).collect();
+                built_names.chain(self.lock.dependency_names(SUBMISSION_DEPS)).collect();
             let names = Vec::from_iter(names);
             if package.ends_with("-api") && dependency.origin == Some("path") {
                 let remedy = "if it is a course's own lab, name that grader.toml with --config";
                 return Err(refuse(format!("no lab has the API `{package}`; {remedy}")));
             }
-            return Err(refuse(allowed::refusal(package, &names)));
+            return Err(refuse(allowed::rejection_message(package, &names)));
         };
-        if !OWN.contains(&package.as_str()) && !self.own_apis.contains(package) {
+        if !TOOLKIT_PACKAGES.contains(&package.as_str()) && !self.course_apis.contains(package) {
             allowed::check(dependency, &library.version, &library.features).map_err(refuse)?;
         }
         Ok(library)
     }
 }
 
-/// Lets cargo build the libraries. Returns them, their lock file, and the names of further
-/// crates from the toolkit's workspace that submissions may depend on.
-fn run_cargo(artifacts: &Artifacts<'_>, sides: Sides) -> Result<(Built, Lock, Vec<String>)> {
-    let Artifacts { whose, toolkit, settings, interrupt, .. } = *artifacts;
-    let (first, own): (_, &[String]) = match whose {
-        BuildFor::Submissions(own) => (SUBMISSION_DEPS, own),
-        BuildFor::One(_) => (SUBMISSION_DEPS, &[]),
+/// Runs cargo to build the libraries. Returns the build outputs, the parsed lock file, and the
+/// names of additional crates from the toolkit's workspace that submissions may depend on.
+fn run_cargo(
+    artifacts: &Artifacts<'_>,
+    scope: BuildScope,
+) -> Result<(BuildOutputs, LockFile, Vec<String>)> {
+    let Artifacts { build_for: whose, toolkit, settings, interrupt, .. } = *artifacts;
+    let (main_package, extra_packages): (_, &[String]) = match whose {
+        BuildFor::Submissions(extra_packages) => (SUBMISSION_DEPS, extra_packages),
+        BuildFor::OneSubmission(_) => (SUBMISSION_DEPS, &[]),
         BuildFor::Reference(_) => (REFERENCE, &[]),
     };
-    let needs_all = first != REFERENCE || !settings.labs.is_empty();
-    let (more, members) = match extra_libraries::in_workspace(toolkit, settings) {
+    let needs_all = main_package != REFERENCE || !settings.labs.is_empty();
+    let (extra_manifest, members) = match extra_libraries::provided_by_workspace(toolkit, settings)
+    {
         _ if !needs_all => (None, Vec::new()),
         Some(members) => (None, members),
-        None => (Some(extra_libraries::write(toolkit, settings, own)?), Vec::new()),
+        None => {
+            (Some(extra_libraries::write_package(toolkit, settings, extra_packages)?), Vec::new())
+        }
     };
-    let own = [own, &members].concat();
-    let manifest = more.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
-    let mut packages = match sides {
-        Sides::Node => vec![first, NODE, SHARED_FEATURES],
-        Sides::Both => vec![first, HARNESS],
+    let extra_packages = [extra_packages, &members].concat();
+    let manifest = extra_manifest.clone().unwrap_or_else(|| toolkit.root().join(Manifest::FILE));
+    let mut packages = match scope {
+        BuildScope::Node => vec![main_package, NODE, SHARED_FEATURES],
+        BuildScope::NodeAndJudge => vec![main_package, HARNESS],
     };
-    packages.extend((needs_all && first != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
-    packages.extend(more.is_some().then_some(extra_libraries::NAME));
-    // The other names in `own` are dependencies of `shared-features`, which cargo builds anyway.
-    packages.extend(own.iter().map(String::as_str).filter(|name| toolkit.package(name).is_dir()));
-    let wanted = whose.wanted().filter(|_| settings.dependencies.is_empty());
-    let choice = Choice::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
+    packages.extend((needs_all && main_package != SUBMISSION_DEPS).then_some(SUBMISSION_DEPS));
+    packages.extend(extra_manifest.is_some().then_some(extra_libraries::PACKAGE_NAME));
+    // Skip names in `extra_packages` that are not toolkit packages. They are dependencies of
+    // `shared-features`, which cargo builds anyway.
+    packages.extend(
+        extra_packages
+            .iter()
+            .map(String::as_str)
+            .filter(|name| toolkit.package_folder(name).is_dir()),
+    );
+    let wanted = whose.required_features().filter(|_| settings.dependencies.is_empty());
+    let selection =
+        FeatureSelection::new(wanted, &packages, toolkit, interrupt).unwrap_or_default();
     let compiler = artifacts.compiler()?;
-    let order = Order {
-        what: &match sides {
-            Sides::Node => "the runtime and the network".to_owned(),
-            Sides::Both => choice.what(),
+    let request = BuildRequest {
+        description: &match scope {
+            BuildScope::Node => "the runtime and the network".to_owned(),
+            BuildScope::NodeAndJudge => selection.description(),
         },
         manifest: manifest.clone(),
         packages: packages.iter().map(|&name| name.to_owned()).collect(),
-        features: choice.features.as_deref(),
-        target: toolkit.target(),
-        folder: toolkit.root().to_owned(),
-        toolchain: compiler.selected,
-        cost: match sides {
-            Sides::Node => NODE_COST,
-            Sides::Both if artifacts.has_node_side() => SUITES_COST,
-            Sides::Both => NODE_COST + SUITES_COST,
+        features: selection.features.as_deref(),
+        target_dir: toolkit.target_dir(),
+        working_dir: toolkit.root().to_owned(),
+        toolchain: compiler.rustup_name,
+        estimated_cpu_time: match scope {
+            BuildScope::Node => NODE_BUILD_CPU_TIME,
+            BuildScope::NodeAndJudge if artifacts.has_node_side() => SUITES_BUILD_CPU_TIME,
+            BuildScope::NodeAndJudge => NODE_BUILD_CPU_TIME + SUITES_BUILD_CPU_TIME,
         },
         advice: &|| {
-            artifacts.takes_packaged_crates().then(|| packaged::crates::advice(compiler))?
+            artifacts
+                .can_use_packaged_crates()
+                .then(|| packaged::crates::compiler_switch_hint(compiler))?
         },
     };
     let mut built =
-        order.bring_up_to_date(&compiler.tool("rustc"), interrupt, |why| match more {
-            None => machine::fault("the toolkit does not build", why),
-            Some(_) => Stop::usage(format!(
-                "what grader.toml adds in [build.dependencies] does not build: {why}"
-            )),
-        })?;
-    // Other graders still wait for `choice`, so these are the programs of this build.
+        request.run_if_stale(
+            &compiler.tool("rustc"),
+            interrupt,
+            |reason| match extra_manifest {
+                None => machine::fault("the toolkit does not build", reason),
+                Some(_) => Stop::usage(format!(
+                    "what grader.toml adds in [build.dependencies] does not build: {reason}"
+                )),
+            },
+        )?;
+    // `selection` still holds its lock, so no other grader process can have overwritten the
+    // executables of this build.
     for (_, program) in &mut built.executables {
-        *program = pin(program, &order.target)
+        *program = pin_executable(program, &request.target_dir)
             .map_err(|error| machine::fault("cannot keep the judge", error))?;
     }
-    Ok((built, Lock::read(&manifest.with_file_name("Cargo.lock"))?, own))
+    Ok((built, LockFile::read(&manifest.with_file_name("Cargo.lock"))?, extra_packages))
 }
 
-/// A `Cargo.lock`: which version each package uses of another.
+/// A parsed `Cargo.lock`, which records the exact version of each package's dependencies.
 #[derive(Debug, Deserialize)]
-struct Lock {
-    package: Vec<Locked>,
+struct LockFile {
+    package: Vec<LockedPackage>,
 }
 
 #[derive(Debug, Deserialize)]
-struct Locked {
+struct LockedPackage {
     name: String,
     version: String,
-    /// Where it comes from; nowhere for a package that lies on this machine.
+    /// The registry or repository of the package, or `None` for a package in a local folder.
     source: Option<String>,
     #[serde(default)]
     dependencies: Vec<String>,
 }
 
-impl Lock {
+impl LockFile {
     fn read(file: &Path) -> Result<Self> {
         let failed =
-            |why: String| Stop::new(SETUP, format!("cannot read {}: {why}", file.display()));
+            |reason: String| Stop::new(SETUP, format!("cannot read {}: {reason}", file.display()));
         let text = std::fs::read_to_string(file).map_err(|error| failed(error.to_string()))?;
         toml::from_str(&text).map_err(|error| failed(error.message().to_owned()))
     }
 
-    /// The names of all dependencies of `package`, built or not.
-    fn names_below(&self, package: &str) -> impl Iterator<Item = &str> {
+    /// Returns the names of all direct dependencies of `package`, whether or not they were built.
+    fn dependency_names(&self, package: &str) -> impl Iterator<Item = &str> {
         let locked = self.package.iter().filter(move |locked| locked.name == package);
-        locked.flat_map(|locked| &locked.dependencies).filter_map(|it| it.split(' ').next())
+        locked.flat_map(|locked| &locked.dependencies).filter_map(|entry| entry.split(' ').next())
     }
 
-    /// Dependencies of `package`, as far as they were built.
-    fn dependencies_of(&self, package: &str, built: &Built) -> BTreeMap<String, Library> {
+    /// Returns the libraries of the direct dependencies of `package` that were built, keyed by
+    /// package name.
+    fn dependencies_of(&self, package: &str, built: &BuildOutputs) -> BTreeMap<String, Library> {
         let locked = self.package.iter().find(|locked| locked.name == package);
         let dependencies = locked.into_iter().flat_map(|locked| &locked.dependencies);
         dependencies.filter_map(|dependency| self.library(dependency, built)).collect()
     }
 
-    /// The package that `dependency` means, and its library, if it was built.
-    fn library(&self, dependency: &str, built: &Built) -> Option<(String, Library)> {
-        let Locked { name, version, .. } = self.meant(dependency)?;
-        let artifact = built.find(name, Some(version))?;
+    /// Returns the package name and the library for the lock file entry `dependency`, or `None` if
+    /// the library was not built.
+    fn library(&self, dependency: &str, built: &BuildOutputs) -> Option<(String, Library)> {
+        let LockedPackage { name, version, .. } = self.find_package(dependency)?;
+        let artifact = built.find_library(name, Some(version))?;
         let library = Library {
             file: artifact.file.clone(),
             version: Version::parse(version).ok()?,
@@ -382,51 +423,59 @@ impl Lock {
         Some((name.to_owned(), library))
     }
 
-    /// The package that `dependency` means: a name, and where there are several, a version.
-    fn meant(&self, dependency: &str) -> Option<&Locked> {
+    /// Finds the package for the lock file entry `dependency`. An entry is a package name, followed
+    /// by a version if the lock file has several versions of that package.
+    fn find_package(&self, dependency: &str) -> Option<&LockedPackage> {
         let mut words = dependency.split(' ');
         let (name, version) = (words.next()?, words.next());
-        self.package
-            .iter()
-            .find(|one| one.name == name && version.is_none_or(|version| one.version == version))
+        self.package.iter().find(|locked| {
+            locked.name == name && version.is_none_or(|version| locked.version == version)
+        })
     }
 
-    /// The files of these libraries, and of all that they are made of.
-    fn files_of(&self, libraries: &BTreeMap<String, Library>, built: &Built) -> Vec<PathBuf> {
-        let named = |(name, library): (&String, &Library)| {
+    /// Returns the files of `libraries` and of all their transitive dependencies.
+    fn transitive_files(
+        &self,
+        libraries: &BTreeMap<String, Library>,
+        built: &BuildOutputs,
+    ) -> Vec<PathBuf> {
+        let find_locked = |(name, library): (&String, &Library)| {
             let version = library.version.to_string();
-            self.package.iter().find(|one| one.name == *name && one.version == version)
+            self.package.iter().find(|locked| locked.name == *name && locked.version == version)
         };
-        let mut open: Vec<&Locked> = libraries.iter().filter_map(named).collect();
+        let mut pending: Vec<&LockedPackage> = libraries.iter().filter_map(find_locked).collect();
         let (mut seen, mut files) = (BTreeSet::new(), BTreeSet::new());
-        while let Some(locked) = open.pop() {
+        while let Some(locked) = pending.pop() {
             if !seen.insert((&locked.name, &locked.version)) {
                 continue;
             }
-            let artifacts: Vec<&Artifact> = built.all(&locked.name, &locked.version).collect();
+            let artifacts: Vec<&Artifact> =
+                built.find_all_libraries(&locked.name, &locked.version).collect();
             files.extend(artifacts.iter().map(|artifact| artifact.file.clone()));
-            // Only for packages on this machine does the lock file have what their tests need.
+            // Exclude dev-dependencies. The lock file lists them only for packages in local
+            // folders.
             let manifest = artifacts.first().filter(|_| locked.source.is_none());
-            let for_tests = manifest.map(|artifact| only_for_tests(&artifact.manifest));
-            let for_tests = for_tests.unwrap_or_default();
-            let below = locked.dependencies.iter().filter_map(|name| self.meant(name));
-            open.extend(below.filter(|package| !for_tests.contains(&package.name)));
+            let dev_only = manifest.map(|artifact| dev_only_dependencies(&artifact.manifest));
+            let dev_only = dev_only.unwrap_or_default();
+            let dependencies =
+                locked.dependencies.iter().filter_map(|name| self.find_package(name));
+            pending.extend(dependencies.filter(|package| !dev_only.contains(&package.name)));
         }
         files.into_iter().collect()
     }
 }
 
-/// The packages that the package of this `Cargo.toml` needs for its tests and for nothing else.
-fn only_for_tests(manifest: &Path) -> BTreeSet<String> {
+/// Returns the packages that the `Cargo.toml` at `manifest` lists only as dev-dependencies.
+fn dev_only_dependencies(manifest: &Path) -> BTreeSet<String> {
     let text = std::fs::read_to_string(manifest).unwrap_or_default();
     let manifest: toml::Table = text.parse().unwrap_or_default();
-    let named = |table: &str| -> BTreeSet<String> {
+    let packages_in = |table: &str| -> BTreeSet<String> {
         let dependencies = manifest.get(table).and_then(toml::Value::as_table);
         let package = |(key, value): (&String, &toml::Value)| {
-            let renamed = value.get("package").and_then(toml::Value::as_str);
-            renamed.unwrap_or(key).to_owned()
+            let package_name = value.get("package").and_then(toml::Value::as_str);
+            package_name.unwrap_or(key).to_owned()
         };
         dependencies.into_iter().flatten().map(package).collect()
     };
-    &named("dev-dependencies") - &named("dependencies")
+    &packages_in("dev-dependencies") - &packages_in("dependencies")
 }

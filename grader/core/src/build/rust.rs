@@ -1,11 +1,11 @@
-//! From a submission's sources to the program that runs its tests.
+//! Builds the programs that run the tests of a Rust submission.
 //!
 //! ```text
-//! sources ─► refusals? ─► known already? ─► staged ─► compiled ─► looked at ─► linked ─► kept
+//! read ─► validate ─► check cache ─► stage ─► compile ─► search for locks ─► link ─► cache
 //! ```
 //!
-//! The key is a hash of all that the program is made of, so a program never changes under whoever
-//! uses it, and a class does not build the same thing twice.
+//! Each program is cached under a hash of all its inputs. A program therefore never changes while
+//! it is in use, and identical submissions in a class are built only once.
 
 use std::ffi::OsString;
 use std::io;
@@ -19,77 +19,79 @@ use sha2::{Digest, Sha256};
 
 use super::artifacts::Artifacts;
 use super::cache::{PROGRAM, keep, prune, short_name, touch};
-use super::incremental::CACHE;
+use super::incremental::CACHE_DIR;
 use super::manifest::{Manifest, Refusal};
 use super::prebuilt::Prebuilt;
-use super::rustc::{self, CompileError, NotBuilt, in_folder, link_to, option};
+use super::rustc::{self, BuildError, CompileError, extern_arguments, option, path_argument};
 use super::sources::Sources;
-use super::stage::{FOR_DEBUGGER, LOCKS, MAIN, Parts, Stage};
-use super::{COURSE, course_terms};
+use super::stage::{DEBUGGER_FLAGS, LOCKS_FILE, MAIN_FILE, ProgramInputs, StagedBuild};
+use super::{COURSE_INPUT_NAME, course_hash};
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::package::Package;
-use crate::plan::Base;
-use crate::plan::marking::Patterns;
+use crate::plan::BaseConfig;
+use crate::plan::marking::TestPatterns;
 use crate::plan::toolkit::Toolkit;
 use crate::settings::BuildSettings;
 use crate::signals::Interrupt;
 
-/// All that is needed to build submissions.
+/// Builds Rust submissions. It holds the toolkit, the sandbox and the settings that a build needs.
 pub struct RustBuilder<'a> {
-    /// The toolkit.
+    /// The toolkit whose crates the submissions are built with.
     pub toolkit: &'a Toolkit,
     /// The judge, and the libraries to link to.
     pub artifacts: &'a Artifacts<'a>,
-    /// How the compiler is confined.
+    /// The sandbox that the compiler runs in.
     pub sandbox: &'a Sandbox,
-    /// The course's settings for builds: what it allows.
+    /// The course's build settings, which specify what a submission may use.
     pub settings: &'a BuildSettings,
-    /// When to stop.
+    /// Cancels the build when the grader receives a signal.
     pub interrupt: &'a Interrupt,
-    /// Whether to show what is being done.
-    pub shows: bool,
-    /// Whether to compile for a debugger: with variables, and without optimization.
+    /// Whether to display the progress of the build.
+    pub show_progress: bool,
+    /// Whether to compile for a debugger, with full debug information and without optimization.
     pub for_debugger: bool,
-    /// The toolchain that the settings name for Go.
-    pub go: Option<&'a Path>,
-    /// The tests that a submission must not see outside their own runs.
-    pub hidden: &'a Patterns,
+    /// Path of the Go toolchain from the settings, if they specify one.
+    pub go_toolchain: Option<&'a Path>,
+    /// Patterns that match the hidden tests. A submission must not see these tests outside of their
+    /// own runs.
+    pub hidden: &'a TestPatterns,
 }
 
-/// The programs of a submission.
+/// The executables that are built from a submission.
 pub struct Programs {
-    /// The program that hosts its servers.
+    /// The node executable, which hosts the submission's servers.
     pub node: PathBuf,
-    /// The judge with the submission linked in, where runs have one process.
-    pub joined: Option<PathBuf>,
+    /// The judge with the submission linked in. It is only built if runs may use a single process.
+    pub single_process: Option<PathBuf>,
 }
 
-/// Version of the key: after a change here, every program is made anew.
-const KEY_VERSION: u8 = 6;
+/// Version of the cache key. Changing this value causes every program to be rebuilt.
+const CACHE_KEY_VERSION: u8 = 6;
 
 impl<'a> RustBuilder<'a> {
-    /// One that shows nothing, since several submissions are built at a time.
-    pub fn quiet(artifacts: &'a Artifacts<'a>, base: &'a Base) -> Self {
+    /// Creates a builder that displays no progress, for building several submissions concurrently.
+    pub fn quiet(artifacts: &'a Artifacts<'a>, base: &'a BaseConfig) -> Self {
         let Artifacts { toolkit, settings, interrupt, .. } = *artifacts;
         let (sandbox, for_debugger) = (&base.sandbox, base.for_debugger);
-        let go = base.settings.go.toolchain.as_deref();
+        let go_toolchain = base.settings.go.toolchain.as_deref();
         Self {
             toolkit,
             artifacts,
             sandbox,
             settings,
             interrupt,
-            shows: false,
+            show_progress: false,
             for_debugger,
-            go,
+            go_toolchain,
             hidden: &base.hidden,
         }
     }
 }
 
 impl RustBuilder<'_> {
-    /// All that a program depends on besides the submission, in words.
+    /// Returns all inputs of a build other than the submission, as pairs of a descriptive name and
+    /// a value.
     pub fn terms(&self) -> Result<Vec<(&'static str, String)>> {
         let mut terms = vec![
             ("sandbox", self.sandbox.mode().to_string()),
@@ -97,28 +99,35 @@ impl RustBuilder<'_> {
             ("build.dependencies", self.settings.dependencies.to_string()),
         ];
         terms.extend(self.artifacts.terms()?);
-        terms.extend(course_terms(self.settings)?.map(|course| (COURSE, course)));
+        terms.extend(course_hash(self.settings)?.map(|course| (COURSE_INPUT_NAME, course)));
         Ok(terms)
     }
 
-    /// The programs of the submission in `package`, for runs with this isolation.
-    pub fn programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
+    /// Builds the programs of the submission in `package`, for runs with the given `isolation`.
+    pub fn build_programs(&self, package: &Package, isolation: Isolation) -> Result<Programs> {
         let refused = |refusals: Vec<Refusal>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refused)?;
         let prebuilt = match isolation {
             Isolation::Full => self.artifacts.node_side()?,
             Isolation::Auto | Isolation::None => self.artifacts.both_sides()?,
         };
-        let uses = uses(&sources, prebuilt).map_err(refused)?;
+        let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refused)?;
         let name = sources.manifest.name.clone();
-        let workshop = self.workshop_of(package, &sources, &prebuilt.library_folder);
-        let parts = Parts { prebuilt, name, sources: Some(sources), uses, library: None, workshop };
-        self.make_all(&parts, isolation)
-            .map_err(|why| why.stop(|error| does_not_build(package, &error)))
+        let incremental_dir = self.incremental_folder(package, &sources, &prebuilt.library_folder);
+        let parts = ProgramInputs {
+            prebuilt,
+            name,
+            sources: Some(sources),
+            dependencies,
+            library: None,
+            incremental_dir,
+        };
+        self.build_all(&parts, isolation)
+            .map_err(|failure| failure.into_stop(|error| submission_build_error(package, &error)))
     }
 
-    /// The parts of a program whose submission implements nothing.
-    fn nothing(&self) -> Result<Parts<'_>> {
+    /// Returns the build inputs for a sample submission that implements no contract.
+    fn empty_submission(&self) -> Result<ProgramInputs<'_>> {
         let text = "[package]\nname = \"nothing\"\nedition = \"2024\"\n[dependencies]\ncontracts = \
                     \"*\"\n";
         let library = "pub fn submission() -> contracts::Submission {\n    \
@@ -128,121 +137,152 @@ impl RustBuilder<'_> {
             (Manifest::FILE.into(), text.to_owned()),
             (manifest.library.clone(), library.to_owned()),
         ];
-        let sources = Sources { manifest, files, rustfmt: None };
+        let sources = Sources { manifest, files, rustfmt_config: None };
         let prebuilt = self.artifacts.node_side()?;
-        let uses = uses(&sources, prebuilt)
-            .map_err(|refusals| broken(CompileError::Other(refusals[0].to_string())))?;
+        let dependencies = resolve_dependencies(&sources, prebuilt)
+            .map_err(|refusals| sample_build_error(CompileError::Other(refusals[0].to_string())))?;
         let (name, sources) = ("nothing".into(), Some(sources));
-        Ok(Parts { prebuilt, name, sources, uses, library: None, workshop: None })
+        Ok(ProgramInputs {
+            prebuilt,
+            name,
+            sources,
+            dependencies,
+            library: None,
+            incremental_dir: None,
+        })
     }
 
-    /// Compiles, links and starts a submission that implements nothing. It is never taken from the
-    /// cache, which would say nothing about today's compiler and linker.
+    /// Compiles, links and starts a sample submission that implements no contract. The cache is
+    /// bypassed, because a cached program would not show whether the compiler and linker currently
+    /// work.
     pub(super) fn try_sample(&self) -> Result<()> {
         let failed = |error: io::Error| machine::fault("cannot build", error);
-        let all = self.toolkit.programs();
-        std::fs::create_dir_all(&all).map_err(failed)?;
-        machine::check_folder(&all)?;
-        let stage = tempfile::Builder::new().prefix("trial-").tempdir_in(&all).map_err(failed)?;
-        let (parts, folder) = (self.nothing()?, stage.path());
-        let stage = Stage { builder: self, parts: &parts, here: folder, folder };
-        stage.build().map_err(|why| why.stop(broken))?;
-        self.built(&folder.join(PROGRAM)).map(drop)
+        let programs_dir = self.toolkit.programs_folder();
+        std::fs::create_dir_all(&programs_dir).map_err(failed)?;
+        machine::check_folder(&programs_dir)?;
+        let stage =
+            tempfile::Builder::new().prefix("trial-").tempdir_in(&programs_dir).map_err(failed)?;
+        let (parts, folder) = (self.empty_submission()?, stage.path());
+        let stage =
+            StagedBuild { builder: self, parts: &parts, staging_dir: folder, final_dir: folder };
+        stage.build().map_err(|failure| failure.into_stop(sample_build_error))?;
+        self.harness_for_program(&folder.join(PROGRAM)).map(drop)
     }
 
-    /// The programs of the toolkit's own solutions.
-    pub fn reference(&self, isolation: Isolation) -> Result<Programs> {
+    /// Builds the programs of the toolkit's reference solutions.
+    pub fn reference_programs(&self, isolation: Isolation) -> Result<Programs> {
         let missing = || Stop::new(SETUP, "this toolkit has no reference solutions");
         let prebuilt = self.artifacts.both_sides()?;
         let library = prebuilt.reference.clone().ok_or_else(missing)?;
-        let parts = Parts {
+        let parts = ProgramInputs {
             prebuilt,
             name: "reference".into(),
             sources: None,
-            uses: Vec::new(),
+            dependencies: Vec::new(),
             library: Some(library),
-            workshop: None,
+            incremental_dir: None,
         };
-        let broken = |error: CompileError| {
-            let (why, details) = error.told();
-            machine::fault("the toolkit's reference does not link", why).with_details(details)
+        let link_error = |error: CompileError| {
+            let (reason, details) = error.told();
+            machine::fault("the toolkit's reference does not link", reason).with_details(details)
         };
-        self.make_all(&parts, isolation).map_err(|why| why.stop(broken))
+        self.build_all(&parts, isolation).map_err(|failure| failure.into_stop(link_error))
     }
 
-    /// The isolated runs keep their own program, so that addresses, and with them the order of some
-    /// hash maps, are those of a run that is graded.
-    fn make_all(&self, parts: &Parts<'_>, isolation: Isolation) -> Result<Programs, NotBuilt> {
+    /// Builds the node executable, and also the single-process executable unless `isolation` is
+    /// `Full`.
+    ///
+    /// Isolated runs always use the separate node executable. Its addresses, and thus the order of
+    /// some hash maps, are then the same as in a graded run.
+    fn build_all(
+        &self,
+        parts: &ProgramInputs<'_>,
+        isolation: Isolation,
+    ) -> Result<Programs, BuildError> {
         #[expect(clippy::redundant_closure_for_method_calls, reason = "it takes any lifetime")]
-        let node = self.make(parts, &parts.prebuilt.node, |stage| stage.build())?;
+        let node = self.get_or_build(parts, &parts.prebuilt.node, |stage| stage.build())?;
         if isolation == Isolation::Full {
-            return Ok(Programs { node, joined: None });
+            return Ok(Programs { node, single_process: None });
         }
         let harness = &parts.prebuilt.suites().harness;
-        let joined = self.make(parts, harness, |stage| stage.join(&node, harness))?;
-        Ok(Programs { node, joined: Some(joined) })
+        let single_process =
+            self.get_or_build(parts, harness, |stage| stage.link_with_judge(&node, harness))?;
+        Ok(Programs { node, single_process: Some(single_process) })
     }
 
-    /// Returns the program that has its `main` from the library `host`, and lets `build` make it
-    /// unless it is there.
-    fn make(
+    /// Returns the path of the program whose `main` function comes from the library `host`. Calls
+    /// `build` to create the program unless it is cached.
+    fn get_or_build(
         &self,
-        parts: &Parts<'_>,
+        parts: &ProgramInputs<'_>,
         host: &Path,
-        build: impl FnOnce(&Stage<'_>) -> Result<(), NotBuilt>,
-    ) -> Result<PathBuf, NotBuilt> {
+        build: impl FnOnce(&StagedBuild<'_>) -> Result<(), BuildError>,
+    ) -> Result<PathBuf, BuildError> {
         let failed = |error: io::Error| {
-            let folder = self.toolkit.target();
+            let folder = self.toolkit.target_dir();
             machine::fault(format_args!("cannot build in {}", folder.display()), error)
         };
-        let all = self.toolkit.programs();
-        std::fs::create_dir_all(&all).map_err(failed)?;
-        let folder = all.join(format!("{}-{}", parts.name, self.key(parts, host).map_err(failed)?));
+        let programs_dir = self.toolkit.programs_folder();
+        std::fs::create_dir_all(&programs_dir).map_err(failed)?;
+        let folder = programs_dir.join(format!(
+            "{}-{}",
+            parts.name,
+            self.cache_key(parts, host).map_err(failed)?
+        ));
         let program = folder.join(PROGRAM);
         if program.is_file() {
             touch(&folder);
             return Ok(program);
         }
-        prune(&all);
-        let stage =
-            tempfile::Builder::new().prefix("building-").tempdir_in(&all).map_err(failed)?;
-        build(&Stage { builder: self, parts, here: stage.path(), folder: &folder })?;
+        prune(&programs_dir);
+        let stage = tempfile::Builder::new()
+            .prefix("building-")
+            .tempdir_in(&programs_dir)
+            .map_err(failed)?;
+        build(&StagedBuild {
+            builder: self,
+            parts,
+            staging_dir: stage.path(),
+            final_dir: &folder,
+        })?;
         keep(stage, &folder).map_err(failed)?;
         Ok(program)
     }
 
-    /// A hash of everything that the program is made of.
-    fn key(&self, parts: &Parts<'_>, host: &Path) -> io::Result<String> {
+    /// Returns the cache key of a program, which is a hash of all its inputs.
+    fn cache_key(&self, parts: &ProgramInputs<'_>, host: &Path) -> io::Result<String> {
         let mut hash = Sha256::new();
         let mut add = |bytes: &[u8]| {
             hash.update((bytes.len() as u64).to_le_bytes());
             hash.update(bytes);
         };
-        add(&[KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
+        add(&[CACHE_KEY_VERSION, u8::from(self.settings.allow_unsafe)]);
         if self.for_debugger {
-            add(FOR_DEBUGGER.concat().as_bytes());
+            add(DEBUGGER_FLAGS.concat().as_bytes());
         }
-        if !rustc::optimizes() {
+        if !rustc::should_optimize() {
             add(b"unoptimized");
         }
-        if parts.workshop.is_some() {
-            add(CACHE.as_bytes());
+        if parts.incremental_dir.is_some() {
+            add(CACHE_DIR.as_bytes());
         }
-        // What a compiler that is not confined has read, a confined one might not have.
+        // Include the sandbox mode, because an unsandboxed compiler may have read files that a
+        // sandboxed compiler cannot read.
         add(self.sandbox.mode().to_string().as_bytes());
         add(parts.prebuilt.compiler.sysroot.as_os_str().as_encoded_bytes());
-        let libraries = parts.uses.iter().map(|(_, file)| file).chain(&parts.library);
+        let libraries = parts.dependencies.iter().map(|(_, file)| file).chain(&parts.library);
         for file in libraries.map(PathBuf::as_path).chain([host]) {
-            let found = file.metadata()?;
-            let changed =
-                found.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-            // Programs stay valid in a copy of the whole folder.
-            let file = file.strip_prefix(self.toolkit.target()).unwrap_or(file);
+            let metadata = file.metadata()?;
+            let mtime =
+                metadata.modified()?.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            // Hash the relative path, so that cached programs stay valid in a copy of the whole
+            // target folder.
+            let file = file.strip_prefix(self.toolkit.target_dir()).unwrap_or(file);
             add(file.as_os_str().as_encoded_bytes());
-            add(&found.len().to_le_bytes());
-            add(&changed.as_nanos().to_le_bytes());
+            add(&metadata.len().to_le_bytes());
+            add(&mtime.as_nanos().to_le_bytes());
         }
-        for (name, _) in &parts.uses {
+        for (name, _) in &parts.dependencies {
             add(name.as_bytes());
         }
         for (file, text) in parts.sources.iter().flat_map(|sources| &sources.files) {
@@ -253,33 +293,35 @@ impl RustBuilder<'_> {
     }
 }
 
-/// The libraries that `sources` uses: name in the source, file.
-pub(super) fn uses(
+/// Resolves the dependencies of `sources`. Returns the name in the source code and the library file
+/// of each dependency, or an error for each dependency that is rejected.
+pub(super) fn resolve_dependencies(
     sources: &Sources,
     prebuilt: &Prebuilt,
 ) -> Result<Vec<(String, PathBuf)>, Vec<Refusal>> {
-    let (mut uses, mut refusals) = (Vec::new(), Vec::new());
+    let (mut dependencies, mut refusals) = (Vec::new(), Vec::new());
     for dependency in &sources.manifest.dependencies {
-        match prebuilt.find(dependency) {
-            Ok(library) => uses.push((dependency.name.clone(), library.file.clone())),
+        match prebuilt.resolve_dependency(dependency) {
+            Ok(library) => dependencies.push((dependency.name.clone(), library.file.clone())),
             Err(refusal) => refusals.push(refusal),
         }
     }
-    if refusals.is_empty() { Ok(uses) } else { Err(refusals) }
+    if refusals.is_empty() { Ok(dependencies) } else { Err(refusals) }
 }
 
-/// The locks of a submission that the runtime does not see, as they were found when this program
-/// was made of it.
-pub fn locks_of(program: &Path) -> Result<Locks> {
-    let file = program.with_file_name(LOCKS);
+/// Returns the locks that the runtime cannot observe, as they were found in the submission's code
+/// when `program` was built.
+pub fn read_found_locks(program: &Path) -> Result<Locks> {
+    let file = program.with_file_name(LOCKS_FILE);
     let locks = std::fs::read(&file).and_then(|text| Ok(serde_json::from_slice(&text)?));
     locks.map_err(|error| machine::fault(format_args!("cannot read {}", file.display()), error))
 }
 
-/// Arguments for the library of a submission, the same for the compiler and for the linter.
+/// Returns the arguments for compiling a submission's library. The compiler and the linter use the
+/// same arguments.
 pub(super) fn library_arguments(
     sources: &Sources,
-    uses: &[(String, PathBuf)],
+    dependencies: &[(String, PathBuf)],
     prebuilt: &Prebuilt,
     settings: &BuildSettings,
 ) -> Vec<OsString> {
@@ -288,33 +330,34 @@ pub(super) fn library_arguments(
     arguments.extend(option("--crate-name", &manifest.crate_name));
     arguments.extend(option("--crate-type", "lib"));
     arguments.extend(option("-C", "metadata=submission"));
-    arguments.extend(option("-L", in_folder("dependency", &prebuilt.library_folder)));
+    arguments.extend(option("-L", path_argument("dependency", &prebuilt.library_folder)));
     if !settings.allow_unsafe {
-        for lint in UNSAFE {
+        for lint in UNSAFE_LINTS {
             arguments.extend(option("-F", lint));
         }
     }
     for feature in &manifest.features {
         arguments.extend(option("--cfg", format!("feature={feature:?}")));
     }
-    for (name, file) in uses {
-        arguments.extend(link_to(name, file));
+    for (name, file) in dependencies {
+        arguments.extend(extern_arguments(name, file));
     }
-    // Whatever it is called, it is no option, and no file of options; places are shown without the
-    // dot.
+    // Prefix the root file with `./`, so that its name cannot be parsed as an option or an argument
+    // file. The remapping removes the prefix from source locations.
     arguments.extend(option("--remap-path-prefix", ".="));
     arguments.push(Path::new(".").join(&manifest.library).into());
     arguments
 }
 
-/// The lints that find unsafe code. Before edition 2024, the first one does not find a block of
-/// foreign functions, even where it names a file for the linker.
-const UNSAFE: [&str; 2] = ["unsafe_code", "missing_unsafe_on_extern"];
-/// The compiler's codes for a name that it does not find.
-const NOT_FOUND: &[&str] = &["E0425", "E0603"];
+/// The lints that detect unsafe code. The second lint is needed because, before edition 2024,
+/// `unsafe_code` does not detect an `extern` block, even if that block specifies a file for the
+/// linker.
+const UNSAFE_LINTS: [&str; 2] = ["unsafe_code", "missing_unsafe_on_extern"];
+/// The compiler's error codes for a name that is missing or private.
+const NOT_FOUND_ERROR_CODES: &[&str] = &["E0425", "E0603"];
 
-/// The variables that cargo sets for a package that it builds, as far as they say something of it.
-pub(super) fn variables(manifest: &Manifest) -> Vec<(&'static str, String)> {
+/// Returns the environment variables with which cargo describes a package during its build.
+pub(super) fn cargo_env_vars(manifest: &Manifest) -> Vec<(&'static str, String)> {
     let version: Vec<&str> = manifest.version.split(['.', '-', '+']).collect();
     let part = |index: usize| version.get(index).copied().unwrap_or("0").to_owned();
     vec![
@@ -327,31 +370,34 @@ pub(super) fn variables(manifest: &Manifest) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// The end of a command that cannot even build a submission of ours.
-fn broken(error: CompileError) -> Stop {
-    let (why, details) = error.told();
-    machine::fault("the toolkit's suites do not link", why).with_details(details)
+/// Returns the error for a failed build of the toolkit's own sample submission, which indicates a
+/// problem with the machine.
+fn sample_build_error(error: CompileError) -> Stop {
+    let (reason, details) = error.told();
+    machine::fault("the toolkit's suites do not link", reason).with_details(details)
 }
 
-/// The end of a command whose submission does not compile.
-fn does_not_build(package: &Package, error: &CompileError) -> Stop {
+/// Returns the error for a submission that does not compile.
+fn submission_build_error(package: &Package, error: &CompileError) -> Stop {
     let Package { name, path } = package;
-    let (mut why, mut details) = error.told();
-    let is = |code: &&str| matches!(error, CompileError::Errors(diagnosis) if diagnosis.has(code));
-    if UNSAFE.iter().any(is) {
-        why += "; this course does not accept unsafe code";
-    } else if NOT_FOUND.iter().any(is) && why.contains("submission") {
-        why += "; its lib.rs needs `pub fn submission() -> contracts::Submission`";
+    let (mut reason, mut details) = error.told();
+    let has_code =
+        |code: &&str| matches!(error, CompileError::Errors(diagnosis) if diagnosis.has(code));
+    if UNSAFE_LINTS.iter().any(has_code) {
+        reason += "; this course does not accept unsafe code";
+    } else if NOT_FOUND_ERROR_CODES.iter().any(has_code) && reason.contains("submission") {
+        reason += "; its lib.rs needs `pub fn submission() -> contracts::Submission`";
     }
     let mut mistakes = match error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(path),
         CompileError::Other(_) => Vec::new(),
     };
-    // The compiler shows a file of ours, and how to change that.
-    if mistakes.iter().any(|mistake| mistake.file == path.join(MAIN)) {
+    // Drop the details if the error is in the generated `main.rs`, because the compiler would
+    // suggest changes to a file that the student does not have.
+    if mistakes.iter().any(|mistake| mistake.file == path.join(MAIN_FILE)) {
         details.clear();
         mistakes.clear();
     }
-    let message = format!("`{name}` in {} does not build: {why}", path.display());
+    let message = format!("`{name}` in {} does not build: {reason}", path.display());
     Stop::does_not_build(message).with_details(details).with_mistakes(mistakes)
 }

@@ -1,4 +1,5 @@
-//! One call of a tool of the toolchain: the compiler, its linter, its formatter.
+//! Runs a tool of the Rust toolchain, such as the compiler, the linter or the formatter, in the
+//! sandbox.
 
 use std::ffi::OsString;
 use std::io;
@@ -16,110 +17,114 @@ use protocol::{cut, harmless};
 use super::compiler::Compiler;
 pub(super) use super::diagnosis::CompileError;
 use super::diagnosis::{Diagnosis, Diagnostic};
-use super::incremental::CACHE;
+use super::incremental::CACHE_DIR;
 use crate::exit::{Result, Stop};
 use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal;
 use crate::{cli, machine};
 
-/// Time for one call; the reference Raft takes three seconds. Some programs keep a compiler
-/// busy for ever.
+/// Timeout for one tool invocation. Compiling the reference Raft takes three seconds, but some
+/// programs keep the compiler busy forever.
 const TIMEOUT: Duration = Duration::from_mins(2);
 
-/// One call of a tool.
-pub(super) struct Call<'a> {
-    /// The tool: `rustc`, `clippy-driver`, `rustfmt`.
+/// The parameters for one invocation of a toolchain tool.
+pub(super) struct ToolInvocation<'a> {
+    /// Name of the tool, such as `rustc`, `clippy-driver` or `rustfmt`.
     pub(super) tool: &'a str,
-    /// The toolchain.
+    /// The toolchain that contains the tool.
     pub(super) compiler: &'a Compiler,
-    /// How it is confined: the source may name any file, and may be written to keep a compiler
-    /// busy.
+    /// The sandbox that the tool runs in. It is needed because the source code can include any
+    /// file, and can be written to keep the compiler busy.
     pub(super) sandbox: &'a Sandbox,
-    /// The folder that it works in.
-    pub(super) folder: &'a Path,
-    /// The only folder that it may write to.
-    pub(super) output: &'a Path,
-    /// Where the libraries are.
-    pub(super) libraries: &'a Path,
-    /// Further files that it reads.
-    pub(super) reads: Vec<PathBuf>,
-    /// Arguments of the tool.
+    /// The tool's working directory.
+    pub(super) working_dir: &'a Path,
+    /// The only folder that the tool may write to.
+    pub(super) output_dir: &'a Path,
+    /// The folder with the libraries that the tool may read.
+    pub(super) library_dir: &'a Path,
+    /// Additional files that the tool may read.
+    pub(super) readable_files: Vec<PathBuf>,
+    /// The tool's command-line arguments.
     pub(super) arguments: Vec<OsString>,
-    /// Variables that the source may read.
-    pub(super) variables: &'a [(&'static str, String)],
+    /// Environment variables that the source code may read at compile time.
+    pub(super) env_vars: &'a [(&'static str, String)],
 }
 
-/// Why there is no program.
-pub(super) enum NotBuilt {
-    /// The source does not compile, or not to what it must.
+/// The reason why a program could not be built.
+pub(super) enum BuildError {
+    /// The source code does not compile, or the compiled code does not meet the requirements.
     Source(CompileError),
-    /// Something that says nothing of the source.
+    /// A failure that is unrelated to the source code, such as a machine fault or an interrupt.
     Stop(Stop),
 }
 
-impl NotBuilt {
-    /// The end of a command for this reason; `of_source` says what trouble with the source means.
-    pub(super) fn stop(self, of_source: impl FnOnce(CompileError) -> Stop) -> Stop {
+impl BuildError {
+    /// Converts the error into a `Stop`. The callback `on_source_error` converts errors in the
+    /// source code.
+    pub(super) fn into_stop(self, on_source_error: impl FnOnce(CompileError) -> Stop) -> Stop {
         match self {
-            Self::Source(compile_error) => of_source(compile_error),
+            Self::Source(compile_error) => on_source_error(compile_error),
             Self::Stop(stop) => stop,
         }
     }
 }
 
-impl From<Stop> for NotBuilt {
+impl From<Stop> for BuildError {
     fn from(stop: Stop) -> Self {
         Self::Stop(stop)
     }
 }
 
-impl From<CompileError> for NotBuilt {
+impl From<CompileError> for BuildError {
     fn from(compile_error: CompileError) -> Self {
         Self::Source(compile_error)
     }
 }
 
-/// How a tool ended that was neither interrupted nor refused.
-pub(super) enum Ended {
-    /// By itself.
+/// How a tool's process ended, if it was started successfully and was not interrupted.
+pub(super) enum ToolExit {
+    /// The tool exited by itself, with the given status.
     Exited(ExitStatus),
-    /// It was not done within its time.
+    /// The tool did not finish before the timeout.
     TimedOut,
-    /// It said more than anybody wants to know.
+    /// The tool was stopped because it printed too much output.
     Stopped,
 }
 
-impl Call<'_> {
-    /// Runs the compiler.
-    pub(super) fn carry_out(&self, interrupt: &Interrupt) -> Result<(), NotBuilt> {
-        let (mut diagnosis, mut last_words) = (Diagnosis::default(), String::new());
+impl ToolInvocation<'_> {
+    /// Runs the compiler, and converts its diagnostics into an error if the compilation fails.
+    pub(super) fn compile(&self, interrupt: &Interrupt) -> Result<(), BuildError> {
+        let (mut diagnosis, mut last_error_line) = (Diagnosis::default(), String::new());
         let mut is_out_of_stack = false;
-        let ended = self.run(Stdio::null(), interrupt, |line| {
+        let exit = self.run(Stdio::null(), interrupt, |line| {
             let Line::Err(line) = line else { return ControlFlow::Continue(()) };
             match serde_json::from_str::<Diagnostic>(&line) {
                 Ok(diagnostic) => diagnosis.hear(diagnostic),
                 Err(_) if line.trim().is_empty() => {}
-                // Its advice is to give it more, by a variable that nobody here can set.
+                // Hide the compiler's advice to raise `RUST_MIN_STACK`, because the user cannot set
+                // that variable in the sandbox.
                 Err(_) if line.contains("RUST_MIN_STACK") => is_out_of_stack = true,
-                Err(_) => last_words = harmless::line(&cut(line.trim())),
+                Err(_) => last_error_line = harmless::line(&cut(line.trim())),
             }
             diagnosis.is_enough()
         })?;
-        let compile_error = match ended {
-            Ended::Exited(status) if status.success() => return Ok(()),
-            Ended::Exited(_) | Ended::Stopped if !diagnosis.is_empty() => {
+        let compile_error = match exit {
+            ToolExit::Exited(status) if status.success() => return Ok(()),
+            ToolExit::Exited(_) | ToolExit::Stopped if !diagnosis.is_empty() => {
                 CompileError::Errors(diagnosis)
             }
-            Ended::Exited(_) if is_out_of_stack => CompileError::Other(
+            ToolExit::Exited(_) if is_out_of_stack => CompileError::Other(
                 "the compiler ran out of stack; something in it is nested too deeply".to_owned(),
             ),
-            Ended::Exited(status) => {
-                let colon = if last_words.is_empty() { "" } else { ": " };
-                CompileError::Other(format!("the compiler ended with {status}{colon}{last_words}"))
+            ToolExit::Exited(status) => {
+                let colon = if last_error_line.is_empty() { "" } else { ": " };
+                CompileError::Other(format!(
+                    "the compiler ended with {status}{colon}{last_error_line}"
+                ))
             }
-            Ended::Stopped => CompileError::Other("the compiler printed too much".to_owned()),
-            Ended::TimedOut => CompileError::Other(format!(
+            ToolExit::Stopped => CompileError::Other("the compiler printed too much".to_owned()),
+            ToolExit::TimedOut => CompileError::Other(format!(
                 "the compiler did not finish within {} s",
                 TIMEOUT.as_secs()
             )),
@@ -127,50 +132,59 @@ impl Call<'_> {
         Err(compile_error.into())
     }
 
-    /// Runs the tool, and hands over what it prints, line by line, until `on_line` has had enough.
+    /// Runs the tool and passes each line of its output to `on_line`. Stops the tool if `on_line`
+    /// returns `Break`.
     pub(super) fn run(
         &self,
         stdin: Stdio,
         interrupt: &Interrupt,
         mut on_line: impl FnMut(Line) -> ControlFlow<()>,
-    ) -> Result<Ended> {
-        let failed = |why: String| machine::fault(format_args!("cannot run {}", self.tool), why);
+    ) -> Result<ToolExit> {
+        let failed =
+            |reason: String| machine::fault(format_args!("cannot run {}", self.tool), reason);
         let job = self.job().map_err(|error| failed(error.to_string()))?;
-        let mut first_word = None;
+        let mut first_error_line = None;
         let end =
             process::run_with(&mut self.command(&job), stdin, interrupt, Some(TIMEOUT), |line| {
                 if let Line::Err(line) = &line {
-                    first_word.get_or_insert_with(|| line.clone());
+                    first_error_line.get_or_insert_with(|| line.clone());
                 }
                 on_line(line)
             });
         match end.map_err(|error| failed(error.to_string()))? {
             End::Interrupted => Err(interrupt.stop()),
-            End::TimedOut => Ok(Ended::TimedOut),
-            End::Stopped => Ok(Ended::Stopped),
-            End::Exited(status) => match first_word.as_deref().and_then(|word| job.refusal(word)) {
-                Some(why) if !status.success() => Err(failed(why.to_owned())),
-                _ => Ok(Ended::Exited(status)),
-            },
+            End::TimedOut => Ok(ToolExit::TimedOut),
+            End::Stopped => Ok(ToolExit::Stopped),
+            End::Exited(status) => {
+                match first_error_line.as_deref().and_then(|line| job.refusal(line)) {
+                    Some(reason) if !status.success() => Err(failed(reason.to_owned())),
+                    _ => Ok(ToolExit::Exited(status)),
+                }
+            }
         }
     }
 
-    /// The job for this call: under a user id of its own, if that one reaches the compiler and all
-    /// that it needs.
+    /// Creates the sandbox job for this invocation. The job runs under a separate user ID if that
+    /// user can access the compiler and all folders that it needs.
     fn job(&self) -> io::Result<Job> {
-        let needs: [&Path; 3] = [&self.compiler.sysroot, self.libraries, self.output];
-        let is_reached = self.sandbox.has_ids()
-            && needs.into_iter().all(|folder| self.sandbox.is_open(folder))
-            && is_public(self.libraries)
-            && walk::entries(self.output).all(|it| it.name() == CACHE || is_public(&it.path));
-        if !is_reached {
+        let needed_folders: [&Path; 3] =
+            [&self.compiler.sysroot, self.library_dir, self.output_dir];
+        let is_accessible = self.sandbox.has_ids()
+            && needed_folders.into_iter().all(|folder| self.sandbox.is_open(folder))
+            && is_public(self.library_dir)
+            && walk::entries(self.output_dir)
+                .all(|entry| entry.name() == CACHE_DIR || is_public(&entry.path));
+        if !is_accessible {
             return self.sandbox.own_job();
         }
         let job = self.sandbox.job()?;
-        job.give(self.output)?;
-        // An earlier call may have had another id.
-        let earlier = Walk::new(self.output, Links::Refused).flatten();
-        for entry in earlier.filter(|it| it.relative.starts_with(CACHE) && !it.kind.is_symlink()) {
+        job.give(self.output_dir)?;
+        // Transfer ownership of the incremental cache, because an earlier invocation may have run
+        // under another user ID.
+        let existing = Walk::new(self.output_dir, Links::Refused).flatten();
+        for entry in existing
+            .filter(|entry| entry.relative.starts_with(CACHE_DIR) && !entry.kind.is_symlink())
+        {
             job.give(&entry.path)?;
         }
         Ok(job)
@@ -178,20 +192,21 @@ impl Call<'_> {
 
     fn command(&self, job: &Job) -> Command {
         let mut rules = Rules::of_system();
-        rules.read.push(self.libraries.to_owned());
-        rules.read.extend(self.reads.iter().cloned());
+        rules.read.push(self.library_dir.to_owned());
+        rules.read.extend(self.readable_files.iter().cloned());
         rules.execute.push(self.compiler.sysroot.clone());
-        rules.write.push(self.output.to_owned());
-        // The linker is another process, and makes its file a program.
+        rules.write.push(self.output_dir.to_owned());
+        // Allow subprocesses and file mode changes, because the linker is a separate process and
+        // marks its output as executable.
         rules.processes = true;
         rules.modes = true;
         rules.limits = LIMITS;
         let path = search_path(self.sandbox.mode() == Mode::Off, &rules.execute);
         rules.environment.extend(path.map(|path| ("PATH".into(), path)));
-        rules.environment.push(("TMPDIR".into(), self.output.into()));
-        let variables = self.variables.iter();
+        rules.environment.push(("TMPDIR".into(), self.output_dir.into()));
+        let variables = self.env_vars.iter();
         rules.environment.extend(variables.map(|(name, value)| (name.into(), value.into())));
-        rules.folder = Some(self.folder.to_owned());
+        rules.folder = Some(self.working_dir.to_owned());
 
         let mut command = job.command(&self.compiler.tool(self.tool), &rules);
         command.args(&self.arguments);
@@ -199,20 +214,22 @@ impl Call<'_> {
     }
 }
 
-/// Our `PATH`, as far as programs in it may be executed. A C compiler that found itself in another
-/// folder would look for its parts there.
-fn search_path(is_free: bool, execute: &[PathBuf]) -> Option<OsString> {
+/// Returns the grader's `PATH`, reduced to the folders whose programs the sandbox may execute. A C
+/// compiler that found itself in any other folder of the `PATH` would look for its components
+/// there.
+fn search_path(is_unconfined: bool, execute: &[PathBuf]) -> Option<OsString> {
     let path = std::env::var_os("PATH")?;
-    let real = |folder: &Path| folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
-    let system: Vec<PathBuf> = execute.iter().map(|folder| real(folder)).collect();
+    let canonical = |folder: &Path| folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    let allowed: Vec<PathBuf> = execute.iter().map(|folder| canonical(folder)).collect();
     let may_execute = |folder: &PathBuf| {
-        let folder = real(folder);
-        is_free || system.iter().any(|granted| folder.starts_with(granted))
+        let folder = canonical(folder);
+        is_unconfined || allowed.iter().any(|granted| folder.starts_with(granted))
     };
     std::env::join_paths(std::env::split_paths(&path).filter(may_execute)).ok()
 }
 
-/// Limits for one call; the reference Raft takes a tenth of them.
+/// Resource limits for one tool invocation. Compiling the reference Raft needs a tenth of these
+/// limits.
 const LIMITS: Limits = Limits {
     address_bytes: Some(8 << 30),
     processes: Some(256),
@@ -221,72 +238,79 @@ const LIMITS: Limits = Limits {
     cpu_s: Some(240),
 };
 
-/// `kind=path`, as the compiler wants it.
-pub(super) fn in_folder(kind: &str, path: &Path) -> OsString {
-    let mut word = OsString::from(kind);
-    word.push("=");
-    word.push(path);
-    word
+/// Formats the compiler argument `kind=path`.
+pub(super) fn path_argument(kind: &str, path: &Path) -> OsString {
+    let mut argument = OsString::from(kind);
+    argument.push("=");
+    argument.push(path);
+    argument
 }
 
-/// `--extern name=file`.
-pub(super) fn link_to(name: &str, file: &Path) -> [OsString; 2] {
-    ["--extern".into(), in_folder(name, file)]
+/// Returns the compiler arguments `--extern name=file`.
+pub(super) fn extern_arguments(name: &str, file: &Path) -> [OsString; 2] {
+    ["--extern".into(), path_argument(name, file)]
 }
 
-/// Arguments that make the compiler write its messages as JSON, coloured where people see colours.
-pub(super) fn messages() -> Vec<OsString> {
-    let mut words = vec!["--error-format".into(), "json".into()];
+/// Returns the arguments that make the compiler write its diagnostics as JSON. The rendered text is
+/// coloured if standard error supports colours.
+pub(super) fn diagnostic_arguments() -> Vec<OsString> {
+    let mut arguments = vec!["--error-format".into(), "json".into()];
     if terminal::stderr_has_colors() {
-        words.extend(["--json".into(), "diagnostic-rendered-ansi".into()]);
+        arguments.extend(["--json".into(), "diagnostic-rendered-ansi".into()]);
     }
-    words
+    arguments
 }
 
 /// If this environment variable is `1`, submissions and a course's crates are compiled without
 /// optimization. It is for the toolkit's own tests, which compile many packages and run each one
 /// only briefly. An optimized command, such as a released one, ignores the variable.
-const UNOPTIMIZED: &str = "LAB_UNOPTIMIZED";
+const UNOPTIMIZED_ENV_VAR: &str = "LAB_UNOPTIMIZED";
 
-/// Whether submissions and a course's crates are optimized. See [`UNOPTIMIZED`].
-pub(super) fn optimizes() -> bool {
-    cli::is_optimized() || std::env::var_os(UNOPTIMIZED).is_none_or(|value| value != "1")
+/// Returns whether submissions and a course's crates are compiled with optimization. See
+/// [`UNOPTIMIZED_ENV_VAR`].
+pub(super) fn should_optimize() -> bool {
+    cli::is_optimized() || std::env::var_os(UNOPTIMIZED_ENV_VAR).is_none_or(|value| value != "1")
 }
 
-/// Flags for everything that is linked to the prebuilt libraries. Two units are compiled side by
-/// side; with more, generic code is compiled in each of them. A submission is compiled once and
-/// runs for seconds: the third level, and optimising across units, would take more time than the
-/// runs save. An index that wraps is a mistake here, too, as under `cargo test`.
+/// Returns the compiler flags for every crate that is linked to the prebuilt libraries.
+///
+/// - Two codegen units are compiled in parallel. With more units, generic code would be compiled
+///   again in each unit.
+/// - `opt-level=3` and LTO are not used. A submission is compiled once and runs for seconds, so
+///   they would cost more time than they save.
+/// - Overflow checks are on, so that an index that wraps is an error, as it is under `cargo test`.
 pub(super) fn flags(edition: &str) -> Vec<OsString> {
     let flags = [
-        ["-C", if optimizes() { "opt-level=2" } else { "opt-level=0" }],
+        ["-C", if should_optimize() { "opt-level=2" } else { "opt-level=0" }],
         ["-C", "debug-assertions=off"],
         ["-C", "lto=off"],
         ["-C", "embed-bitcode=no"],
         ["-C", "codegen-units=2"],
         ["-C", "debuginfo=line-tables-only"],
         ["-C", "overflow-checks=on"],
-        // A name that an update has deprecated must not trip `#![deny(warnings)]`.
+        // Allow deprecated names, so that an update that deprecates a name does not break code with
+        // `#![deny(warnings)]`.
         ["-A", "deprecated"],
     ];
     let edition = format!("--edition={edition}");
     flags.into_iter().flatten().map(OsString::from).chain([edition.into()]).collect()
 }
 
-/// A flag and what it is set to.
+/// Returns a flag and its value as two command-line arguments.
 pub(super) fn option(flag: &str, value: impl Into<OsString>) -> [OsString; 2] {
     [flag.into(), value.into()]
 }
 
-/// Makes the debugging information say that the files of `folder` are in `place`.
-pub(super) fn as_if_in(folder: &Path, place: &Path) -> [OsString; 2] {
-    let mut word = folder.as_os_str().to_owned();
-    word.push("=");
-    word.push(place);
-    option("--remap-path-prefix", word)
+/// Returns the compiler arguments that replace the path prefix `folder` with `replacement` in the
+/// debug information.
+pub(super) fn remap_path_arguments(folder: &Path, replacement: &Path) -> [OsString; 2] {
+    let mut argument = folder.as_os_str().to_owned();
+    argument.push("=");
+    argument.push(replacement);
+    option("--remap-path-prefix", argument)
 }
 
-/// The file of a library of that name in `folder`.
+/// Returns the path of the `.rlib` file for the crate `name` in `folder`.
 pub(super) fn library_file(folder: &Path, name: &str) -> PathBuf {
     folder.join(format!("lib{name}.rlib"))
 }

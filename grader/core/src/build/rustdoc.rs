@@ -1,7 +1,7 @@
-//! Makes the documentation of the toolkit's crates.
+//! Generates the documentation of the toolkit's crates.
 //!
-//! Rustdoc reads the prebuilt libraries, which takes seconds. `cargo doc` would check all
-//! dependencies once more.
+//! Rustdoc is run directly on the prebuilt libraries, which takes only seconds. `cargo doc` would
+//! check all dependencies again.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,8 +11,8 @@ use sha2::{Digest, Sha256};
 
 use super::cache::{prune, short_name, touch};
 use super::prebuilt::Prebuilt;
-use super::rustc::{in_folder, link_to, option};
-use crate::cli::DOCUMENTED;
+use super::rustc::{extern_arguments, option, path_argument};
+use crate::cli::DOCUMENTED_CRATES;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 use crate::plan::toolkit::Toolkit;
@@ -20,57 +20,70 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
-/// Returns the folder with the pages of all [`DOCUMENTED`] crates, made unless they are there.
-pub fn pages(toolkit: &Toolkit, prebuilt: &Prebuilt, interrupt: &Interrupt) -> Result<PathBuf> {
+/// Returns the folder with the documentation of all [`DOCUMENTED`] crates. Generates the
+/// documentation unless it is cached.
+pub fn build_docs(
+    toolkit: &Toolkit,
+    prebuilt: &Prebuilt,
+    interrupt: &Interrupt,
+) -> Result<PathBuf> {
     let failed = |error: io::Error| machine::fault("cannot write the documentation", error);
-    // The judge is built on all of them, so it changes whenever they do.
-    let changed =
-        prebuilt.suites().harness.metadata().and_then(|it| it.modified()).map_err(failed)?;
-    let all = toolkit.target().join("grader/docs");
-    let folder = all.join(short_name(Sha256::new_with_prefix(format!("{changed:?}"))));
+    // Use the modification time of the judge library as the cache key, because the judge depends on
+    // all documented crates.
+    let mtime = prebuilt
+        .suites()
+        .harness
+        .metadata()
+        .and_then(|metadata| metadata.modified())
+        .map_err(failed)?;
+    let docs_dir = toolkit.target_dir().join("grader/docs");
+    let folder = docs_dir.join(short_name(Sha256::new_with_prefix(format!("{mtime:?}"))));
     if !folder.is_dir() {
-        fs::create_dir_all(&all).map_err(failed)?;
-        prune(&all);
+        fs::create_dir_all(&docs_dir).map_err(failed)?;
+        prune(&docs_dir);
         let stage =
-            tempfile::Builder::new().prefix("building-").tempdir_in(&all).map_err(failed)?;
+            tempfile::Builder::new().prefix("building-").tempdir_in(&docs_dir).map_err(failed)?;
         let mut activity = Activity::new("writing the documentation".to_owned());
-        for package in DOCUMENTED {
+        for package in DOCUMENTED_CRATES {
             activity.at(package);
             run(&mut command(package, toolkit, prebuilt, stage.path())?, interrupt)?;
         }
-        // Another grader may have made the same meanwhile.
-        let moved = fs::rename(stage.path(), &folder);
-        moved.or_else(|error| folder.is_dir().then_some(()).ok_or(error)).map_err(failed)?;
+        // The rename may fail because another grader process has generated the same documentation
+        // in the meantime, which is not an error.
+        let rename_result = fs::rename(stage.path(), &folder);
+        rename_result
+            .or_else(|error| folder.is_dir().then_some(()).ok_or(error))
+            .map_err(failed)?;
     }
     touch(&folder);
     Ok(folder)
 }
 
-/// The call of rustdoc that adds the pages of `package` to `out`.
+/// Returns the rustdoc command that writes the documentation of `package` to `out`.
 fn command(package: &str, toolkit: &Toolkit, prebuilt: &Prebuilt, out: &Path) -> Result<Command> {
     let missing = || Stop::new(SETUP, format!("the toolkit has no crate `{package}`"));
     let (features, dependencies) = prebuilt.inputs_of(package).ok_or_else(missing)?;
     let mut command = Command::new(prebuilt.compiler.tool("rustdoc"));
-    let folder = toolkit.package(package);
+    let folder = toolkit.package_folder(package);
     command.current_dir(&folder).env("CARGO_MANIFEST_DIR", &folder);
     command.args(["src/lib.rs", "--edition=2024", "--crate-type=lib", "--cap-lints=allow"]);
     command.args(option("--crate-name", package.replace('-', "_"))).args(option("--out-dir", out));
-    command.args(option("-L", in_folder("dependency", &prebuilt.folder)));
+    command.args(option("-L", path_argument("dependency", &prebuilt.folder)));
     command.args(features.iter().flat_map(|name| option("--cfg", format!("feature={name:?}"))));
     for (name, library) in dependencies {
-        command.args(link_to(&name.replace('-', "_"), &library.file));
+        command.args(extern_arguments(&name.replace('-', "_"), &library.file));
     }
     Ok(command)
 }
 
 fn run(rustdoc: &mut Command, interrupt: &Interrupt) -> Result<()> {
-    let mut said = String::new();
+    let mut output = String::new();
     let end = process::run(rustdoc, interrupt, None, |(Line::Out(line) | Line::Err(line))| {
-        said.extend([&line, "\n"]);
+        output.extend([&line, "\n"]);
     });
     match end.map_err(|error| machine::fault("cannot run rustdoc", error))? {
         End::Exited(status) if status.success() => Ok(()),
-        End::Exited(status) => Err(machine::fault("rustdoc failed", status).with_details(said)),
+        End::Exited(status) => Err(machine::fault("rustdoc failed", status).with_details(output)),
         End::Interrupted | End::TimedOut | End::Stopped => Err(interrupt.stop()),
     }
 }

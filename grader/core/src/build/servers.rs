@@ -1,4 +1,5 @@
-//! Servers in other languages: from the submission's folder to a command that starts them.
+//! Prepares servers in languages other than Rust. It copies and builds the submission, and resolves
+//! the command that starts a server.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -31,10 +32,11 @@ use super::{Harness, TOOL_LIMITS, list, place};
 use crate::exit::{Result, Stop};
 use crate::lab::{Lab, Labs, RAFT};
 use crate::machine;
-use crate::package::SERVERS;
-use crate::plan::command::Servers;
+use crate::package::NODE_MANIFEST;
+use crate::plan::command::ServerSpec;
 use crate::plan::command::program::{
-    Resolved, resolved, resolved_in, search_path, split, usual_name,
+    ResolvedCommand, resolve_command, resolve_command_in, search_path, split_command,
+    standard_tool_name,
 };
 use crate::plan::submission::Source;
 use crate::process::{self, End, Line};
@@ -42,131 +44,150 @@ use crate::settings::excerpt;
 use crate::signals::Interrupt;
 use crate::trace::TraceFile;
 
-/// Time for a build.
-const TIMEOUT: Duration = Duration::from_mins(5);
+/// Timeout for a submission's build command.
+const BUILD_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Lines of a build's output, and of a server's, that are shown.
-const MOST_LINES: usize = 1000;
-const LAST_WORDS: usize = 20;
+/// Maximum number of lines of a build's output that are shown.
+const MAX_BUILD_OUTPUT_LINES: usize = 1000;
+/// Number of final lines of a server's output that are shown if the server does not start.
+const SERVER_LOG_TAIL_LINES: usize = 20;
 
-/// Bytes of a build's output that are shown.
-const MOST_BYTES: usize = 64 << 10;
+/// Approximate maximum number of bytes of a build's output that are shown.
+const MAX_BUILD_OUTPUT_BYTES: usize = 64 << 10;
 
-/// Seconds that a conversation may take.
-const CONVERSATION_S: f64 = 60.0;
+/// Time limit in seconds for a conversation, which is a run that only exchanges messages with a
+/// server and gives no verdict.
+const CONVERSATION_LIMIT_S: f64 = 60.0;
 
-/// Servers that can be started.
-pub(super) struct Ready {
-    /// The command that starts one.
+/// The servers of a submission, built and ready to start.
+pub(super) struct PreparedServers {
+    /// The command that starts one server.
     pub(super) command: NodeCommand,
-    /// The folders that it may read.
-    pub(super) reads: Vec<PathBuf>,
-    /// The copy of the submission, which must stay as long as it is used.
-    pub(super) stage: Option<TempDir>,
-    /// Remarks on how that copy and the command differ from what was handed in.
+    /// The folders that a server may read.
+    pub(super) readable_folders: Vec<PathBuf>,
+    /// The temporary copy of the submission. It must not be dropped while the servers use it.
+    pub(super) staging_dir: Option<TempDir>,
+    /// Notes for the report on how the copied files and the resolved command differ from the
+    /// original submission.
     pub(super) notes: Vec<String>,
 }
 
-/// Copies the submission and builds its servers, if it has a build. The products, and the caches of
-/// tools, stay in `kept`, if there is that.
+/// Copies the submission and runs its build command, if it has one. If `cache_dir` is given, the
+/// build outputs and the caches of the build tools are stored there.
 pub(super) fn prepare(
-    servers: &Servers,
-    kept: Option<&Path>,
+    servers: &ServerSpec,
+    cache_dir: Option<&Path>,
     builder: &RustBuilder<'_>,
-) -> Result<Ready> {
-    servers.check_length().map_err(|why| wrong(servers, why))?;
+) -> Result<PreparedServers> {
+    servers.check_length().map_err(|error| invalid_command_error(servers, error))?;
     let sandbox = builder.sandbox;
     let is_readable = |folder| !sandbox.has_ids() || (sandbox.is_open(folder) && is_public(folder));
-    // A command that a person typed may name any file on this machine, so it starts where it is.
-    if !servers.is_own && is_readable(&servers.folder) {
-        return ready(servers, &servers.folder, None, sandbox);
+    // Run a command from `--node` in the original folder, because the user may refer to any file on
+    // this machine.
+    if !servers.is_from_manifest && is_readable(&servers.folder) {
+        return resolve_servers(servers, &servers.folder, None, sandbox);
     }
-    let (mut files, packages) = servers.noted_files();
-    let notes: Vec<String> = note_on(&files).into_iter().chain(packages).collect();
-    let stage = open_folder("servers-", sandbox.temp()).map_err(no_room)?;
-    if let Some(text) = &servers.build {
-        let built = kept.map(|kept| kept.join(build_key(text, servers, builder)));
-        if let Some(built) = built.as_ref().filter(|built| built.is_dir()) {
-            touch(built);
-            files = all_in(built)?;
+    let (mut files, packages) = servers.files_with_note();
+    let notes: Vec<String> = omitted_files_note(&files).into_iter().chain(packages).collect();
+    let stage = open_folder("servers-", sandbox.temp()).map_err(create_folder_error)?;
+    if let Some(build_command) = &servers.build {
+        let cached_build =
+            cache_dir.map(|cache_dir| cache_dir.join(build_key(build_command, servers, builder)));
+        if let Some(cached_build) =
+            cached_build.as_ref().filter(|cached_build| cached_build.is_dir())
+        {
+            touch(cached_build);
+            files = read_build_outputs(cached_build)?;
         } else {
-            write(&mut files, text, &stage.path().join(PLACE))?;
-            let done = build(text, servers, stage.path(), kept, builder);
-            done.map_err(|stop| noted(stop, &notes))?;
-            // The products belong to the build's user, and may be links. The servers get a copy.
-            files = all_in(&stage.path().join(PLACE))?;
-            for left in [PLACE, TEMP] {
-                // It goes with the stage at the latest.
-                let _ = fs::remove_dir_all(stage.path().join(left));
+            write_files(&mut files, build_command, &stage.path().join(BUILD_DIR))?;
+            let result = build(build_command, servers, stage.path(), cache_dir, builder);
+            result.map_err(|stop| with_file_notes(stop, &notes))?;
+            // Give the servers a copy of the build outputs, because the outputs belong to the
+            // build's user and may be symlinks.
+            files = read_build_outputs(&stage.path().join(BUILD_DIR))?;
+            for subfolder in [BUILD_DIR, TEMP_DIR] {
+                // Ignore errors, because the folder is also removed together with the staging
+                // folder.
+                let _ = fs::remove_dir_all(stage.path().join(subfolder));
             }
-            if let (Some(kept), Some(built)) = (kept, &built) {
-                prune(kept);
-                let new = tempfile::tempdir_in(kept).map_err(no_room)?;
-                files.write(&new.path().join(PLACE)).map_err(no_room)?;
-                // Another session may have been faster.
-                let _ = fs::rename(new.path().join(PLACE), built);
+            if let (Some(cache_dir), Some(cached_build)) = (cache_dir, &cached_build) {
+                prune(cache_dir);
+                let temp_dir = tempfile::tempdir_in(cache_dir).map_err(create_folder_error)?;
+                files.write(&temp_dir.path().join(BUILD_DIR)).map_err(create_folder_error)?;
+                // Ignore errors, because another session may have cached the same build first.
+                let _ = fs::rename(temp_dir.path().join(BUILD_DIR), cached_build);
             }
         }
     }
     let folder = stage.path().join("submission");
-    write(&mut files, &servers.command, &folder)?;
-    let ready = ready(servers, &folder, Some(stage), sandbox);
-    let mut ready = ready.map_err(|stop| noted(stop, &notes))?;
-    ready.notes.extend(notes.into_iter().chain(servers.machines_packages(&files, &ready.reads)));
-    Ok(ready)
+    write_files(&mut files, &servers.command, &folder)?;
+    let prepared = resolve_servers(servers, &folder, Some(stage), sandbox);
+    let mut prepared = prepared.map_err(|stop| with_file_notes(stop, &notes))?;
+    prepared.notes.extend(
+        notes.into_iter().chain(servers.system_packages_note(&files, &prepared.readable_folders)),
+    );
+    Ok(prepared)
 }
 
-/// The name under which the products of the build command `text` are kept. It changes with the
-/// compiler, since one Java may not run what another has compiled.
-fn build_key(text: &str, servers: &Servers, builder: &RustBuilder<'_>) -> String {
-    let go = uses_go(text, &servers.folder).then(|| go::commands(builder.go).ok()?).flatten();
+/// Returns the cache key for the outputs of the build command `text`. The key depends on the
+/// compilers, because one Java version may not run code that another version compiled.
+fn build_key(text: &str, servers: &ServerSpec, builder: &RustBuilder<'_>) -> String {
+    let go =
+        uses_go(text, &servers.folder).then(|| go::commands(builder.go_toolchain).ok()?).flatten();
     let path = search_path(go);
     let compilers = [text, "go", "javac"].map(|command| {
-        let found = resolved_in(&path, command, &servers.folder, true, builder.sandbox).ok()?;
-        let program = found.command.program.canonicalize().ok()?;
+        let resolution =
+            resolve_command_in(&path, command, &servers.folder, true, builder.sandbox).ok()?;
+        let program = resolution.command.program.canonicalize().ok()?;
         Some((program.metadata().ok()?.modified().ok()?, program))
     });
     let sources = super::digest(Ok(&Source::Command(servers.clone())));
     format!("{sources}-{:016x}", xxh3_64(format!("{compilers:?}").as_bytes()))
 }
 
-/// The `servers` whose files are in `folder`.
-fn ready(
-    servers: &Servers,
+/// Resolves the command that starts `servers`, whose files are in `folder`.
+fn resolve_servers(
+    servers: &ServerSpec,
     folder: &Path,
     stage: Option<TempDir>,
     sandbox: &Sandbox,
-) -> Result<Ready> {
-    let Resolved { command, reads, replaced } =
-        resolved(&servers.command, folder, servers.is_own, sandbox)
-            .map_err(|why| wrong(servers, why))?;
-    let used = command.program.file_name().unwrap_or_default().display();
-    let note = |named| harmless::line(&format!("`{used}` is started in place of `{named}`"));
-    // Other names for a tool are not worth a note.
-    let has_version = |named: &String| {
-        named.ends_with(|c: char| c.is_ascii_digit()) && !named.ends_with(&*used.to_string())
+) -> Result<PreparedServers> {
+    let ResolvedCommand { command, readable_paths: reads, replaced_program: replaced } =
+        resolve_command(&servers.command, folder, servers.is_from_manifest, sandbox)
+            .map_err(|error| invalid_command_error(servers, error))?;
+    let used_program = command.program.file_name().unwrap_or_default().display();
+    let note = |requested| {
+        harmless::line(&format!("`{used_program}` is started in place of `{requested}`"))
+    };
+    // Add a note only if a specific version of a tool was replaced. Using an alias of the same tool
+    // is not worth a note.
+    let has_version = |requested: &String| {
+        requested.ends_with(|c: char| c.is_ascii_digit())
+            && !requested.ends_with(&*used_program.to_string())
     };
     let notes = replaced.filter(has_version).map(note).into_iter().collect();
     let command = NodeCommand { implements: servers.implements.clone(), ..command };
-    Ok(Ready { command, reads, stage, notes })
+    Ok(PreparedServers { command, readable_folders: reads, staging_dir: stage, notes })
 }
 
-/// A remark on the files that the servers do not get, if there are any.
-fn note_on(files: &Files) -> Option<String> {
-    let (path, why) = files.left_out.first_key_value()?;
+/// Returns a note about the files that were left out of the servers' copy, or `None` if no file was
+/// left out.
+fn omitted_files_note(files: &Files) -> Option<String> {
+    let (path, reason) = files.left_out.first_key_value()?;
     let more = files.left_out.len() - 1;
     let more = if more > 0 { format!(", and {more} more") } else { String::new() };
-    Some(harmless::line(&format!("left out: `{}`{more}; it {why}", path.display())))
+    Some(harmless::line(&format!("left out: `{}`{more}; it {reason}", path.display())))
 }
 
-/// `stop` with `notes` on the submission's files, which may show its cause.
-pub(super) fn noted(stop: Stop, notes: &[String]) -> Stop {
+/// Adds `notes` about the submission's files to the error `stop`, because they may explain its
+/// cause.
+pub(super) fn with_file_notes(stop: Stop, notes: &[String]) -> Stop {
     Stop { on_files: notes.into(), ..stop.with_notes(notes) }
 }
 
-/// All files in `folder`, which a build has left.
-pub(super) fn all_in(folder: &Path) -> Result<Files> {
-    // A build may have put a link in the place of its folder.
+/// Reads all files that a build has left in `folder`.
+pub(super) fn read_build_outputs(folder: &Path) -> Result<Files> {
+    // Reject a symlink, because the build command may have replaced its folder with a link.
     if folder.is_symlink() {
         return Err(Stop::does_not_build(format!("{} {}", folder.display(), Unreadable::Link)));
     }
@@ -175,81 +196,100 @@ pub(super) fn all_in(folder: &Path) -> Result<Files> {
     Ok(Files::read(folder, rules))
 }
 
-/// Writes `files` to `folder`, and lets everybody start the one that the command `text` names.
-/// Linkers do that by the file's path, which a build may not.
-fn write(files: &mut Files, text: &str, folder: &Path) -> Result<()> {
-    let first = shlex::split(text).and_then(|words| words.into_iter().next()).unwrap_or_default();
-    if let Some(file) = files.taken.get_mut(Path::new(first.trim_start_matches("./"))) {
+/// Writes `files` to `folder`, and marks the program that the command `text` starts as executable
+/// for all users. A linker would set that mode through the file's path, which the sandbox does not
+/// allow during a build.
+fn write_files(files: &mut Files, text: &str, folder: &Path) -> Result<()> {
+    let program = shlex::split(text).and_then(|words| words.into_iter().next()).unwrap_or_default();
+    if let Some(file) = files.taken.get_mut(Path::new(program.trim_start_matches("./"))) {
         file.is_program = true;
     }
-    files.write(folder).map_err(no_room)
+    files.write(folder).map_err(create_folder_error)
 }
 
-/// The folder of a stage in which a submission is built.
-const PLACE: &str = "build";
-/// The folder of a stage for temporary files of a build.
-const TEMP: &str = "temp";
+/// Name of the subfolder of the staging folder in which a submission is built.
+const BUILD_DIR: &str = "build";
+/// Name of the subfolder of the staging folder that holds the temporary files of a build.
+const TEMP_DIR: &str = "temp";
 
-fn no_room(error: io::Error) -> Stop {
+fn create_folder_error(error: io::Error) -> Stop {
     machine::fault("cannot create a folder for the submission", error)
 }
 
-/// A mistake in what the servers' commands are.
-fn wrong(servers: &Servers, why: anyhow::Error) -> Stop {
-    if servers.is_own {
-        Stop::does_not_build(why.context(SERVERS))
+/// Returns the error for an invalid command of `servers`. The submission is blamed if the command
+/// comes from its `node.toml`. Otherwise, it is a usage error in `--node`.
+fn invalid_command_error(servers: &ServerSpec, error: anyhow::Error) -> Stop {
+    if servers.is_from_manifest {
+        Stop::does_not_build(error.context(NODE_MANIFEST))
     } else {
-        Stop::usage(why.context("--node"))
+        Stop::usage(error.context("--node"))
     }
 }
 
-/// Builds the copy of the submission in `stage` by the command `text`.
+/// Builds the copy of the submission in `stage` with the build command `text`.
 fn build(
     text: &str,
-    servers: &Servers,
+    servers: &ServerSpec,
     stage: &Path,
-    kept: Option<&Path>,
+    cache_dir: Option<&Path>,
     builder: &RustBuilder<'_>,
 ) -> Result<()> {
     let RustBuilder { sandbox, interrupt, .. } = *builder;
-    let [place, temp] = [PLACE, TEMP].map(|name| stage.join(name));
-    let uses_go = uses_go(text, &place);
-    let path = &search_path(if uses_go { go::commands(builder.go)? } else { None });
-    let resolved = |text| resolved_in(path, text, &place, true, sandbox);
-    let Resolved { command, mut reads, .. } = resolved(text).map_err(|why| wrong(servers, why))?;
-    // A path that a submission names does not count: this one compiles the library for all.
+    let [build_dir, temp] = [BUILD_DIR, TEMP_DIR].map(|name| stage.join(name));
+    let uses_go = uses_go(text, &build_dir);
+    let path = &search_path(if uses_go { go::commands(builder.go_toolchain)? } else { None });
+    let resolved = |text| resolve_command_in(path, text, &build_dir, true, sandbox);
+    let ResolvedCommand { command, readable_paths: mut reads, .. } =
+        resolved(text).map_err(|error| invalid_command_error(servers, error))?;
+    // Accept only a `go` with an absolute path, and never a path from the submission. This program
+    // compiles the library that all submissions share.
     let go = uses_go.then(|| resolved("go").ok()).flatten();
     let go = go.filter(|go| go.command.program.is_absolute()).map(|go| {
-        reads.extend(go.reads);
+        reads.extend(go.readable_paths);
         go.command.program
     });
-    let newer = go.as_ref().and_then(|go| go::fit(&place, go));
-    // A submission's own: one that others use, too, could bring them what it likes. What another
-    // user has left there, a job of root's cannot use.
-    let own = format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
-    let cache = kept.filter(|_| !sandbox.has_ids()).map(|kept| kept.join(own));
+    let version_note = go.as_ref().and_then(|go| go::fit(&build_dir, go));
+    // Give each submission a separate cache, because a submission could use a shared cache to
+    // inject files into other builds. With separate user IDs, the cache is not reused, because a
+    // job cannot use files that another user has left.
+    let cache_name =
+        format!("cache-{:016x}", xxh3_64(servers.folder.as_os_str().as_encoded_bytes()));
+    let cache =
+        cache_dir.filter(|_| !sandbox.has_ids()).map(|cache_dir| cache_dir.join(cache_name));
     let cache = cache.unwrap_or_else(|| temp.clone());
-    // In a cache that a build has used, links could lead our copy anywhere.
+    // Only fill a new cache. A cache that a build has used may contain symlinks that redirect the
+    // copy to any location.
     if let Some(go) = go.filter(|_| !cache.exists()) {
-        library::fill(&cache, &go, &builder.toolkit.target().join("grader"), sandbox, interrupt)?;
+        library::fill(
+            &cache,
+            &go,
+            &builder.toolkit.target_dir().join("grader"),
+            sandbox,
+            interrupt,
+        )?;
     }
-    let folders = [Some(&*temp), Some(&*cache), kept];
-    folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(no_room)?;
+    let folders = [Some(&*temp), Some(&*cache), cache_dir];
+    folders.into_iter().flatten().try_for_each(fs::create_dir_all).map_err(create_folder_error)?;
     touch(&cache);
-    let build = Build { text, command: &command, reads: &reads, path, cache: &cache, temp: &temp };
-    build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(newer.as_slice()))
+    let build =
+        BuildCommand { text, command: &command, reads: &reads, path, cache: &cache, temp: &temp };
+    build.run(sandbox, interrupt).map_err(|stop| stop.with_notes(version_note.as_slice()))
 }
 
-/// Whether the command `text`, which builds the submission in `folder`, is likely to call `go`.
+/// Returns whether the command `text`, which builds the submission in `folder`, is likely to call
+/// `go`.
 fn uses_go(text: &str, folder: &Path) -> bool {
-    let program = split(text, true).ok().and_then(|words| usual_name(words.first()?));
+    let program =
+        split_command(text, true).ok().and_then(|words| standard_tool_name(words.first()?));
     program == Some("go") || folder.join("go.mod").is_file()
 }
 
-/// Says what this machine lacks to keep servers from each other, if it lacks anything.
-pub fn not_apart(sandbox: &Sandbox) -> Option<String> {
+/// Returns a warning if this machine lacks a sandbox feature that is needed to isolate servers from
+/// each other.
+pub fn isolation_warning(sandbox: &Sandbox) -> Option<String> {
     let needed = sandbox.protections().into_iter();
-    let needed = needed.filter(|of| matches!(of.kind, Kind::Files | Kind::SystemCalls));
+    let needed =
+        needed.filter(|protection| matches!(protection.kind, Kind::Files | Kind::SystemCalls));
     let missing = needed.filter_map(|Protection { kind, standing }| {
         Some(format!("no protection of {kind} ({})", standing.err()?))
     });
@@ -258,34 +298,34 @@ pub fn not_apart(sandbox: &Sandbox) -> Option<String> {
     Some(format!("servers in other languages are not kept from each other: {missing}"))
 }
 
-/// A submission's build command. It may read what a server may, and write to its folder, to `cache`
-/// and to `temp`.
-struct Build<'a> {
+/// A submission's build command, with its sandbox paths. The command may read the same folders as a
+/// server. It may write to the submission's folder, to `cache` and to `temp`.
+struct BuildCommand<'a> {
     text: &'a str,
     command: &'a NodeCommand,
     reads: &'a [PathBuf],
-    /// The value of `PATH`.
+    /// The value of the environment variable `PATH` for the build command.
     path: &'a OsStr,
     cache: &'a Path,
     temp: &'a Path,
 }
 
-impl Build<'_> {
+impl BuildCommand<'_> {
     fn run(&self, sandbox: &Sandbox, interrupt: &Interrupt) -> Result<()> {
         let failed = |error: io::Error| machine::fault("cannot start a build", error);
         let job = sandbox.job().map_err(failed)?;
         [&*self.command.folder, self.temp]
             .into_iter()
-            .try_for_each(|folder| give(&job, folder))
+            .try_for_each(|folder| give_recursively(&job, folder))
             .map_err(failed)?;
         let mut program = job.command(&self.command.program, &self.rules());
         let mut lines = Vec::new();
         let program = program.args(&self.command.arguments);
         let mut bytes = 0;
-        let budget = Some(Budget::for_submission(TIMEOUT, self.temp.parent()));
+        let budget = Some(Budget::for_submission(BUILD_TIMEOUT, self.temp.parent()));
         let end = process::run_within(program, Stdio::null(), interrupt, budget, |line| {
             let (Line::Out(line) | Line::Err(line)) = line;
-            if lines.len() < MOST_LINES && bytes < MOST_BYTES {
+            if lines.len() < MAX_BUILD_OUTPUT_LINES && bytes < MAX_BUILD_OUTPUT_BYTES {
                 let line = cut(&line);
                 bytes += line.len();
                 lines.push(line);
@@ -293,15 +333,17 @@ impl Build<'_> {
             ControlFlow::Continue(())
         });
         children::end_orphans();
-        let why = match end.map_err(|error| machine::fault("cannot run a build", error))? {
+        let reason = match end.map_err(|error| machine::fault("cannot run a build", error))? {
             Ok(End::Interrupted) => return Err(interrupt.stop()),
             Ok(End::Exited(status)) if status.success() => return Ok(()),
             Ok(End::Exited(status)) => format!("it ended with {status}"),
-            Ok(End::TimedOut | End::Stopped) => format!("it took over {} s", TIMEOUT.as_secs()),
-            Err(why) => why,
+            Ok(End::TimedOut | End::Stopped) => {
+                format!("it took over {} s", BUILD_TIMEOUT.as_secs())
+            }
+            Err(reason) => reason,
         };
-        if let Some(why) = lines.first().and_then(|line| job.refusal(line)) {
-            return Err(machine::fault("cannot start a build", why));
+        if let Some(reason) = lines.first().and_then(|line| job.refusal(line)) {
+            return Err(machine::fault("cannot start a build", reason));
         }
         let text = excerpt(self.text);
         let is_for_shell =
@@ -310,8 +352,8 @@ impl Build<'_> {
             && self.command.arguments.iter().any(is_for_shell);
         let remedy =
             if needs_shell { "; no shell reads it, unless you write sh -c '…'" } else { "" };
-        let message = format!("the submission does not build: `{text}`: {why}{remedy}");
-        Err(Stop::does_not_build(message).with_details(printed(&lines)))
+        let message = format!("the submission does not build: `{text}`: {reason}{remedy}");
+        Err(Stop::does_not_build(message).with_details(sanitize_output(&lines)))
     }
 
     fn rules(&self) -> Rules {
@@ -327,88 +369,101 @@ impl Build<'_> {
     }
 }
 
-/// Gives a folder of ours, and all that is in it, to the job's user, before anything of the
-/// submission has run there.
-fn give(job: &Job, folder: &Path) -> io::Result<()> {
+/// Makes the job's user the owner of `folder` and of everything in it. Must be called before any
+/// code of the submission has run in that folder.
+fn give_recursively(job: &Job, folder: &Path) -> io::Result<()> {
     job.give(folder)?;
     Walk::new(folder, Links::Refused).try_for_each(|entry| job.give(&entry?.path))
 }
 
-/// Nothing is fetched, sources are in UTF-8, and whatever a tool keeps for itself goes to `cache`.
+/// Returns the environment variables for a build command. They disable downloads, select UTF-8 for
+/// source files, and direct the caches of all tools to `cache`.
 fn environment(path: &OsStr, cache: &Path, temp: &Path) -> Vec<(OsString, OsString)> {
-    // Otherwise `go` starts its telemetry in a new session, and complains that this is refused.
-    let words = [("LANG", "C.UTF-8"), ("GO_TELEMETRY_CHILD", "2")];
-    let words = words.into_iter().chain(library::VARIABLES);
+    // Set `GO_TELEMETRY_CHILD`, because otherwise `go` starts its telemetry in a new session and
+    // complains that the sandbox refuses this.
+    let fixed = [("LANG", "C.UTF-8"), ("GO_TELEMETRY_CHILD", "2")];
+    let fixed = fixed.into_iter().chain(library::VARIABLES);
     let folders = ["HOME", "GOCACHE", "GOPATH", "XDG_CACHE_HOME"];
-    let words = words.map(|(name, value)| (name, OsString::from(value)));
+    let fixed = fixed.map(|(name, value)| (name, OsString::from(value)));
     let folders = folders.map(|name| (name, cache.into()));
-    let all = words.chain(folders).chain([("PATH", path.into()), ("TMPDIR", temp.into())]);
-    all.map(|(name, value)| (name.into(), value)).collect()
+    let variables = fixed.chain(folders).chain([("PATH", path.into()), ("TMPDIR", temp.into())]);
+    variables.map(|(name, value)| (name.into(), value)).collect()
 }
 
-/// Whether servers in other languages can run `suite`, if they implement its contract.
+/// Returns whether servers in other languages can run `suite`, provided that they implement its
+/// contract.
 pub(super) fn can_run(suite: &SuiteInfo) -> bool {
-    !suite.processes && Labs::all().each().all(|lab| !lab.starter.only_in_rust.contains(&suite.id))
+    !suite.processes && Labs::all().iter().all(|lab| !lab.starter.only_in_rust.contains(&suite.id))
 }
 
-/// The ids of the tests of the contract `kind` that a conversation can be made of.
-pub fn tests_of<'a>(kind: &str, catalogue: &'a Catalogue) -> Vec<&'a str> {
-    let fits = |suite: &&SuiteInfo| {
+/// Returns the IDs of the simulated tests for the contract `kind` that servers in other languages
+/// can run. These tests can be used for [`converse`].
+pub fn conversation_tests<'a>(kind: &str, catalogue: &'a Catalogue) -> Vec<&'a str> {
+    let is_usable = |suite: &&SuiteInfo| {
         let is_simulated = suite.kind == SuiteKind::Runs && suite.clock != Some(Clock::Real);
         suite.tests_kind(kind) && is_simulated && can_run(suite)
     };
-    catalogue.suites.iter().filter(fits).flat_map(|it| &it.tests).map(|test| &*test.id).collect()
+    catalogue
+        .suites
+        .iter()
+        .filter(is_usable)
+        .flat_map(|suite| &suite.tests)
+        .map(|test| &*test.id)
+        .collect()
 }
 
-/// Example lines for all that a course's `lab` and its servers say to each other.
+/// Returns example JSON lines for all messages that a course's `lab` exchanges with its servers.
 ///
 /// # Errors
-/// When the lab can be solved only in Rust.
-pub fn examples(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<String>> {
+/// Fails if the lab can only be solved in Rust.
+pub fn example_messages(lab: &Lab, builder: &RustBuilder<'_>) -> Result<Vec<String>> {
     let RustBuilder { sandbox, interrupt, artifacts, .. } = *builder;
     let judge = place(artifacts.judge()?, sandbox)?;
-    let catalogue = list::alone(judge.path(), sandbox, interrupt)?;
+    let catalogue = list::query_judge(judge.path(), sandbox, interrupt)?;
     let program = Program::confined(judge.path(), sandbox);
-    let refusal = |why: &str| Stop::usage(format!("the lab `{}` needs Rust: {why}", lab.name));
-    let mut found = BTreeMap::<String, Vec<String>>::new();
-    for test in lab.contracts.iter().flat_map(|kind| tests_of(kind, &catalogue)) {
+    let refusal =
+        |reason: &str| Stop::usage(format!("the lab `{}` needs Rust: {reason}", lab.name));
+    let mut examples = BTreeMap::<String, Vec<String>>::new();
+    for test in lab.contracts.iter().flat_map(|kind| conversation_tests(kind, &catalogue)) {
         let trace = TraceFile::temporary()?;
         let result = converse(&program, (EXAMPLES, test), Some(trace.path().into()), interrupt)?;
         if let Some(failure) = result.failure() {
             return Err(refusal(&failure.message));
         }
         let lines = fs::read(trace.path()).and_then(|text| Ok(serde_json::from_slice(&text)?));
-        found.append(&mut lines.map_err(|why| machine::fault("cannot read the examples", why))?);
-        if lab.contracts.iter().all(|kind| found.contains_key(kind)) {
+        examples
+            .append(&mut lines.map_err(|error| machine::fault("cannot read the examples", error))?);
+        if lab.contracts.iter().all(|kind| examples.contains_key(kind)) {
             break;
         }
     }
-    found.retain(|kind, _| lab.contracts.contains(kind));
-    if found.is_empty() {
+    examples.retain(|kind, _| lab.contracts.contains(kind));
+    if examples.is_empty() {
         return Err(refusal("none of its tests can run an event loop; leave out --language"));
     }
-    Ok(found.into_values().flatten().collect())
+    Ok(examples.into_values().flatten().collect())
 }
 
-/// Lets `program` run `test` for a `purpose` other than its verdict, such as [`GREETING`].
+/// Runs a test in `program` to exchange messages with a server, and not to get a verdict.
+/// `purpose_and_test` contains the purpose, such as [`GREETING`], and the test ID.
 ///
 /// # Errors
-/// When we are interrupted, or it could not be played.
+/// Fails if the grader is interrupted or the test could not be run.
 pub fn converse(
     program: &Program,
-    asked: (&str, &str),
+    purpose_and_test: (&str, &str),
     trace: Option<PathBuf>,
     interrupt: &Interrupt,
 ) -> Result<RunResult> {
-    converse_within(&allowance(), program, asked, trace, interrupt)
+    converse_within(&conversation_allowance(), program, purpose_and_test, trace, interrupt)
 }
 
-/// The limits of a conversation.
-pub(super) fn allowance() -> Allowance {
-    Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, CONVERSATION_S) }
+/// Returns the default resource limits for a run of [`converse`].
+pub(super) fn conversation_allowance() -> Allowance {
+    Allowance { nodes: true, ..Allowance::for_test(Clock::Sim, CONVERSATION_LIMIT_S) }
 }
 
-/// Like [`converse`], with other limits.
+/// Runs a test like [`converse`], but with the resource limits in `allowance`.
 pub(super) fn converse_within(
     allowance: &Allowance,
     program: &Program,
@@ -427,28 +482,34 @@ pub(super) fn converse_within(
     }
 }
 
-/// Whether the grader has said this line of a conversation; only its lines begin with the time.
+/// Returns whether a JSON `line` was sent by the grader and not by the server. Only the grader's
+/// lines start with the current time.
 pub fn is_event(line: &str) -> bool {
     line.starts_with("{\"now\":")
 }
 
-/// The test that a conversation with `servers` is made of: the first that is not hidden, or else
-/// the first of all.
+/// Selects the test that is used to exchange sample messages with `servers`. Returns the first test
+/// that is not hidden, or the first test if all are hidden.
 pub(super) fn first_test<'a>(
-    servers: &Servers,
+    servers: &ServerSpec,
     catalogue: &'a Catalogue,
     builder: &RustBuilder<'_>,
 ) -> Option<&'a str> {
-    let tests = servers.implements.iter().flat_map(|kind| tests_of(kind, catalogue));
+    let tests = servers.implements.iter().flat_map(|kind| conversation_tests(kind, catalogue));
     tests.min_by_key(|id| builder.hidden.is_match(id))
 }
 
-/// Makes sure that the command of `servers` starts one: that it answers the first event.
-pub(super) fn greet(harness: &Harness, servers: &Servers, builder: &RustBuilder<'_>) -> Result<()> {
+/// Checks that the command of `servers` starts a server that responds to the first event.
+pub(super) fn check_server_starts(
+    harness: &Harness,
+    servers: &ServerSpec,
+    builder: &RustBuilder<'_>,
+) -> Result<()> {
     let Some(test) = first_test(servers, &harness.catalogue, builder) else { return Ok(()) };
     let result = converse(&harness.program(), (GREETING, test), None, builder.interrupt)?;
     let Some(failure) = result.failure() else { return Ok(()) };
-    // Only in a course's own lab does the first event carry a value that the test chose.
+    // Hide the output if it could reveal a hidden test. Only in a course's own lab does the first
+    // event contain a value that the test chose.
     if builder.hidden.is_match(test) && !servers.implements.iter().any(|kind| kind == RAFT) {
         return Err(Stop::does_not_build(format!(
             "`{}` does not start; all tests are hidden, so its output is shown only with settings \
@@ -458,18 +519,18 @@ pub(super) fn greet(harness: &Harness, servers: &Servers, builder: &RustBuilder<
     }
     let text = excerpt(&servers.command);
     let message = format!("`{text}` does not start: {}", failure.message);
-    let place = failure.location.as_deref().and_then(|place| place.rsplit_once(':'));
-    let mistake = place.map(|(file, line)| Mistake {
+    let location = failure.location.as_deref().and_then(|location| location.rsplit_once(':'));
+    let mistake = location.map(|(file, line)| Mistake {
         file: servers.folder.join(file),
         line: line.parse().ok(),
         what: failure.message.clone(),
     });
-    let details = [result.log.last_lines(LAST_WORDS), failure.details.clone()].concat();
-    let stop = Stop::does_not_build(message).with_details(printed(&details));
+    let details = [result.log.last_lines(SERVER_LOG_TAIL_LINES), failure.details.clone()].concat();
+    let stop = Stop::does_not_build(message).with_details(sanitize_output(&details));
     Err(stop.with_mistakes(mistake.into_iter().collect()))
 }
 
-/// Lines that a submission has printed.
-fn printed(lines: &[String]) -> String {
+/// Sanitizes and truncates the `lines` that a submission printed, and joins them into one string.
+fn sanitize_output(lines: &[String]) -> String {
     lines.iter().map(|line| cut(&harmless::line(line)) + "\n").collect()
 }

@@ -1,8 +1,9 @@
-//! The files of a submission that are taken: its manifest, and the Rust sources of its library.
+//! Reads the files of a submission that are used for the build, which are its manifest and the Rust
+//! sources of its library.
 //!
-//! They are read once, into memory, and never followed out of the package: neither through a
-//! symbolic link nor through anything else that is no file. The build works on a copy, and writes
-//! nothing to the submission's folder.
+//! The files are read into memory once. Symlinks and other special files are never followed, so
+//! nothing outside of the package is read. The build works on a copy and writes nothing to the
+//! submission's folder.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -13,32 +14,35 @@ use backend::work::{Files, LeftOut, Rules};
 use confine::files::Unreadable;
 use confine::walk::Entry;
 
-use super::manifest::{Manifest, PLAIN, Refusal, inherited_edition, is_plain};
+use super::manifest::{Manifest, PLAIN_PATH_RULE, Refusal, inherited_edition, is_plain_path};
 use crate::files::{self, Links, SETTINGS_CAP};
 
-/// The sources of a submission.
+/// The manifest and the source files of a Rust submission.
 #[derive(Clone, Debug)]
 pub struct Sources {
     /// The package's manifest.
     pub manifest: Manifest,
-    /// Files that were taken: their paths relative to the package, and their content; sorted.
+    /// The accepted files, sorted. Each entry has the path relative to the package, and the file's
+    /// content.
     pub files: Vec<(PathBuf, String)>,
-    /// How it wants its sources to be formatted, if it says so; no part of the program.
-    pub rustfmt: Option<String>,
+    /// The content of the package's rustfmt configuration file, if it has one. It does not affect
+    /// the built program.
+    pub rustfmt_config: Option<String>,
 }
 
-/// Files in which a package says how its sources are to be formatted.
-const RUSTFMT: [&str; 2] = ["rustfmt.toml", ".rustfmt.toml"];
+/// The possible names of a package's rustfmt configuration file.
+const RUSTFMT_FILES: [&str; 2] = ["rustfmt.toml", ".rustfmt.toml"];
 
-/// Limits for the sources of a submission: more than any lab needs.
+/// Maximum number of source files in a submission. This is more than any lab needs.
 const MAX_FILES: usize = 1000;
+/// Maximum total size of a submission's source files, in bytes.
 const MAX_BYTES: u64 = 8 << 20;
 
 impl Sources {
-    /// Reads the package in `folder`.
+    /// Reads the manifest and the source files of the package in `folder`.
     ///
     /// # Errors
-    /// All that is refused.
+    /// Returns one `Refusal` for each file or manifest entry that is rejected.
     pub fn read(folder: &Path) -> Result<Self, Vec<Refusal>> {
         let refusal = |file: &str, why: String| Refusal { file: file.into(), line: None, why };
         let text = files::text(&folder.join(Manifest::FILE), SETTINGS_CAP, Links::Refused)
@@ -53,29 +57,29 @@ impl Sources {
 
         let root =
             manifest.library.components().next().map_or("src".as_ref(), |first| first.as_os_str());
-        let (mut files, left) = take(folder, Path::new(root), &mut refusals);
-        refusals.extend(left.into_iter().filter(|Refusal { file, .. }| {
-            *file == manifest.library || files.iter().any(|(_, text)| names(text, file))
+        let (mut files, skipped) = collect_sources(folder, Path::new(root), &mut refusals);
+        refusals.extend(skipped.into_iter().filter(|Refusal { file, .. }| {
+            *file == manifest.library || files.iter().any(|(_, text)| may_reference(text, file))
         }));
         if refusals.is_empty() && !files.iter().any(|(file, _)| *file == manifest.library) {
             let library = manifest.library.display().to_string();
-            let why = "there is no such file; a submission is a library";
-            refusals.push(refusal(&library, why.to_owned()));
+            let reason = "there is no such file; a submission is a library";
+            refusals.push(refusal(&library, reason.to_owned()));
         }
         if !refusals.is_empty() {
             return Err(refusals);
         }
         files.push((Manifest::FILE.into(), text));
         files.sort();
-        let formatting = |file| files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).ok();
-        let rustfmt = RUSTFMT.iter().find_map(formatting);
-        Ok(Self { manifest, files, rustfmt })
+        let read_config = |file| files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).ok();
+        let rustfmt = RUSTFMT_FILES.iter().find_map(read_config);
+        Ok(Self { manifest, files, rustfmt_config: rustfmt })
     }
 
-    /// Writes the files to `folder`.
+    /// Writes the source files and the manifest to `folder`.
     ///
     /// # Errors
-    /// Those of writing.
+    /// Fails if a file or folder cannot be written.
     pub(super) fn write(&self, folder: &Path) -> io::Result<()> {
         for (file, text) in &self.files {
             let file = folder.join(file);
@@ -86,21 +90,23 @@ impl Sources {
     }
 }
 
-/// Files beside the sources that would change how cargo builds the package. Nothing here would obey
-/// them, but their author expects it, or hopes for it.
+/// Returns an error for each file in `folder` that would change how cargo builds the package. The
+/// grader would ignore these files, but rejects them because their author expects them to have an
+/// effect.
 fn forbidden_files(folder: &Path) -> Vec<Refusal> {
     let forbidden = [
         ("build.rs", "build scripts are refused; remove it"),
         (".cargo", "a submission may not change how cargo builds; remove it"),
     ];
-    let there = forbidden.iter().filter(|(file, _)| folder.join(file).symlink_metadata().is_ok());
-    there
+    let existing =
+        forbidden.iter().filter(|(file, _)| folder.join(file).symlink_metadata().is_ok());
+    existing
         .map(|(file, why)| Refusal { file: (*file).into(), line: None, why: (*why).into() })
         .collect()
 }
 
-/// Whether a source may mean the file as a module of its own.
-fn names(text: &str, file: &Path) -> bool {
+/// Returns whether the source code `text` may include `file` as a module.
+fn may_reference(text: &str, file: &Path) -> bool {
     let name = |part: Option<&OsStr>| part.unwrap_or_default().to_string_lossy().into_owned();
     let module = match name(file.file_stem()) {
         stem if stem == "mod" => name(file.parent().and_then(Path::file_name)),
@@ -109,62 +115,65 @@ fn names(text: &str, file: &Path) -> bool {
     text.contains(&format!("mod {module}")) || text.contains(&name(file.file_name()))
 }
 
-/// The sources below `root` in the `package`, and the files there that cannot be taken. Such a file
-/// matters only where a module names it: editors and other systems leave files behind that cargo
-/// never looks at.
-fn take(
+/// Reads the source files below `root` in `package`. Returns the accepted files, and an error for
+/// each skipped file.
+///
+/// A skipped file only matters if a module refers to it, because editors and operating systems
+/// leave files behind that cargo never reads.
+fn collect_sources(
     package: &Path,
     root: &Path,
     refusals: &mut Vec<Refusal>,
 ) -> (Vec<(PathBuf, String)>, Vec<Refusal>) {
     let refusal = |file: &Path, why: String| Refusal { file: file.to_owned(), line: None, why };
-    let (mut sources, mut left) = (Vec::new(), Vec::new());
-    if !package.join(root).symlink_metadata().is_ok_and(|found| found.is_dir()) {
-        let why = "this must be a folder of the package, with its sources";
-        refusals.push(refusal(root, why.into()));
-        return (sources, left);
+    let (mut sources, mut skipped) = (Vec::new(), Vec::new());
+    if !package.join(root).symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
+        let reason = "this must be a folder of the package, with its sources";
+        refusals.push(refusal(root, reason.into()));
+        return (sources, skipped);
     }
     let is_rust = |path: &Path| path.extension() == Some("rs".as_ref());
-    let takes = |entry: &Entry| {
+    let should_read = |entry: &Entry| {
         (entry.kind.is_dir() && !entry.is_hidden())
             || entry.kind.is_symlink()
             || is_rust(&entry.relative)
     };
     let mut rules = Rules::default();
-    (rules.takes, rules.links) = (&takes, Links::Refused);
+    (rules.takes, rules.links) = (&should_read, Links::Refused);
     (rules.files, rules.bytes) = (MAX_FILES, MAX_BYTES);
     let Files { taken, left_out, .. } = Files::read(&package.join(root), rules);
     let is_full = taken.len() == MAX_FILES;
     for (path, file) in taken {
         let path = root.join(path);
-        let is_hidden = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"."));
-        let why = match String::from_utf8(file.bytes) {
+        let is_hidden =
+            path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        let reason = match String::from_utf8(file.bytes) {
             _ if is_hidden => "the file is hidden; give it a name without a dot in front".into(),
-            _ if !is_plain(&path) => format!("the path of a source file {PLAIN}"),
+            _ if !is_plain_path(&path) => format!("the path of a source file {PLAIN_PATH_RULE}"),
             Err(_) => format!("the file {}", Unreadable::NoText),
             Ok(text) => {
                 sources.push((path, text));
                 continue;
             }
         };
-        left.push(refusal(&path, why));
+        skipped.push(refusal(&path, reason));
     }
-    for (path, why) in left_out {
+    for (path, reason) in left_out {
         let path: PathBuf = root.join(path).components().collect();
-        let past = match why {
+        let limit_message = match reason {
             LeftOut::NoRoom if is_rust(&path) && !is_full => {
                 format!("more than {} MiB of sources", MAX_BYTES >> 20)
             }
             LeftOut::NoRoom => format!("more than {MAX_FILES} files"),
             _ => {
-                left.push(refusal(&path, format!("the file {why}")));
+                skipped.push(refusal(&path, format!("the file {reason}")));
                 continue;
             }
         };
-        refusals.push(refusal(Manifest::FILE.as_ref(), past));
+        refusals.push(refusal(Manifest::FILE.as_ref(), limit_message));
         break;
     }
-    (sources, left)
+    (sources, skipped)
 }
 
 #[cfg(test)]
@@ -174,7 +183,7 @@ mod tests {
 
     use super::*;
 
-    /// A package with a library and these further files.
+    /// Creates a temporary package with a library and the additional `files`.
     fn package(files: &[(&str, &str)]) -> tempfile::TempDir {
         let folder = tempfile::tempdir().expect("a folder");
         let manifest = ("Cargo.toml", "[package]\nname = 'me'\nedition = '2024'\n");
@@ -186,7 +195,7 @@ mod tests {
         folder
     }
 
-    fn refused(folder: &Path) -> String {
+    fn error_text(folder: &Path) -> String {
         let refusals = Sources::read(folder).expect_err("refused");
         refusals.iter().map(Refusal::to_string).collect::<Vec<_>>().join("\n")
     }
@@ -211,24 +220,24 @@ mod tests {
         let folder = package(&[]);
         symlink("/etc/passwd", folder.path().join("src/a.rs")).expect("linked");
         assert_eq!(
-            refused(folder.path()),
+            error_text(folder.path()),
             "src/a.rs: the file is a symbolic link; hand in the file itself"
         );
         let folder = package(&[]);
         fs::remove_dir_all(folder.path().join("src")).expect("removed");
         symlink("/etc", folder.path().join("src")).expect("linked");
-        assert!(refused(folder.path()).starts_with("src: this must be a folder of the package"));
+        assert!(error_text(folder.path()).starts_with("src: this must be a folder of the package"));
         let folder = package(&[]);
         fs::remove_file(folder.path().join("Cargo.toml")).expect("removed");
         symlink("/etc/passwd", folder.path().join("Cargo.toml")).expect("linked");
-        assert!(refused(folder.path()).starts_with("Cargo.toml: the file is a symbolic link"));
+        assert!(error_text(folder.path()).starts_with("Cargo.toml: the file is a symbolic link"));
     }
 
     #[test]
     fn what_would_change_the_build_is_refused() {
         let folder = package(&[("build.rs", "fn main() {}"), (".cargo/config.toml", "")]);
         assert_eq!(
-            refused(folder.path()),
+            error_text(folder.path()),
             "build.rs: build scripts are refused; remove it\n\
              .cargo: a submission may not change how cargo builds; remove it"
         );
@@ -238,11 +247,11 @@ mod tests {
     fn what_is_no_plain_text_file_is_refused() {
         let folder = package(&[]);
         fs::write(folder.path().join("src/a.rs"), [0xff, 0xfe]).expect("written");
-        assert_eq!(refused(folder.path()), "src/a.rs: the file is not UTF-8 text");
+        assert_eq!(error_text(folder.path()), "src/a.rs: the file is not UTF-8 text");
         let path = "#[path = \"@/args.rs\"]\nmod a;";
         let folder = package(&[("src/lib.rs", path), ("src/@/args.rs", "")]);
-        let why = format!("src/@/args.rs: the path of a source file {PLAIN}");
-        assert_eq!(refused(folder.path()), why);
+        let reason = format!("src/@/args.rs: the path of a source file {PLAIN_PATH_RULE}");
+        assert_eq!(error_text(folder.path()), reason);
     }
 
     #[test]
@@ -250,7 +259,8 @@ mod tests {
         let folder = package(&[("src/a.rs", ""), ("src/a\nb.rs", ""), ("src/@/args.rs", "")]);
         fs::create_dir(folder.path().join("src/.git")).expect("made");
         let src = folder.path().join("src");
-        // As macOS leaves them on other file systems, Emacs while it edits, and old editors.
+        // Create files like those left behind by macOS on foreign file systems, by Emacs during
+        // editing, and by old editors.
         fs::write(src.join("._lib.rs"), [0, 5, 0x16, 7, 0xff]).expect("written");
         symlink("me@home.1234", src.join(".#lib.rs")).expect("linked");
         fs::write(src.join("caf\u{e9}.rs"), b"// caf\xe9").expect("written");
@@ -264,8 +274,8 @@ mod tests {
     fn a_package_without_a_library_is_refused() {
         let folder = package(&[("src/main.rs", "")]);
         fs::remove_file(folder.path().join("src/lib.rs")).expect("removed");
-        let why = "src/lib.rs: there is no such file; a submission is a library";
-        assert_eq!(refused(folder.path()), why);
+        let reason = "src/lib.rs: there is no such file; a submission is a library";
+        assert_eq!(error_text(folder.path()), reason);
     }
 
     #[test]
@@ -273,14 +283,14 @@ mod tests {
         let folder = package(&[]);
         let long = "//".repeat(5 << 20);
         fs::write(folder.path().join("src/a.rs"), long).expect("written");
-        assert_eq!(refused(folder.path()), "src/a.rs: the file is longer than 8 MiB");
+        assert_eq!(error_text(folder.path()), "src/a.rs: the file is longer than 8 MiB");
         let half = "//".repeat(5 << 19);
         let folder = package(&[("src/a.rs", &half), ("src/b.rs", &half)]);
-        assert!(refused(folder.path()).ends_with(": more than 8 MiB of sources"));
+        assert!(error_text(folder.path()).ends_with(": more than 8 MiB of sources"));
         let folder = package(&[]);
         for number in 0..MAX_FILES {
             fs::write(folder.path().join(format!("src/m{number}.rs")), "").expect("written");
         }
-        assert_eq!(refused(folder.path()), "Cargo.toml: more than 1000 files");
+        assert_eq!(error_text(folder.path()), "Cargo.toml: more than 1000 files");
     }
 }

@@ -1,4 +1,4 @@
-//! Compiles and links one program of a submission in Rust.
+//! Compiles and links one program of a Rust submission.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -8,141 +8,164 @@ use std::path::{Path, PathBuf};
 use protocol::Locks;
 
 use super::cache::PROGRAM;
-use super::code::Code;
-use super::incremental::{CACHE, Workshop};
+use super::code::IrModule;
+use super::incremental::{CACHE_DIR, IncrementalDir};
 use super::lock_rules::LockSearch;
 use super::prebuilt::{CONTRACTS, Prebuilt};
-use super::rust::{RustBuilder, library_arguments, variables};
+use super::rust::{RustBuilder, cargo_env_vars, library_arguments};
 use super::rustc::{
-    self, Call, CompileError, NotBuilt, as_if_in, in_folder, library_file, link_to, option,
+    self, BuildError, CompileError, ToolInvocation, extern_arguments, library_file, option,
+    path_argument, remap_path_arguments,
 };
 use super::sources::Sources;
 use crate::machine;
 use crate::terminal::Activity;
 
-/// Name of the folder with the sources, beside the program.
-const SOURCE: &str = "source";
-/// The source of the program's `main`, which is ours.
-pub(super) const MAIN: &str = "main.rs";
-/// The locks that were found in the submission's code, for whoever judges it.
-pub(super) const LOCKS: &str = "locks.json";
-/// The compiler's text of the submission's code (LLVM IR).
-const CODE: &str = "code.ll";
+/// Name of the folder next to the program that contains the submission's sources.
+const SOURCE_DIR: &str = "source";
+/// Name of the generated source file that contains the program's `main` function.
+pub(super) const MAIN_FILE: &str = "main.rs";
+/// Name of the file that lists the locks found in the submission's code. The list is passed to the
+/// judge.
+pub(super) const LOCKS_FILE: &str = "locks.json";
+/// Name of the file that contains the LLVM IR of the submission's code.
+const LLVM_IR_FILE: &str = "code.ll";
 
-/// Replaces the usual flags for a debugger. `debug_assert!` stays off, as in the run that failed.
-/// gdb reads a whole unit for each breakpoint and each server, so units are small.
-pub(super) const FOR_DEBUGGER: [&str; 4] =
+/// Codegen options that override the usual options in a build for a debugger. `debug_assert!` stays
+/// off, as in the run that failed. Codegen units are small, because gdb reads a whole unit for each
+/// breakpoint and each server.
+pub(super) const DEBUGGER_FLAGS: [&str; 4] =
     ["opt-level=0", "debuginfo=full", "debug-assertions=off", "codegen-units=256"];
 
-/// Most bytes of the compiler's text of the code; the reference's weather stations take 13 MiB.
-const MOST_CODE: u64 = 256 << 20;
+/// Maximum size of a submission's LLVM IR, in bytes. The reference solution of the weather lab
+/// needs 13 MiB.
+const MAX_LLVM_IR_BYTES: u64 = 256 << 20;
 
-/// The parts that a program is made of.
-pub(super) struct Parts<'a> {
-    /// The toolkit's libraries.
+/// The inputs from which a submission's program is built.
+pub(super) struct ProgramInputs<'a> {
+    /// The toolkit's prebuilt libraries.
     pub(super) prebuilt: &'a Prebuilt,
-    /// The name that people see, and that the program's folder begins with.
+    /// The program's name, which is shown in progress messages and is the prefix of its cache
+    /// folder.
     pub(super) name: String,
-    /// Sources to be compiled to the submission's library; none when it is there already.
+    /// The sources of the submission's library, or `None` if the library is already compiled.
     pub(super) sources: Option<Sources>,
-    /// Libraries that the sources use: name in the source, file.
-    pub(super) uses: Vec<(String, PathBuf)>,
-    /// The submission's library, where it is there already.
+    /// The dependencies of the sources, each as its name in the source code and its library file.
+    pub(super) dependencies: Vec<(String, PathBuf)>,
+    /// Path of the submission's library, if it is already compiled.
     pub(super) library: Option<PathBuf>,
     /// The folder in which the sources are compiled [incrementally](super::incremental), if any.
-    pub(super) workshop: Option<PathBuf>,
+    pub(super) incremental_dir: Option<PathBuf>,
 }
 
-/// A program in the making.
-pub(super) struct Stage<'a> {
+/// The build of one program in a temporary staging folder.
+pub(super) struct StagedBuild<'a> {
     pub(super) builder: &'a RustBuilder<'a>,
-    pub(super) parts: &'a Parts<'a>,
-    /// Where it is made.
-    pub(super) here: &'a Path,
-    /// Where it will be.
-    pub(super) folder: &'a Path,
+    pub(super) parts: &'a ProgramInputs<'a>,
+    /// The temporary folder in which the program is built.
+    pub(super) staging_dir: &'a Path,
+    /// The folder that the finished program is moved to.
+    pub(super) final_dir: &'a Path,
 }
 
-impl Stage<'_> {
+impl StagedBuild<'_> {
     fn activity(&self) -> Activity {
-        if self.builder.shows {
+        if self.builder.show_progress {
             Activity::new(format!("building `{}`", self.parts.name))
         } else {
             Activity::unseen()
         }
     }
 
-    pub(super) fn build(&self) -> Result<(), NotBuilt> {
+    pub(super) fn build(&self) -> Result<(), BuildError> {
         let mut activity = self.activity();
-        let Some(Ok(workshop)) = self.parts.workshop.as_deref().map(Workshop::enter) else {
+        let Some(Ok(incremental_dir)) =
+            self.parts.incremental_dir.as_deref().map(IncrementalDir::acquire)
+        else {
             return self.build_in(None, &mut activity);
         };
-        match self.build_in(Some(workshop.folder), &mut activity) {
-            // The earlier work may be damaged, or the file system unfit for it.
-            Err(NotBuilt::Source(error)) if !names_a_line(&error) => {
-                workshop.forget();
+        match self.build_in(Some(incremental_dir.folder), &mut activity) {
+            // Retry without the incremental cache, because the cache may be corrupt or the file
+            // system may not support it.
+            Err(BuildError::Source(error)) if !has_source_location(&error) => {
+                incremental_dir.delete_cache();
                 self.build_in(None, &mut activity)
             }
-            built => built,
+            result => result,
         }
     }
 
-    /// Builds the program, and compiles in the `workshop` if there is one.
-    fn build_in(&self, workshop: Option<&Path>, activity: &mut Activity) -> Result<(), NotBuilt> {
+    /// Compiles and links the program. Compiles incrementally in `incremental_dir`, if that folder
+    /// is given.
+    fn build_in(
+        &self,
+        incremental_dir: Option<&Path>,
+        activity: &mut Activity,
+    ) -> Result<(), BuildError> {
         let failed = |error: io::Error| {
-            let here = self.here.display();
-            machine::fault(format_args!("cannot write the sources to {here}"), error)
+            let folder = self.staging_dir.display();
+            machine::fault(format_args!("cannot write the sources to {folder}"), error)
         };
-        let place = workshop.unwrap_or(self.here);
-        self.write_sources(place).map_err(failed)?;
+        let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
+        self.write_sources(compile_dir).map_err(failed)?;
         let (library, locks) = match (&self.parts.sources, &self.parts.library) {
             (Some(sources), _) => {
                 activity.at("compiling");
-                // A debugged run gets the locks of the usual program.
-                let search = LockSearch::of(sources).filter(|_| !self.builder.for_debugger);
-                self.compile(sources, workshop, search.is_some())?;
-                let [made, library] =
-                    [place, self.here].map(|it| library_file(it, &sources.manifest.crate_name));
-                std::fs::rename(made, &library)
+                // Skip the lock search in a build for a debugger, because a debugged run uses the
+                // search results of the normal program.
+                let search =
+                    LockSearch::for_sources(sources).filter(|_| !self.builder.for_debugger);
+                self.compile(sources, incremental_dir, search.is_some())?;
+                let [compiled, library] = [compile_dir, self.staging_dir]
+                    .map(|dir| library_file(dir, &sources.manifest.crate_name));
+                std::fs::rename(compiled, &library)
                     .map_err(|error| machine::fault("cannot move a library", error))?;
-                (library, search.map(|search| self.locks(&search)).transpose()?.unwrap_or_default())
+                (
+                    library,
+                    search.map(|search| self.find_locks(&search)).transpose()?.unwrap_or_default(),
+                )
             }
             // The reference solutions use only the runtime's locks, so they are not searched.
             (None, Some(library)) => (library.clone(), Locks::default()),
             (None, None) => unreachable!("a program has sources or a library"),
         };
         activity.at("linking");
-        // A linker takes a text for a script of its own, which may put anything into the program.
-        // So while it works, nothing that the submission's author wrote is within its reach.
-        std::fs::remove_dir_all(place.join(SOURCE)).map_err(failed)?;
-        let found = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
-        std::fs::write(self.here.join(LOCKS), found).map_err(failed)?;
+        // Remove the submission's sources before linking. The linker can interpret a text file as a
+        // linker script, which could put anything into the program.
+        std::fs::remove_dir_all(compile_dir.join(SOURCE_DIR)).map_err(failed)?;
+        let locks_json = serde_json::to_vec(&locks).map_err(|error| failed(error.into()))?;
+        std::fs::write(self.staging_dir.join(LOCKS_FILE), locks_json).map_err(failed)?;
         self.link(&library, ("node", &self.parts.prebuilt.node))?;
-        self.write_sources(self.here).map_err(failed)?;
-        // The debugging information names the place in which they were compiled.
-        Ok(workshop.map_or(Ok(()), |it| self.write_sources(it)).map_err(failed)?)
+        self.write_sources(self.staging_dir).map_err(failed)?;
+        // Restore the sources in the incremental folder, because the debug information refers to
+        // the folder in which they were compiled.
+        Ok(incremental_dir.map_or(Ok(()), |dir| self.write_sources(dir)).map_err(failed)?)
     }
 
-    /// Links the library of the program `node` with the judge's, `harness`.
-    pub(super) fn join(&self, node: &Path, harness: &Path) -> Result<(), NotBuilt> {
+    /// Links the submission's library, which was compiled for the program `node`, with the judge's
+    /// library `harness`.
+    pub(super) fn link_with_judge(&self, node: &Path, harness: &Path) -> Result<(), BuildError> {
         let mut activity = self.activity();
         activity.waits("linking it with the suites");
         let Some(sources) = &self.parts.sources else {
             let library = self.parts.library.as_ref().expect("a program has sources or a library");
             return self.link(library, ("harness", harness));
         };
-        // The linker is not to reach the sources that lie beside the library.
+        // Copy the library, because the linker must not have access to the sources next to the
+        // original file.
         let name = &sources.manifest.crate_name;
-        let (there, here) =
-            (library_file(node.parent().unwrap_or(node), name), library_file(self.here, name));
-        std::fs::copy(&there, &here)
+        let (original, copy) = (
+            library_file(node.parent().unwrap_or(node), name),
+            library_file(self.staging_dir, name),
+        );
+        std::fs::copy(&original, &copy)
             .map_err(|error| machine::fault("cannot copy a library", error))?;
-        self.link(&here, ("harness", harness))
+        self.link(&copy, ("harness", harness))
     }
 
-    /// Writes the submission's sources into `place`.
-    fn write_sources(&self, place: &Path) -> io::Result<()> {
-        let source = place.join(SOURCE);
+    /// Writes the submission's sources to the source subfolder of `folder`.
+    fn write_sources(&self, folder: &Path) -> io::Result<()> {
+        let source = folder.join(SOURCE_DIR);
         std::fs::create_dir(&source)?;
         match &self.parts.sources {
             Some(sources) => sources.write(&source),
@@ -150,108 +173,124 @@ impl Stage<'_> {
         }
     }
 
-    /// Compiles the submission's library, and if it `is_searched` also to the text of its code.
+    /// Compiles the submission's library. If `is_searched` is `true`, also emits LLVM IR for the
+    /// lock search.
     fn compile(
         &self,
         sources: &Sources,
-        workshop: Option<&Path>,
+        incremental_dir: Option<&Path>,
         is_searched: bool,
-    ) -> Result<(), NotBuilt> {
-        let place = workshop.unwrap_or(self.here);
-        let Parts { uses, prebuilt, .. } = self.parts;
-        let mut arguments = rustc::messages();
+    ) -> Result<(), BuildError> {
+        let compile_dir = incremental_dir.unwrap_or(self.staging_dir);
+        let ProgramInputs { dependencies: uses, prebuilt, .. } = self.parts;
+        let mut arguments = rustc::diagnostic_arguments();
         arguments.extend(library_arguments(sources, uses, prebuilt, self.builder.settings));
         arguments.extend(option("--emit", "link"));
-        arguments.extend(option("--out-dir", place));
-        if workshop.is_some() {
-            arguments.extend(option("-C", in_folder("incremental", &place.join(CACHE))));
-            // An edit costs the units that it touches.
+        arguments.extend(option("--out-dir", compile_dir));
+        if incremental_dir.is_some() {
+            arguments
+                .extend(option("-C", path_argument("incremental", &compile_dir.join(CACHE_DIR))));
+            // Use many codegen units, so that an edit recompiles only the few units that it
+            // affects.
             arguments.extend(option("-C", "codegen-units=256"));
         } else {
-            arguments.extend(as_if_in(self.here, self.folder));
+            arguments.extend(remap_path_arguments(self.staging_dir, self.final_dir));
         }
         if self.builder.for_debugger {
-            arguments.extend(FOR_DEBUGGER.into_iter().flat_map(|flag| option("-C", flag)));
+            arguments.extend(DEBUGGER_FLAGS.into_iter().flat_map(|flag| option("-C", flag)));
         }
         if is_searched {
-            // The search is written for optimized code, so `LAB_UNOPTIMIZED` does not apply.
+            // Always optimize, even with `LAB_UNOPTIMIZED`, because the lock search is designed for
+            // optimized code.
             arguments.extend(option("-C", "opt-level=2"));
-            // Of one unit there is one text.
+            // Use a single codegen unit, so that the compiler emits a single LLVM IR file.
             arguments.extend(option("-C", "codegen-units=1"));
-            // With less, a program does not know the symbols of its functions.
+            // Use this debug level, because with a lower level the program cannot look up the
+            // symbols of its functions.
             arguments.extend(option("-C", "debuginfo=limited"));
-            arguments.extend(option("--emit", in_folder("llvm-ir", &self.here.join(CODE))));
+            arguments.extend(option(
+                "--emit",
+                path_argument("llvm-ir", &self.staging_dir.join(LLVM_IR_FILE)),
+            ));
         }
-        let call = Call {
-            folder: &place.join(SOURCE),
-            output: place,
-            libraries: &self.parts.prebuilt.library_folder,
-            variables: &variables(&sources.manifest),
-            ..self.call(arguments)
+        let call = ToolInvocation {
+            working_dir: &compile_dir.join(SOURCE_DIR),
+            output_dir: compile_dir,
+            library_dir: &self.parts.prebuilt.library_folder,
+            env_vars: &cargo_env_vars(&sources.manifest),
+            ..self.rustc_invocation(arguments)
         };
-        call.carry_out(self.builder.interrupt)
+        call.compile(self.builder.interrupt)
     }
 
-    /// The locks in the submission's code that the runtime does not see.
-    fn locks(&self, search: &LockSearch) -> Result<Locks, NotBuilt> {
+    /// Searches the submission's LLVM IR for locks that the runtime cannot observe, and then
+    /// deletes the IR file.
+    fn find_locks(&self, search: &LockSearch) -> Result<Locks, BuildError> {
         let failed = |error: io::Error| machine::fault("cannot read the compiled code", error);
-        let file = self.here.join(CODE);
-        if file.metadata().map_err(failed)?.len() > MOST_CODE {
-            let why = format!("its compiled code is longer than {} MiB", MOST_CODE >> 20);
-            return Err(CompileError::Other(why).into());
+        let file = self.staging_dir.join(LLVM_IR_FILE);
+        if file.metadata().map_err(failed)?.len() > MAX_LLVM_IR_BYTES {
+            let reason =
+                format!("its compiled code is longer than {} MiB", MAX_LLVM_IR_BYTES >> 20);
+            return Err(CompileError::Other(reason).into());
         }
         let text = BufReader::new(File::open(&file).map_err(failed)?);
-        let code = Code::read(text).map_err(failed)?;
+        let code = IrModule::read(text).map_err(failed)?;
         std::fs::remove_file(file).map_err(failed)?;
         Ok(search.run(&code))
     }
 
-    /// Links `library` into a program whose `main` is that of `host`: a crate's name and its file.
-    fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), NotBuilt> {
+    /// Links `library` into a program that calls the `main` function of a host crate. `name` is the
+    /// name of the host crate, and `host` is its library file.
+    fn link(&self, library: &Path, (name, host): (&str, &Path)) -> Result<(), BuildError> {
         let main = format!(
             "fn main() -> std::process::ExitCode {{\n    \
              let submission: fn() -> contracts::Submission = submission::submission;\n    \
              {name}::main(submission)\n}}\n"
         );
-        std::fs::write(self.here.join(MAIN), main)
+        std::fs::write(self.staging_dir.join(MAIN_FILE), main)
             .map_err(|error| machine::fault("cannot link", error))?;
         let prebuilt = self.parts.prebuilt;
-        let mut arguments = rustc::messages();
+        let mut arguments = rustc::diagnostic_arguments();
         arguments.extend(rustc::flags("2024"));
         arguments.extend(option("--crate-name", PROGRAM));
         arguments.extend(option("--crate-type", "bin"));
-        // Each run starts the program, at fixed addresses anyway: nothing is to be relocated then.
+        // Build without relocations to speed up the startup. Every run starts this program, and it
+        // is loaded at fixed addresses anyway.
         arguments.extend(option("-C", "relocation-model=static"));
-        arguments.extend(option("-o", self.here.join(PROGRAM)));
-        arguments.extend(option("-L", in_folder("dependency", &prebuilt.folder)));
-        arguments.extend(link_to(name, host));
-        // With another type, a submission could bring hosts of its own.
-        arguments.extend(link_to(CONTRACTS, &prebuilt.contracts));
-        arguments.extend(link_to("submission", library));
-        arguments.push(MAIN.into());
+        arguments.extend(option("-o", self.staging_dir.join(PROGRAM)));
+        arguments.extend(option("-L", path_argument("dependency", &prebuilt.folder)));
+        arguments.extend(extern_arguments(name, host));
+        // Check the return type of `submission()` against the toolkit's `contracts`. With a
+        // different type, a submission could supply its own hosting code.
+        arguments.extend(extern_arguments(CONTRACTS, &prebuilt.contracts));
+        arguments.extend(extern_arguments("submission", library));
+        arguments.push(MAIN_FILE.into());
         let reads = self.parts.library.iter().cloned().chain([host.to_owned()]).collect();
-        let call = Call { reads, ..self.call(arguments) };
-        call.carry_out(self.builder.interrupt)
+        let call = ToolInvocation { readable_files: reads, ..self.rustc_invocation(arguments) };
+        call.compile(self.builder.interrupt)
     }
 
-    /// A call of the compiler that may read all libraries, as the linker must.
-    fn call(&self, arguments: Vec<OsString>) -> Call<'_> {
+    /// Returns a compiler invocation that may read all libraries, which the linker requires.
+    fn rustc_invocation(&self, arguments: Vec<OsString>) -> ToolInvocation<'_> {
         let (prebuilt, sandbox) = (self.parts.prebuilt, self.builder.sandbox);
-        Call {
+        ToolInvocation {
             tool: "rustc",
             compiler: &prebuilt.compiler,
             sandbox,
-            folder: self.here,
-            output: self.here,
-            libraries: &prebuilt.folder,
-            reads: Vec::new(),
+            working_dir: self.staging_dir,
+            output_dir: self.staging_dir,
+            library_dir: &prebuilt.folder,
+            readable_files: Vec::new(),
             arguments,
-            variables: &[],
+            env_vars: &[],
         }
     }
 }
 
-/// Whether the compiler blames a line of a source.
-fn names_a_line(error: &CompileError) -> bool {
-    matches!(error, CompileError::Errors(it) if !it.mistakes_in(Path::new("")).is_empty())
+/// Returns whether the compile error points to a line in a source file.
+fn has_source_location(error: &CompileError) -> bool {
+    matches!(
+        error,
+        CompileError::Errors(diagnosis) if !diagnosis.mistakes_in(Path::new("")).is_empty()
+    )
 }

@@ -1,11 +1,12 @@
-//! Lets servers in Python and Java start faster, by doing once what each start would do again.
+//! Speeds up the startup of Python and Java servers, by doing once the work that every start would
+//! otherwise repeat.
 //!
-//! All that is prepared lies in the session's own copy of one submission, and is made of that copy.
-//! So it is never stale, and no other submission gets it. Where a step fails, the servers start as
-//! their command says.
+//! The prepared files are stored in the session's private copy of one submission, and are generated
+//! from that copy. They are therefore never stale, and no other submission receives them. If a
+//! preparation step fails, the servers start with their original command.
 //!
-//! A step may run the submission's code. So it has a run's limits and gets no event of a hidden
-//! test, and only compiled code is taken from it.
+//! A preparation step may run the submission's code. For that reason, a step has the limits of a
+//! test run and receives no events from hidden tests. Only compiled code is taken from its output.
 
 mod java;
 mod python;
@@ -26,42 +27,46 @@ use super::rust::RustBuilder;
 use super::{Harness, servers};
 use crate::exit::Result;
 use crate::lab::RAFT;
-use crate::plan::command::Servers;
-use crate::plan::command::program::{PYTHON, usual_name};
+use crate::plan::command::ServerSpec;
+use crate::plan::command::program::{PYTHON, standard_tool_name};
 use crate::process::{self, End};
 
-/// The folder of the copy for what is prepared.
-const FOLDER: &str = ".lab-start";
+/// Folder for the prepared startup files, inside the copy of the submission.
+const STARTUP_FOLDER: &str = ".lab-start";
 
-/// Raft's first test has only an election. This one adds commands.
-const RAFT_COMMANDS: &str = "part2/consensus-with-quorum";
+/// ID of the Raft test that is used as a sample workload. The first test of the Raft suite only
+/// holds an election, whereas this test also submits commands.
+const RAFT_SAMPLE_TEST: &str = "part2/consensus-with-quorum";
 
-/// Servers whose start is being prepared.
-struct Start<'a> {
-    servers: &'a Servers,
-    /// The judge, with the servers' `command`.
+/// State for preparing a faster startup of a submission's servers.
+struct StartupOptimizer<'a> {
+    servers: &'a ServerSpec,
+    /// The judge program, configured with the command that starts a server.
     program: &'a Program,
     command: &'a NodeCommand,
-    /// A test that they can run and that uses much of their code, unless all are hidden.
-    test: Option<&'a str>,
+    /// ID of a test that the servers can run and that exercises much of their code. `None` if all
+    /// such tests are hidden.
+    sample_test: Option<&'a str>,
     builder: &'a RustBuilder<'a>,
-    /// The files that were added to the copy.
-    added: Files,
+    /// The files that were added to the copy of the submission.
+    added_files: Files,
 }
 
-/// Gives `harness` a faster command for its `servers`, if there is one that answers a greeting.
-/// Returns whether there is. Products that take long stay in `kept`, if there is that.
+/// Replaces the server command in `harness` with one that starts faster, provided that a server
+/// started with the new command answers the first event. Returns `true` if the command was
+/// replaced. Files that are slow to generate are cached in `cache_folder`, if it is given.
 ///
-/// Python is tried even if its own command `has_answered` no greeting, since only the faster one
-/// loads our library first.
+/// `has_answered` is `true` if a server started with the original command answered the first event.
+/// Python servers are tried even if it is `false`, because only the faster command loads our
+/// library first.
 ///
 /// # Errors
-/// When we are interrupted.
-pub(super) fn shorten(
+/// Fails if `grader` is interrupted.
+pub(super) fn speed_up_startup(
     harness: &mut Harness,
-    servers: &Servers,
+    servers: &ServerSpec,
     has_answered: bool,
-    kept: Option<&Path>,
+    cache_folder: Option<&Path>,
     builder: &RustBuilder<'_>,
 ) -> Result<bool> {
     let Harness { program, catalogue, files: (_, copy), .. } = harness;
@@ -70,39 +75,48 @@ pub(super) fn shorten(
     else {
         return Ok(false);
     };
-    // Without a copy they start in the student's own folder. A program of the submission's may
-    // only be called like Python or Java.
+    // Do nothing if there is no copy, because the servers then start in the student's own folder.
+    // Also do nothing if the program belongs to the submission, because such a program may merely
+    // have the same name as Python or Java.
     if copy.is_none() || command.program.starts_with(&command.folder) {
         return Ok(false);
     }
-    let test = servers::tests_of(RAFT, catalogue)
+    let test = servers::conversation_tests(RAFT, catalogue)
         .into_iter()
-        .find(|id| *id == RAFT_COMMANDS && servers.implements.iter().any(|kind| kind == RAFT))
+        .find(|id| *id == RAFT_SAMPLE_TEST && servers.implements.iter().any(|kind| kind == RAFT))
         .filter(|id| !builder.hidden.is_match(id))
         .unwrap_or(test);
-    let shown = Some(test).filter(|id| !builder.hidden.is_match(id));
-    let mut start =
-        Start { servers, program, command, test: shown, builder, added: Files::default() };
+    let visible_test = Some(test).filter(|id| !builder.hidden.is_match(id));
+    let mut optimizer = StartupOptimizer {
+        servers,
+        program,
+        command,
+        sample_test: visible_test,
+        builder,
+        added_files: Files::default(),
+    };
     let name = command.program.file_name().unwrap_or_default().to_string_lossy();
-    let arguments = match usual_name(&name) {
-        Some(PYTHON) => python::arguments(&mut start),
-        Some("java") if has_answered && !builder.for_debugger => java::arguments(&mut start, kept),
+    let arguments = match standard_tool_name(&name) {
+        Some(PYTHON) => python::faster_arguments(&mut optimizer),
+        Some("java") if has_answered && !builder.for_debugger => {
+            java::faster_arguments(&mut optimizer, cache_folder)
+        }
         _ => None,
     };
-    let faster = arguments.map(|arguments| Program {
+    let faster_program = arguments.map(|arguments| Program {
         command: Some(NodeCommand { arguments, ..command.clone() }),
         ..program.clone()
     });
-    let answers = |faster: &Program| {
-        let greeted = servers::converse(faster, (GREETING, test), None, builder.interrupt);
-        greeted.is_ok_and(|result| result.passed())
+    let answers_greeting = |faster_program: &Program| {
+        let greeting = servers::converse(faster_program, (GREETING, test), None, builder.interrupt);
+        greeting.is_ok_and(|result| result.passed())
     };
-    let faster = faster.filter(answers);
-    let is_faster = faster.is_some();
-    match faster {
-        Some(faster) => *program = faster,
+    let faster_program = faster_program.filter(answers_greeting);
+    let is_faster = faster_program.is_some();
+    match faster_program {
+        Some(faster_program) => *program = faster_program,
         None => {
-            for path in start.added.taken.keys() {
+            for path in optimizer.added_files.taken.keys() {
                 let _ = fs::remove_file(command.folder.join(path));
             }
         }
@@ -110,52 +124,62 @@ pub(super) fn shorten(
     builder.interrupt.signal().map_or(Ok(is_faster), |_| Err(builder.interrupt.stop()))
 }
 
-impl Start<'_> {
-    /// Adds `files` to the copy.
-    fn add(&mut self, files: Files) -> Option<()> {
-        let written = files.write(&self.command.folder);
-        self.added.taken.extend(files.taken);
-        written.ok()
+impl StartupOptimizer<'_> {
+    /// Writes `files` into the copy of the submission. Returns `None` if writing fails.
+    fn add_files(&mut self, files: Files) -> Option<()> {
+        let write_result = files.write(&self.command.folder);
+        self.added_files.taken.extend(files.taken);
+        write_result.ok()
     }
 
-    /// Runs the servers' program with the `arguments` that are made for a new folder, and returns
-    /// the files that it leaves there. It may write to that folder, which begins with the files
-    /// `given`, and else do what a server may.
-    fn run(
+    /// Runs the server's executable in the sandbox with a new output folder, and returns the files
+    /// in that folder afterwards. Returns `None` if the process fails.
+    ///
+    /// `arguments` builds the command line from the path of the output folder, which starts with
+    /// `initial_files`. The process has the permissions of a server, and may also write to that
+    /// folder.
+    fn run_step(
         &self,
         input: Stdio,
-        given: &Files,
+        initial_files: &Files,
         arguments: impl FnOnce(&str) -> Vec<String>,
     ) -> Option<Files> {
         let RustBuilder { sandbox, interrupt, .. } = *self.builder;
         let (job, stage) = (sandbox.job().ok()?, open_folder("start-", sandbox.temp()).ok()?);
-        let made = stage.path().join("made");
-        fs::create_dir(&made)
-            .and_then(|()| given.write(&made))
-            .and_then(|()| job.give(&made))
+        let output_folder = stage.path().join("made");
+        fs::create_dir(&output_folder)
+            .and_then(|()| initial_files.write(&output_folder))
+            .and_then(|()| job.give(&output_folder))
             .ok()?;
         let mut rules = Rules::of_server(&self.program.sources);
-        rules.write.push(made.clone());
-        let allowance = servers::allowance();
+        rules.write.push(output_folder.clone());
+        let allowance = servers::conversation_allowance();
         let limits = runner::limits(self.program, Clock::Sim, &allowance);
         rules.limits = Limits { file_bytes: allowance.disk_bytes, ..limits };
         rules.folder = Some(self.command.folder.clone());
         let mut program = job.command(&self.command.program, &rules);
-        program.args(arguments(made.to_str()?));
-        let go_on = |_| std::ops::ControlFlow::Continue(());
-        let budget = Budget::for_submission(allowance.wall, Some(&made));
-        let end = process::run_within(&mut program, input, interrupt, Some(budget), go_on);
+        program.args(arguments(output_folder.to_str()?));
+        let ignore_line = |_| std::ops::ControlFlow::Continue(());
+        let budget = Budget::for_submission(allowance.wall, Some(&output_folder));
+        let outcome =
+            process::run_within(&mut program, input, interrupt, Some(budget), ignore_line);
         children::end_orphans();
-        matches!(end, Ok(Ok(End::Exited(status))) if status.success()).then_some(())?;
-        servers::all_in(&made).ok()
+        matches!(outcome, Ok(Ok(End::Exited(status))) if status.success()).then_some(())?;
+        servers::read_build_outputs(&output_folder).ok()
     }
 }
 
-/// The files in `folder` that have this `ending`, or are wanted `too`.
-fn files_in(folder: &Path, ending: &str, too: impl Fn(&Path) -> bool) -> Files {
-    let has_ending = |path: &Path| path.extension().is_some_and(|own| own == ending);
-    let takes = |it: &Entry| it.kind.is_dir() || has_ending(&it.path) || too(&it.path);
+/// Reads the files in `folder` that have the given `extension` or that `also_include` accepts.
+fn read_matching_files(
+    folder: &Path,
+    extension: &str,
+    also_include: impl Fn(&Path) -> bool,
+) -> Files {
+    let has_extension = |path: &Path| path.extension().is_some_and(|actual| actual == extension);
+    let is_included = |entry: &Entry| {
+        entry.kind.is_dir() || has_extension(&entry.path) || also_include(&entry.path)
+    };
     let mut rules = work::Rules::default();
-    rules.takes = &takes;
+    rules.takes = &is_included;
     Files::read(folder, rules)
 }

@@ -1,7 +1,7 @@
-//! A look at a submission's sources, by the toolchain's formatter and linter, for the suite
-//! `style`.
+//! Runs rustfmt and clippy on a submission's sources, for the `style` suite.
 //!
-//! Both are confined as the compiler is: what a macro expands to is the submission's code.
+//! Both tools run in the same kind of sandbox as the compiler, because the result of a macro
+//! expansion is the submission's code.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,8 +14,8 @@ use std::process::Stdio;
 use style::{ToolError, ToolOutput, tools};
 
 use super::prebuilt::Prebuilt;
-use super::rust::{RustBuilder, library_arguments, uses, variables};
-use super::rustc::{Call, Ended, option};
+use super::rust::{RustBuilder, cargo_env_vars, library_arguments, resolve_dependencies};
+use super::rustc::{ToolExit, ToolInvocation, option};
 use super::sources::Sources;
 use crate::exit::Result;
 use crate::machine;
@@ -24,45 +24,56 @@ use crate::process::Line;
 use crate::terminal::Activity;
 use backend::refusal::refused;
 
-/// Where the sources are in the folder of a look; the rest of it is for what the tools write.
-const SOURCE: &str = "source";
-/// An empty folder for the linter's settings, which then are its own and not the submission's.
-const SETTINGS: &str = "settings";
+/// Subfolder of the style check's work folder that contains the sources. The tools write their
+/// output to the rest of the work folder.
+const SOURCE_FOLDER: &str = "source";
+/// Subfolder with an empty `clippy.toml`, so that clippy uses its default settings instead of the
+/// submission's settings.
+const CLIPPY_CONFIG_FOLDER: &str = "settings";
 
-/// Bytes that a tool may say of all sources, which are at most [8 MiB](super::sources).
-const MOST_BYTES: usize = 64 << 20;
+/// Maximum size of the output of rustfmt or clippy, in bytes. The sources themselves are at most [8
+/// MiB](super::sources).
+const MAX_OUTPUT_BYTES: usize = 64 << 20;
 
 impl RustBuilder<'_> {
-    /// Checks the style of the submission in `package`.
+    /// Checks the style of the submission in `package` with rustfmt and clippy.
     ///
     /// # Errors
-    /// When it cannot be read, or the tools cannot be run.
-    pub fn look(&self, package: &Package) -> Result<style::Findings> {
+    /// Fails if the submission cannot be read, or if the tools cannot be run.
+    pub fn check_style(&self, package: &Package) -> Result<style::Findings> {
         let refuse = |refusals: Vec<_>| refused(&package.name, &package.path, &refusals);
         let sources = Sources::read(&package.path).map_err(refuse)?;
         let prebuilt = self.artifacts.node_side()?;
-        let uses = uses(&sources, prebuilt).map_err(refuse)?;
-        let failed = |error: io::Error| machine::fault("cannot look at the sources", error);
-        let all = self.toolkit.programs();
-        fs::create_dir_all(&all).map_err(failed)?;
-        let place = tempfile::Builder::new().prefix("looking-").tempdir_in(&all).map_err(failed)?;
-        let look = StyleCheck { builder: self, prebuilt, sources: &sources, place: place.path() };
-        look.write().map_err(failed)?;
+        let dependencies = resolve_dependencies(&sources, prebuilt).map_err(refuse)?;
+        let io_fault = |error: io::Error| machine::fault("cannot look at the sources", error);
+        let programs_folder = self.toolkit.programs_folder();
+        fs::create_dir_all(&programs_folder).map_err(io_fault)?;
+        let temp_folder = tempfile::Builder::new()
+            .prefix("looking-")
+            .tempdir_in(&programs_folder)
+            .map_err(io_fault)?;
+        let check = StyleCheck {
+            builder: self,
+            prebuilt,
+            sources: &sources,
+            work_folder: temp_folder.path(),
+        };
+        check.write_inputs().map_err(io_fault)?;
 
-        let mut activity = if self.shows {
+        let mut activity = if self.show_progress {
             Activity::new(format!("looking at `{}`", package.name))
         } else {
             Activity::unseen()
         };
         activity.at("formatting");
-        let texts = look.texts();
+        let rust_sources = check.rust_sources();
         let mut formatted = BTreeMap::new();
-        for file in texts.keys() {
-            formatted.insert(file.clone(), look.format(file)?);
+        for file in rust_sources.keys() {
+            formatted.insert(file.clone(), check.format(file)?);
         }
         activity.at("lints");
-        let said = ToolOutput { formatted, diagnostics: look.lint(&uses)? };
-        Ok(style::check(&texts, &said))
+        let tool_output = ToolOutput { formatted, diagnostics: check.lint(&dependencies)? };
+        Ok(style::check(&rust_sources, &tool_output))
     }
 }
 
@@ -70,111 +81,114 @@ struct StyleCheck<'a> {
     builder: &'a RustBuilder<'a>,
     prebuilt: &'a Prebuilt,
     sources: &'a Sources,
-    /// The folder of this look.
-    place: &'a Path,
+    /// Temporary folder for the sources and for the output of the tools.
+    work_folder: &'a Path,
 }
 
 impl StyleCheck<'_> {
-    fn write(&self) -> io::Result<()> {
-        let source = self.place.join(SOURCE);
+    fn write_inputs(&self) -> io::Result<()> {
+        let source = self.work_folder.join(SOURCE_FOLDER);
         fs::create_dir(&source)?;
-        fs::create_dir(self.place.join(SETTINGS))?;
+        fs::create_dir(self.work_folder.join(CLIPPY_CONFIG_FOLDER))?;
         self.sources.write(&source)?;
-        // Without one here, the nearest above would count, and that is the toolkit's.
+        // Always write a `rustfmt.toml`, even an empty one. Without it, rustfmt would search the
+        // parent folders and use the toolkit's settings.
         fs::write(
             source.join("rustfmt.toml"),
-            self.sources.rustfmt.as_deref().unwrap_or_default(),
+            self.sources.rustfmt_config.as_deref().unwrap_or_default(),
         )?;
-        fs::write(self.place.join(SETTINGS).join("clippy.toml"), "")
+        fs::write(self.work_folder.join(CLIPPY_CONFIG_FOLDER).join("clippy.toml"), "")
     }
 
-    /// The Rust files by their paths.
-    fn texts(&self) -> style::Sources {
+    /// Returns the contents of the submission's Rust files, keyed by path.
+    fn rust_sources(&self) -> style::Sources {
         let files = self.sources.files.iter();
-        let rust = files.filter(|(file, _)| file.extension().is_some_and(|end| end == "rs"));
-        rust.map(|(file, text)| (file.to_string_lossy().into_owned(), text.clone())).collect()
+        let rust_files =
+            files.filter(|(file, _)| file.extension().is_some_and(|extension| extension == "rs"));
+        rust_files.map(|(file, text)| (file.to_string_lossy().into_owned(), text.clone())).collect()
     }
 
-    /// Returns the file as rustfmt formats it, or why it does not.
+    /// Runs rustfmt on `file`. Returns the formatted text, or a `ToolError` if rustfmt fails.
     fn format(&self, file: &str) -> Result<Result<String, ToolError>> {
-        let path = self.place.join(SOURCE).join(file);
-        let text = File::open(&path).map_err(|error| {
+        let path = self.work_folder.join(SOURCE_FOLDER).join(file);
+        let input = File::open(&path).map_err(|error| {
             machine::fault(format_args!("cannot read {}", path.display()), error)
         })?;
         let arguments = tools::rustfmt(&self.sources.manifest.edition, None);
-        let folder = path.parent().unwrap_or(self.place);
+        let folder = path.parent().unwrap_or(self.work_folder);
         let (mut out, mut err) = (String::new(), String::new());
         let arguments = arguments.into_iter().map(Into::into).collect();
-        let call = self.call("rustfmt", folder, arguments, &[]);
-        let ended = call.run(Stdio::from(text), self.builder.interrupt, |line| {
-            let (to, line) = match line {
+        let call = self.tool_invocation("rustfmt", folder, arguments, &[]);
+        let outcome = call.run(Stdio::from(input), self.builder.interrupt, |line| {
+            let (buffer, line) = match line {
                 Line::Out(line) => (&mut out, line),
                 Line::Err(line) => (&mut err, line),
             };
-            append(to, &line)
+            append_line(buffer, &line)
         })?;
-        Ok(match ended {
-            Ended::Exited(status) if status.success() => Ok(out),
-            Ended::Exited(_) => Err(ToolError(err)),
-            Ended::Stopped => Err(ToolError("rustfmt printed too much".to_owned())),
-            Ended::TimedOut => Err(ToolError("rustfmt did not finish in time".to_owned())),
+        Ok(match outcome {
+            ToolExit::Exited(status) if status.success() => Ok(out),
+            ToolExit::Exited(_) => Err(ToolError(err)),
+            ToolExit::Stopped => Err(ToolError("rustfmt printed too much".to_owned())),
+            ToolExit::TimedOut => Err(ToolError("rustfmt did not finish in time".to_owned())),
         })
     }
 
-    /// The lines that clippy has to say, or why it says nothing.
-    fn lint(&self, uses: &[(String, PathBuf)]) -> Result<Result<String, ToolError>> {
+    /// Runs clippy on the sources. Returns its diagnostics, or a `ToolError` if clippy prints too
+    /// much or times out.
+    fn lint(&self, dependencies: &[(String, PathBuf)]) -> Result<Result<String, ToolError>> {
         let sysroot = self.prebuilt.compiler.sysroot.clone();
         let mut arguments =
-            library_arguments(self.sources, uses, self.prebuilt, self.builder.settings);
+            library_arguments(self.sources, dependencies, self.prebuilt, self.builder.settings);
         arguments.extend(option("--sysroot", sysroot));
         arguments.extend(option("--emit", "metadata"));
-        arguments.extend(option("--out-dir", self.place));
+        arguments.extend(option("--out-dir", self.work_folder));
         arguments.extend(tools::clippy().into_iter().map(Into::into));
-        let mut variables = variables(&self.sources.manifest);
-        let settings = self.place.join(SETTINGS).to_string_lossy().into_owned();
+        let mut variables = cargo_env_vars(&self.sources.manifest);
+        let settings = self.work_folder.join(CLIPPY_CONFIG_FOLDER).to_string_lossy().into_owned();
         variables.push((tools::CONFIG_FOLDER, settings));
-        let folder = self.place.join(SOURCE);
-        let call = self.call("clippy-driver", &folder, arguments, &variables);
-        let mut said = String::new();
-        let ended = call.run(Stdio::null(), self.builder.interrupt, |line| {
+        let folder = self.work_folder.join(SOURCE_FOLDER);
+        let call = self.tool_invocation("clippy-driver", &folder, arguments, &variables);
+        let mut diagnostics = String::new();
+        let outcome = call.run(Stdio::null(), self.builder.interrupt, |line| {
             if let Line::Err(line) = line {
-                append(&mut said, &line)
+                append_line(&mut diagnostics, &line)
             } else {
                 ControlFlow::Continue(())
             }
         })?;
-        Ok(match ended {
-            Ended::Exited(_) => Ok(said),
-            Ended::Stopped => Err(ToolError("clippy printed too much".to_owned())),
-            Ended::TimedOut => Err(ToolError("clippy did not finish in time".to_owned())),
+        Ok(match outcome {
+            ToolExit::Exited(_) => Ok(diagnostics),
+            ToolExit::Stopped => Err(ToolError("clippy printed too much".to_owned())),
+            ToolExit::TimedOut => Err(ToolError("clippy did not finish in time".to_owned())),
         })
     }
 
-    fn call<'a>(
+    fn tool_invocation<'a>(
         &'a self,
         tool: &'a str,
         folder: &'a Path,
         arguments: Vec<OsString>,
         variables: &'a [(&'static str, String)],
-    ) -> Call<'a> {
+    ) -> ToolInvocation<'a> {
         let (prebuilt, sandbox) = (self.prebuilt, self.builder.sandbox);
-        Call {
+        ToolInvocation {
             tool,
             compiler: &prebuilt.compiler,
             sandbox,
-            folder,
-            output: self.place,
-            libraries: &prebuilt.library_folder,
-            reads: Vec::new(),
+            working_dir: folder,
+            output_dir: self.work_folder,
+            library_dir: &prebuilt.library_folder,
+            readable_files: Vec::new(),
             arguments,
-            variables,
+            env_vars: variables,
         }
     }
 }
 
-/// Adds a line, as long as there is room.
-fn append(to: &mut String, line: &str) -> ControlFlow<()> {
-    to.push_str(line);
-    to.push('\n');
-    if to.len() > MOST_BYTES { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+/// Appends `line` to `buffer`. Returns `Break` once the buffer exceeds `MAX_OUTPUT_BYTES`.
+fn append_line(buffer: &mut String, line: &str) -> ControlFlow<()> {
+    buffer.push_str(line);
+    buffer.push('\n');
+    if buffer.len() > MAX_OUTPUT_BYTES { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
 }

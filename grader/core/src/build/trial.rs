@@ -1,4 +1,5 @@
-//! The known-good submissions in Rust and in other languages, for a [trial](backend::trial).
+//! Checks that the machine works by building known-good submissions in Rust and in other languages.
+//! Such a check is called a [trial](backend::trial).
 
 pub use backend::trial::blame;
 use backend::trial::{attempt, write};
@@ -8,83 +9,108 @@ use super::rust::RustBuilder;
 use crate::exit::{Result, Stop};
 use crate::language::{self, Language};
 use crate::machine::{self, tools, tools::Tool};
-use crate::package::SERVERS;
-use crate::plan::command::Servers;
-use crate::plan::command::program::usual_name;
+use crate::package::NODE_MANIFEST;
+use crate::plan::command::ServerSpec;
+use crate::plan::command::program::standard_tool_name;
 use crate::plan::submission::Source;
 
-/// A server that needs only a shell, for languages without a starter package.
+/// A minimal server that needs only a shell. It is used to check the machine for languages that
+/// have no starter package.
 const SHELL_SERVER: &str = r#"while read -r event; do echo '{"type":"done"}'; done"#;
 
-/// Whether a failed build is worth a trial although no points depend on it. Students should not
-/// wait for one after each compiler error.
-pub(super) fn is_suspect(stop: &Stop, source: &Source) -> bool {
+/// Returns `true` if a build failure may be the machine's fault, so that the machine should be
+/// checked even though no points are at stake. Students should not have to wait for this check
+/// after every ordinary compiler error.
+pub(super) fn may_be_machine_fault(stop: &Stop, source: &Source) -> bool {
     !source.explains(stop)
-        || [&stop.message, &stop.details].iter().any(|it| machine::advice(it).is_some())
+        || [&stop.message, &stop.details].iter().any(|text| machine::advice(text).is_some())
 }
 
-/// Whether processes died in the runs of `report`, as they also do on a machine that has broken
-/// since the build.
-pub fn has_deaths(report: &Report) -> bool {
+/// Returns `true` if a process crashed or exited in any run of `report`. Such failures also occur
+/// if the machine has broken since the build.
+pub fn has_crash_or_exit(report: &Report) -> bool {
     use protocol::FailureKind::{Crash, Exit};
 
-    report.tests().flat_map(|test| &test.failures).any(|it| matches!(it.kind, Crash | Exit))
+    report
+        .tests()
+        .flat_map(|test| &test.failures)
+        .any(|failure| matches!(failure.kind, Crash | Exit))
 }
 
-/// The trial for the language of servers that have `failed`, and printed `output`.
-pub(super) fn like(failed: &Servers, output: &str, builder: &RustBuilder<'_>) -> Result<()> {
-    let tool = |command| Tool::started_by(usual_name(shlex::split(command)?.first()?)?);
-    let started: Vec<_> = failed.commands().map(tool).collect();
-    // Only a script or a build tool looks for further tools. Other output is the submission's own.
-    let is_direct = started.iter().all(|tool| tool.is_some_and(|tool| tool.language.is_some()));
-    let missed = Tool::missed_in(output).filter(|_| !is_direct);
-    let tools: Vec<Tool> = started.into_iter().flatten().chain(missed).collect();
-    let is_named = |language: &&Language| tools.iter().any(|it| it.language == Some(language.name));
-    let mut languages: Vec<_> = language::all().iter().filter(is_named).collect();
+/// Checks the machine with known-good servers that use the same languages and tools as
+/// `failed_servers`. `output` is the text that was printed when they failed.
+pub(super) fn check_tools_used_by(
+    failed_servers: &ServerSpec,
+    output: &str,
+    builder: &RustBuilder<'_>,
+) -> Result<()> {
+    let tool_for_command =
+        |command| Tool::started_by(standard_tool_name(shlex::split(command)?.first()?)?);
+    let command_tools: Vec<_> = failed_servers.commands().map(tool_for_command).collect();
+    // Search the output for missing tools only if a command is a script or a build tool, since only
+    // these start further tools. The output of other commands comes from the submission.
+    let is_direct =
+        command_tools.iter().all(|tool| tool.is_some_and(|tool| tool.language.is_some()));
+    let missing_tools = Tool::missed_in(output).filter(|_| !is_direct);
+    let tools: Vec<Tool> = command_tools.into_iter().flatten().chain(missing_tools).collect();
+    let is_used =
+        |language: &&Language| tools.iter().any(|tool| tool.language == Some(language.name));
+    let mut languages: Vec<_> = language::all().iter().filter(is_used).collect();
     if languages.is_empty() {
-        languages.extend(main_language(failed));
+        languages.extend(main_language(failed_servers));
     }
-    languages.iter().try_for_each(|language| servers(language, builder))?;
-    let others: Vec<_> = tools.iter().filter(|tool| tool.language.is_none()).collect();
-    others.iter().try_for_each(|tool| shell(Some(**tool), builder))?;
-    if languages.is_empty() && others.is_empty() { shell(None, builder) } else { Ok(()) }
+    languages.iter().try_for_each(|language| check_language(language, builder))?;
+    let other_tools: Vec<_> = tools.iter().filter(|tool| tool.language.is_none()).collect();
+    other_tools.iter().try_for_each(|tool| check_with_shell(Some(**tool), builder))?;
+    if languages.is_empty() && other_tools.is_empty() {
+        check_with_shell(None, builder)
+    } else {
+        Ok(())
+    }
 }
 
-/// The language with the most source files, for commands that name no language's tool.
-fn main_language(servers: &Servers) -> Option<&'static Language> {
+/// Returns the language that has the most source files in the submission. This is the fallback if
+/// the submission's commands do not reveal the language.
+fn main_language(servers: &ServerSpec) -> Option<&'static Language> {
     let files = servers.files().taken;
-    let count = |language: &Language| files.keys().filter(|it| language.is_source(it)).count();
-    language::all().iter().filter(|language| count(language) > 0).max_by_key(|it| count(it))
+    let count = |language: &Language| files.keys().filter(|path| language.is_source(path)).count();
+    language::all()
+        .iter()
+        .filter(|language| count(language) > 0)
+        .max_by_key(|language| count(language))
 }
 
-/// The trial for submissions in Rust.
-pub fn rust(builder: &RustBuilder<'_>) -> Result<()> {
-    let quiet = RustBuilder { shows: false, ..*builder };
-    attempt("submission in Rust", None, builder.shows, || quiet.try_sample())
+/// Checks the machine by building a known-good Rust submission.
+pub fn check_rust(builder: &RustBuilder<'_>) -> Result<()> {
+    let quiet_builder = RustBuilder { show_progress: false, ..*builder };
+    attempt("submission in Rust", None, builder.show_progress, || quiet_builder.try_sample())
 }
 
-/// The trial for servers in `language`: its starter package must build and answer the first event.
-pub fn servers(language: &Language, builder: &RustBuilder<'_>) -> Result<()> {
-    let (what, advice) = (format!("{} server", language.name), tools::advice(language.name));
-    attempt(&what, Some(advice), builder.shows, || {
-        start(&[language.raft, language.library].concat(), builder)
+/// Checks that the machine can run servers in `language`. The starter package for that language
+/// must build and answer the first event.
+pub fn check_language(language: &Language, builder: &RustBuilder<'_>) -> Result<()> {
+    let (description, advice) = (format!("{} server", language.name), tools::advice(language.name));
+    attempt(&description, Some(advice), builder.show_progress, || {
+        build_and_start(&[language.raft_starter, language.library].concat(), builder)
     })
 }
 
-/// The trial for servers in any other language: `tool` must work in the sandbox of builds, and a
-/// server in the shell must answer.
-fn shell(tool: Option<Tool>, builder: &RustBuilder<'_>) -> Result<()> {
+/// Checks the machine for a language that has no starter package. `tool` must work in the build
+/// sandbox, and a server written as a shell script must answer the first event.
+fn check_with_shell(tool: Option<Tool>, builder: &RustBuilder<'_>) -> Result<()> {
     let build = tool.map(|Tool { name, version, .. }| format!("build = '{name} {version}'\n"));
     let manifest = build.unwrap_or_default() + "command = '/bin/sh server.sh'\n";
-    let files = [(SERVERS, &*manifest), ("server.sh", SHELL_SERVER)];
-    attempt("server", tool.map(Tool::advice), builder.shows, || start(&files, builder))
+    let files = [(NODE_MANIFEST, &*manifest), ("server.sh", SHELL_SERVER)];
+    attempt("server", tool.map(Tool::advice), builder.show_progress, || {
+        build_and_start(&files, builder)
+    })
 }
 
-/// Builds and starts the servers that consist of `files`.
-fn start(files: &[(&str, &str)], builder: &RustBuilder<'_>) -> Result<()> {
+/// Builds and starts a sample server that consists of `files`, given as (path, contents) pairs.
+fn build_and_start(files: &[(&str, &str)], builder: &RustBuilder<'_>) -> Result<()> {
     let folder = write(files)?;
-    let servers = Servers::own(folder.path()).expect("each sample has a manifest");
-    let servers = servers.map_err(|why| machine::fault("cannot read the sample", why))?;
-    // A quiet builder takes nothing from the cache.
-    RustBuilder { shows: false, ..*builder }.judge_of(&servers).map(drop)
+    let servers = ServerSpec::from_manifest(folder.path()).expect("each sample has a manifest");
+    let servers = servers.map_err(|reason| machine::fault("cannot read the sample", reason))?;
+    // A builder that shows no progress also bypasses the build cache.
+    RustBuilder { show_progress: false, ..*builder }.harness_for_servers(&servers).map(drop)
 }

@@ -6,7 +6,7 @@ use clap::{ArgGroup, Args};
 use regex_lite::Regex;
 
 use super::batch::{BatchArgs, ShardArgs};
-use super::values::{Count, Span};
+use super::values::{Count, TimeSpan};
 
 /// `grader audit`.
 #[derive(Debug, Args)]
@@ -36,7 +36,7 @@ pub struct AuditArgs {
     /// Afterwards, explore every faulty Raft until it fails, for at most this long: 60s, 10m, or a
     /// number of seconds
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
-    pub explore: Option<Span>,
+    pub explore: Option<TimeSpan>,
     /// Build everything that the entries need, but audit nothing
     #[arg(long)]
     pub no_run: bool,

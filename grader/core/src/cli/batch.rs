@@ -1,4 +1,4 @@
-//! The flags of commands that make many runs: how many at a time, and from which seed.
+//! Flags shared by the commands that execute many runs: parallelism, seed, shard and isolation.
 
 use clap::Args;
 use reports::Shard;
@@ -31,14 +31,14 @@ pub struct ShardArgs {
 }
 
 impl ShardArgs {
-    /// The shard, if one is meant; `seed` is the base seed that was given.
+    /// Returns the shard that `--shard` selects, if any. `seed` is the value of `--seed`.
     ///
     /// # Errors
-    /// When there is no seed: each machine would draw another.
-    pub fn with_seed(self, seed: Option<Seed>) -> Result<Option<Shard>> {
+    /// Fails if there is a shard but no seed, because each machine would generate a different seed.
+    pub fn validated_shard(self, seed: Option<Seed>) -> Result<Option<Shard>> {
         if self.shard.is_some() && seed.is_none() {
-            let why = "--shard needs --seed: all shards must start from the same seed";
-            return Err(Stop::usage(why));
+            let message = "--shard needs --seed: all shards must start from the same seed";
+            return Err(Stop::usage(message));
         }
         Ok(self.shard)
     }

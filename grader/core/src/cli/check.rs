@@ -6,7 +6,8 @@ use super::SubmissionArgs;
 
 /// `grader check`.
 #[derive(Debug, Args)]
-// Nothing but a server can be talked to; these are refused with a reason.
+// Hide the flags that do not apply, because `grader check` can only talk to a server. If one of
+// these flags is given anyway, the command rejects it with an explanation.
 #[command(mut_arg("tests", |arg| arg.hide(true)), mut_arg("race", |arg| arg.hide(true)))]
 #[command(mut_arg("harness", |arg| arg.hide(true)), mut_arg("reference", |arg| arg.hide(true)))]
 pub struct CheckArgs {

@@ -6,7 +6,7 @@ use clap::builder::BoolishValueParser;
 use clap::{ArgGroup, Args, ValueEnum};
 
 use super::batch::ShardArgs;
-use super::values::Span;
+use super::values::TimeSpan;
 use super::{GoArgs, TestArgs};
 
 const NO_RUN: &str = "Read the uploads and show the questions about them, but run nothing. With \
@@ -87,12 +87,12 @@ pub struct ClassArgs {
     /// have not run by then give no points [default: 10m]
     #[arg(long, env = "GRADER_SUBMISSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub submission_time: Option<Span>,
+    pub submission_time: Option<TimeSpan>,
     /// Time limit for the whole class. No submission is started after it; run the command again to
     /// continue
     #[arg(long, env = "GRADER_DEADLINE", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub deadline: Option<Span>,
+    pub deadline: Option<TimeSpan>,
     /// Accept that submissions are missing: grade the class even if hardly any of those listed are
     /// found, and let "no submission" replace earlier grades
     #[arg(long)]
@@ -133,7 +133,7 @@ pub struct StarterArgs {
     pub starter: Option<PathBuf>,
 }
 
-/// A platform that imports grades.
+/// A course platform that can import the exported grades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Gradebook {
     /// For Grades > Import
@@ -143,15 +143,15 @@ pub enum Gradebook {
 }
 
 impl Gradebook {
-    /// Whether `name` is its value for `--export`.
-    pub fn is_called(self, name: &str) -> bool {
+    /// Returns `true` if `name` is the `--export` value that selects this platform.
+    pub fn has_name(self, name: &str) -> bool {
         self.to_possible_value().is_some_and(|value| value.get_name() == name)
     }
 }
 
-/// The rule by which one of a student's hand-ins counts.
+/// The rule that selects which of a student's uploads determines the grade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Counts {
+pub enum UploadSelection {
     /// The latest that is not too late for any points
     Latest,
     /// The one with the most points after any penalty

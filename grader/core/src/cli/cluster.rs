@@ -21,7 +21,7 @@ Type the command as you would for one machine, with all of its options.";
 pub struct ClusterArgs {
     /// What starts the shards: slurm, kubernetes, github or gitlab
     #[arg(hide_possible_values = true)]
-    pub engine: Engine,
+    pub engine: ClusterService,
     /// What is shared: `run`, `class`, `explore` or `audit`, with its options
     #[arg(value_name = "COMMAND", required = true)]
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
@@ -42,9 +42,9 @@ pub struct ClusterArgs {
     pub global: Vec<OsString>,
 }
 
-/// The service that starts the shards of a session.
+/// The cluster scheduler or CI service that runs the shards of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Engine {
+pub enum ClusterService {
     /// A cluster with Slurm.
     Slurm,
     /// A cluster with Kubernetes.
@@ -55,9 +55,9 @@ pub enum Engine {
     Gitlab,
 }
 
-impl Engine {
-    /// The folder for its files, if nobody says otherwise.
-    pub fn folder(self) -> &'static str {
+impl ClusterService {
+    /// Returns the default output folder for the files that are generated for this service.
+    pub fn default_folder(self) -> &'static str {
         match self {
             Self::Slurm => "slurm",
             Self::Kubernetes => "kubernetes",
@@ -65,10 +65,10 @@ impl Engine {
         }
     }
 
-    /// Most jobs that it starts side by side.
-    pub fn most_shards(self) -> u64 {
+    /// Returns the maximum number of shards that this service can run in parallel.
+    pub fn max_shards(self) -> u64 {
         match self {
-            // Unless its administrator allows more.
+            // This is Slurm's default limit. An administrator can raise it.
             Self::Slurm => 1000,
             Self::Kubernetes => Shard::MOST,
             Self::Github => 256,

@@ -10,7 +10,7 @@ pub struct DoctorArgs {
     pub languages: Vec<LanguageName>,
 }
 
-/// A language that the doctor can check.
+/// A programming language whose toolchain `grader doctor` can check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum LanguageName {
     Rust,

@@ -7,13 +7,14 @@ use protocol::Policy;
 
 use super::SubmissionArgs;
 use super::batch::{BatchArgs, ShardArgs};
-use super::values::{self, Count, Faults, Span};
+use super::values::{self, Count, Faults, TimeSpan};
 
 /// `grader explore`.
 #[derive(Debug, Args)]
 #[command(mut_arg("jobs", |arg| arg.help("Make this many runs at a time [default: one per \
                                           core]")))]
-// They are for labs in Go, and refused with a reason.
+// Hide `--tests` and `--race`, which are for labs in Go. If one of these flags is given anyway, the
+// command rejects it with an explanation.
 #[command(mut_arg("tests", |arg| arg.hide(true)), mut_arg("race", |arg| arg.hide(true)))]
 pub struct ExploreArgs {
     /// The lab to explore: raft, kv, or one of the course's [default: the course's last, or raft]
@@ -33,7 +34,7 @@ pub struct ExploreArgs {
     /// Stop after this time: 60s, 10m, or a number of seconds [default: 60s; no limit with --runs]
     #[arg(long = "for", env = "GRADER_FOR", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub time: Option<Span>,
+    pub time: Option<TimeSpan>,
     /// How many at a time, and from which seed.
     #[command(flatten)]
     pub batch: BatchArgs,
@@ -43,7 +44,8 @@ pub struct ExploreArgs {
     /// Cluster sizes to choose from for each run [default: the lab's; 1,2,3,5,7 for Raft; 3,5 in
     /// Go]
     #[arg(long, env = "GRADER_SERVERS", value_name = "N,N", hide_env_values = true)]
-    #[arg(value_delimiter = ',', value_parser = values::servers, allow_hyphen_values = true)]
+    #[arg(value_delimiter = ',', value_parser = values::parse_server_count)]
+    #[arg(allow_hyphen_values = true)]
     pub servers: Vec<usize>,
     /// Faults to draw beside crashes, partitions and an unreliable network: all, none, or some of
     /// hold, duplicate, link, pause, clock [default: the lab's; all for raft and kv]
@@ -62,7 +64,7 @@ pub struct ExploreArgs {
     /// Time to spend on shrinking each distinct violation [default: 20s]
     #[arg(long, env = "GRADER_SHRINK_FOR", value_name = "TIME", hide_env_values = true)]
     #[arg(conflicts_with = "no_shrink", allow_hyphen_values = true)]
-    pub(crate) shrink_for: Option<Span>,
+    pub(crate) shrink_for: Option<TimeSpan>,
     /// Runs to spend on shrinking each distinct violation [default: as many as fit into that time]
     #[arg(long, env = "GRADER_SHRINK_RUNS", value_name = "N", hide_env_values = true)]
     #[arg(conflicts_with = "no_shrink", allow_hyphen_values = true)]

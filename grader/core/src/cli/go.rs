@@ -1,4 +1,4 @@
-//! The flags for labs in Go, and the commands under `grader go`.
+//! The flags for labs written in Go, and the subcommands of `grader go`.
 
 use std::path::PathBuf;
 
@@ -19,7 +19,7 @@ pub struct GoArgs {
     pub race: Option<bool>,
 }
 
-/// `grader go`.
+/// The subcommands of `grader go`.
 #[derive(Debug, Subcommand)]
 pub enum GoCommand {
     /// Download a Go that fits, and print its folder (60 MB; 230 MB on the disk)

@@ -1,43 +1,44 @@
-//! Options of `go test`, which people type out of habit, with one dash.
+//! Handles the single-dash options of `go test`, which Go users may pass to `grader` out of habit.
 
 use std::ffi::OsString;
 
 use anyhow::{Result, bail};
 
-/// Those that are the same here, but for a second dash.
-const SAME: [&str; 5] = ["count", "failfast", "race", "run", "vlevel"];
+/// Options of `go test` that `grader` also has, but with two dashes.
+const SUPPORTED_FLAGS: [&str; 5] = ["count", "failfast", "race", "run", "vlevel"];
 
-/// What there is here for others.
-const OTHERS: [(&str, &str); 10] = [
+/// Options of `go test` that `grader` does not have, each with a hint on what to use instead.
+const UNSUPPORTED_FLAGS: [(&str, &str); 10] = [
     ("bench", "`grader` runs tests only"),
     ("json", "here, --json FILE writes the report"),
     ("list", "here, `grader list` lists the tests"),
-    ("p", JOBS),
-    ("parallel", JOBS),
-    ("short", OF_TESTS),
+    ("p", JOBS_HINT),
+    ("parallel", JOBS_HINT),
+    ("short", TEST_FLAGS_HINT),
     ("shuffle", "here, each test runs in a process of its own, so their order does not matter"),
     ("skip", "here, --test takes a regular expression for the tests to run"),
-    ("test.v", OF_TESTS),
+    ("test.v", TEST_FLAGS_HINT),
     ("timeout", "here, --session-time limits all runs together, and --time-limit each run"),
 ];
 
-const JOBS: &str = "here, --jobs NUMBER says how many tests run at once";
-const OF_TESTS: &str = "a lab's tests get it from `flags` under [go] in grader.toml";
+const JOBS_HINT: &str = "here, --jobs NUMBER says how many tests run at once";
+const TEST_FLAGS_HINT: &str = "a lab's tests get it from `flags` under [go] in grader.toml";
 
-/// Adds the second dash to what is the same here.
+/// Converts a `go test` option such as `-count` to its `grader` form, `--count`. Returns any other
+/// argument unchanged.
 ///
 /// # Errors
-/// In words, for an option that is another here.
-pub(super) fn understand(word: OsString) -> Result<OsString> {
+/// Fails with a hint if `word` is one of the `UNSUPPORTED_FLAGS`.
+pub(super) fn translate(word: OsString) -> Result<OsString> {
     let Some(option) = word.to_str().and_then(|word| word.strip_prefix('-')) else {
         return Ok(word);
     };
     let (name, _) = option.split_once('=').unwrap_or((option, ""));
-    if SAME.contains(&name) {
+    if SUPPORTED_FLAGS.contains(&name) {
         return Ok(format!("--{option}").into());
     }
-    match OTHERS.iter().find(|(other, _)| *other == name) {
-        Some((_, instead)) => bail!("-{name} is an option of `go test`; {instead}"),
+    match UNSUPPORTED_FLAGS.iter().find(|(flag, _)| *flag == name) {
+        Some((_, hint)) => bail!("-{name} is an option of `go test`; {hint}"),
         None => Ok(word),
     }
 }
@@ -48,8 +49,8 @@ mod tests {
 
     #[test]
     fn an_option_of_go_test_is_known_or_its_like_is_named() {
-        let understood = |word: &str| understand(word.into());
-        for (word, same) in [
+        let translated = |word: &str| translate(word.into());
+        for (word, expected) in [
             ("-count=5", "--count=5"),
             ("-failfast", "--failfast"),
             ("--count", "--count"),
@@ -57,10 +58,10 @@ mod tests {
             ("-runs", "-runs"),
             ("run", "run"),
         ] {
-            assert_eq!(understood(word).expect(word), same);
+            assert_eq!(translated(word).expect(word), expected);
         }
-        let why = "-timeout is an option of `go test`; here, --session-time limits all runs \
+        let message = "-timeout is an option of `go test`; here, --session-time limits all runs \
                    together, and --time-limit each run";
-        assert_eq!(understood("-timeout=30s").expect_err("another").to_string(), why);
+        assert_eq!(translated("-timeout=30s").expect_err("another").to_string(), message);
     }
 }

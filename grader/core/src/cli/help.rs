@@ -1,4 +1,4 @@
-//! Helps people find a command: the groups in `grader --help`, and what a wrong word may mean.
+//! Groups the commands in `grader --help`, and suggests corrections for unknown commands and flags.
 
 use std::fmt::Write;
 
@@ -6,26 +6,31 @@ use clap::{Command, CommandFactory};
 
 use super::Cli;
 
-const STUDENTS: &[&str] =
+const STUDENT_COMMANDS: &[&str] =
     &["new", "run", "watch", "replay", "list", "explore", "check", "docs", "link", "doctor"];
-const INSTRUCTORS: &[&str] = &["setup", "class", "audit", "go", "cluster", "merge"];
+const INSTRUCTOR_COMMANDS: &[&str] = &["setup", "class", "audit", "go", "cluster", "merge"];
 
-/// Names that other tools have for our commands.
+/// Command names that other tools use, each paired with the equivalent `grader` command.
 const SYNONYMS: [(&str, &str); 4] =
     [("test", "run"), ("tests", "run"), ("grade", "class"), ("init", "new")];
 
-/// The command line, with a help that lists the commands by who needs them. Clap has only one list.
-pub(super) fn grouped() -> Command {
+/// Returns the clap command with a help template that groups the subcommands by audience. By
+/// default, clap prints all subcommands in one list.
+pub(super) fn command_with_grouped_help() -> Command {
     let command = Cli::command();
     let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
-    let others = shown(&command).map(Command::get_name);
-    let others: Vec<&str> =
-        others.filter(|name| !STUDENTS.contains(name) && !INSTRUCTORS.contains(name)).collect();
-    let width = shown(&command).map(|one| one.get_name().len()).max().unwrap_or_default();
+    let others = visible_subcommands(&command).map(Command::get_name);
+    let others: Vec<&str> = others
+        .filter(|name| !STUDENT_COMMANDS.contains(name) && !INSTRUCTOR_COMMANDS.contains(name))
+        .collect();
+    let width = visible_subcommands(&command)
+        .map(|subcommand| subcommand.get_name().len())
+        .max()
+        .unwrap_or_default();
     let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (heading, names) in [
-        ("Commands for students", STUDENTS),
-        ("Commands for instructors", INSTRUCTORS),
+        ("Commands for students", STUDENT_COMMANDS),
+        ("Commands for instructors", INSTRUCTOR_COMMANDS),
         ("Other commands", &others),
     ] {
         // Writing to a string cannot fail.
@@ -40,27 +45,30 @@ pub(super) fn grouped() -> Command {
     command.help_template(text)
 }
 
-/// The commands that the unknown command `word` may mean, given those that clap finds `similar`.
-pub(super) fn commands_like(word: &str, mut similar: Vec<String>) -> Vec<String> {
-    if let Some((_, ours)) = SYNONYMS.iter().find(|(theirs, _)| *theirs == word) {
-        return vec![(*ours).to_owned()];
+/// Returns the commands to suggest for the unknown command `word`. `similar` contains clap's own
+/// suggestions, which are used unless `word` is one of the `SYNONYMS`.
+pub(super) fn suggest_commands(word: &str, mut similar: Vec<String>) -> Vec<String> {
+    if let Some((_, our_name)) = SYNONYMS.iter().find(|(synonym, _)| *synonym == word) {
+        return vec![(*our_name).to_owned()];
     }
     let command = Cli::command();
     similar.retain(|name| !command.find_subcommand(name).is_some_and(Command::is_hide_set));
     similar
 }
 
-/// `flag` with the first command that has it, such as `grader replay --log`.
-pub(super) fn with_its_command(flag: &str) -> Option<String> {
+/// Finds the first subcommand that accepts `flag`, and returns a suggestion such as
+/// `grader replay --log`. Returns `None` if no visible subcommand has the flag.
+pub(super) fn suggest_command_for_flag(flag: &str) -> Option<String> {
     let (long, command) = (flag.strip_prefix("--")?, Cli::command());
-    let has = |one: &&Command| {
-        one.get_arguments()
+    let has_flag = |subcommand: &&Command| {
+        subcommand
+            .get_arguments()
             .any(|argument| argument.get_long() == Some(long) && !argument.is_hide_set())
     };
-    let owner = shown(&command).find(has)?;
+    let owner = visible_subcommands(&command).find(has_flag)?;
     Some(format!("`grader {} {flag}`", owner.get_name()))
 }
 
-fn shown(command: &Command) -> impl Iterator<Item = &Command> {
-    command.get_subcommands().filter(|one| !one.is_hide_set())
+fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set())
 }

@@ -30,7 +30,7 @@ pub struct LinearizableArgs {
     pub html: Option<PathBuf>,
 }
 
-/// A sequential specification.
+/// The sequential specification against which a history is checked for linearizability.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Model {
     /// Keys with get, put and append; a missing key reads as ""

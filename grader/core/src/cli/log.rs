@@ -20,22 +20,22 @@ pub struct LogArgs {
     pub servers: Vec<usize>,
     /// Show the submission's own log messages down to this level [default: debug]
     #[arg(long, requires = "log", value_name = "error|warn|info|debug|trace")]
-    #[arg(value_parser = level, hide_possible_values = true)]
+    #[arg(value_parser = parse_level, hide_possible_values = true)]
     pub level: Option<Level>,
     /// Of the submission's log, show only messages with these targets: `raft::election`
     #[arg(long = "target", value_name = "TARGET", requires = "log", value_delimiter = ',')]
     pub targets: Vec<String>,
     /// Start at this virtual time, in seconds
     #[arg(long, value_name = "SECONDS", requires = "log", allow_hyphen_values = true)]
-    #[arg(value_parser = moment_ns)]
+    #[arg(value_parser = parse_seconds_as_ns)]
     pub from: Option<u64>,
     /// Stop at this virtual time, in seconds
     #[arg(long, value_name = "SECONDS", requires = "log", allow_hyphen_values = true)]
-    #[arg(value_parser = moment_ns)]
+    #[arg(value_parser = parse_seconds_as_ns)]
     pub to: Option<u64>,
     /// Show only these topics: elections, rpcs, applies, faults, log
     #[arg(long, value_name = "TOPIC", requires = "log", value_delimiter = ',')]
-    #[arg(value_parser = topic)]
+    #[arg(value_parser = parse_topic)]
     pub only: Vec<Topic>,
     /// Also show what is usually left out: requests that change nothing, prompt replies, and when
     /// failed calls return
@@ -43,37 +43,37 @@ pub struct LogArgs {
     pub all: bool,
     /// Width of the log in characters [default: that of the terminal, or 120]
     #[arg(long, value_name = "N", requires = "log", allow_hyphen_values = true)]
-    #[arg(value_parser = columns)]
+    #[arg(value_parser = parse_width)]
     pub width: Option<usize>,
 }
 
-/// A moment of a run: seconds, finite and not below 0; as nanoseconds.
-fn moment_ns(text: &str) -> Result<u64> {
+/// Parses a finite, non-negative number of seconds and converts it to nanoseconds.
+fn parse_seconds_as_ns(text: &str) -> Result<u64> {
     match text.parse::<f64>() {
         Ok(seconds) if seconds.is_finite() && seconds >= 0.0 => Ok((seconds * 1e9).round() as u64),
         _ => bail!("expected a number of seconds, 0 or more"),
     }
 }
 
-/// Columns of a window.
-fn columns(text: &str) -> Result<usize> {
+/// Parses the width of the log, in terminal columns.
+fn parse_width(text: &str) -> Result<usize> {
     match text.parse() {
         Ok(columns @ 20..=10_000) => Ok(columns),
         _ => bail!("expected a number of columns from 20 to 10000"),
     }
 }
 
-/// The level of a log, by its name.
-fn level(text: &str) -> Result<Level> {
-    named(text, &Level::NAMES)
+/// Parses the name of a log level, ignoring case.
+fn parse_level(text: &str) -> Result<Level> {
+    parse_by_name(text, &Level::NAMES)
 }
 
-/// A topic of events, by its name.
-fn topic(text: &str) -> Result<Topic> {
-    named(text, &Topic::NAMES)
+/// Parses the name of an event topic, ignoring case.
+fn parse_topic(text: &str) -> Result<Topic> {
+    parse_by_name(text, &Topic::NAMES)
 }
 
-fn named<T: Copy>(text: &str, names: &[(&str, T)]) -> Result<T> {
+fn parse_by_name<T: Copy>(text: &str, names: &[(&str, T)]) -> Result<T> {
     let found = names.iter().find(|(name, _)| name.eq_ignore_ascii_case(text));
     found.map(|(_, value)| *value).with_context(|| {
         let names: Vec<&str> = names.iter().map(|(name, _)| *name).collect();

@@ -1,7 +1,8 @@
-//! The command line. These are the raw flags; [`plan`](crate::plan) resolves them.
+//! Defines and parses the command line. The flags here are raw, and [`plan`](crate::plan) resolves
+//! them.
 //!
-//! An option that is absent stays `None`, so that the plan can tell "not given" from a default.
-//! Each option has an environment variable, which clap reads; a flag wins over it.
+//! An absent option stays `None`, so that the plan can distinguish "not given" from a default
+//! value. Each option has an environment variable, which clap reads. A flag overrides the variable.
 
 mod audit;
 mod batch;
@@ -42,9 +43,9 @@ pub use audit::AuditArgs;
 use batch::BatchArgs;
 pub use bench::BenchArgs;
 pub use check::CheckArgs;
-pub use class::{ClassArgs, Counts, ExportArgs, Gradebook, StarterArgs};
-pub use cluster::{ClusterArgs, Engine};
-pub use docs::{DOCUMENTED, DocsArgs};
+pub use class::{ClassArgs, ExportArgs, Gradebook, StarterArgs, UploadSelection};
+pub use cluster::{ClusterArgs, ClusterService};
+pub use docs::{DOCUMENTED_CRATES, DocsArgs};
 pub use doctor::{DoctorArgs, LanguageName};
 pub use explore::ExploreArgs;
 pub use go::{GoArgs, GoCommand, GradescopeArgs};
@@ -52,26 +53,26 @@ pub use linearizable::{LinearizableArgs, Model};
 pub use list::ListArgs;
 pub use log::LogArgs;
 pub(crate) use outputs::{JunitFlaky, OutputArgs, ReportFiles};
-pub use packages::{Ci, LinkArgs, NewArgs, SetupArgs};
+pub use packages::{CiService, LinkArgs, NewArgs, SetupArgs};
 pub use replay::ReplayArgs;
 pub use run::RunArgs;
 pub use sessions::{CompareArgs, HistoryArgs, MergeArgs, ReportArgs, ShowArgs};
 pub use shell::{CompletionsArgs, ManArgs};
 pub use toolkit::ToolkitCommand;
-pub use typed::Typed;
-use values::{Count, Extent, Seconds};
+pub use typed::CommandLineParts;
+use values::{Count, ExploreLimit, Seconds};
 
-/// The commit that this command was built from, if its sources said so.
+/// Returns the git commit that this executable was built from, if it was known at build time.
 pub fn commit() -> Option<&'static str> {
     Some(env!("TOOLKIT_COMMIT")).filter(|commit| !commit.is_empty())
 }
 
-/// Whether the command was compiled with optimizations.
+/// Returns `true` if this executable was compiled with optimizations.
 pub fn is_optimized() -> bool {
     env!("TOOLKIT_OPT_LEVEL") != "0"
 }
 
-/// The version and the commit, as `--version` shows them.
+/// Returns the version and the commit, as `--version` prints them.
 pub fn version() -> String {
     format!("{} ({})", env!("CARGO_PKG_VERSION"), commit().unwrap_or("unknown commit"))
 }
@@ -94,26 +95,26 @@ pub struct Cli {
     pub global: GlobalArgs,
 }
 
-/// Reads a command line, its first word being the command's name, and the environment.
+/// Parses a command line and the environment variables. The first of `words` is the program name.
 ///
 /// # Errors
 ///
-/// With clap's own words, among them those for `--help` and `--version`.
+/// Returns clap's error if the command line is invalid, and also for `--help` and `--version`.
 pub fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Cli, clap::Error>
 where
     W: Into<OsString> + Clone,
 {
-    let mut command = help::grouped();
+    let mut command = help::command_with_grouped_help();
     let words: Result<Vec<_>, _> =
-        words.into_iter().map(|w| go_test_flags::understand(w.into())).collect();
-    let words = words.map_err(|why| command.error(ErrorKind::ArgumentConflict, why))?;
+        words.into_iter().map(|w| go_test_flags::translate(w.into())).collect();
+    let words = words.map_err(|reason| command.error(ErrorKind::ArgumentConflict, reason))?;
     let mut matches = command.try_get_matches_from_mut(words)?;
-    let typed = Typed::of(&command, &matches);
-    let (_, of_command) = matches.subcommand().expect("a command is required");
-    let of_command = of_command.clone();
+    let typed = CommandLineParts::from_matches(&command, &matches);
+    let (_, sub_matches) = matches.subcommand().expect("a command is required");
+    let sub_matches = sub_matches.clone();
     let mut cli = Cli::from_arg_matches_mut(&mut matches)?;
     if let Some(submission) = cli.command.submission() {
-        Origins::of(&of_command).settle(submission)?;
+        SubmissionSources::from_matches(&sub_matches).resolve(submission)?;
     }
     if let Command::Cluster(args) = &mut cli.command {
         args.global = typed.global;
@@ -121,9 +122,9 @@ where
     Ok(cli)
 }
 
-/// Shows what [`parse`] has to say and gives the exit code. A value that is wrong needs one line; a
-/// page about the command would only hide it.
-pub fn explain(error: &clap::Error) -> u8 {
+/// Prints an error from [`parse`] and returns the exit code. An invalid value is reported in one
+/// line, because the full usage text would hide the problem.
+pub fn report_parse_error(error: &clap::Error) -> u8 {
     match error.kind() {
         ErrorKind::ValueValidation | ErrorKind::InvalidValue | ErrorKind::ArgumentConflict => {
             let text = error.to_string();
@@ -134,102 +135,114 @@ pub fn explain(error: &clap::Error) -> u8 {
                 }
                 _ => String::new(),
             };
-            terminal::complain(&format!("{line}{valid}{}", of_environment(error)));
+            terminal::complain(&format!("{line}{valid}{}", env_var_suffix(error)));
         }
         ErrorKind::MissingRequiredArgument
         | ErrorKind::MissingSubcommand
         | ErrorKind::InvalidSubcommand
         | ErrorKind::UnknownArgument => {
-            terminal::complain(&format!("{}; see `{} --help`", misfit(error), command_of(error)));
+            terminal::complain(&format!(
+                "{}; see `{} --help`",
+                describe_usage_error(error),
+                command_name(error)
+            ));
         }
-        // A closed pipe has nobody who could be told.
+        // Ignore a failure to print, because a closed pipe leaves no way to report it.
         _ => drop(error.print()),
     }
     error.exit_code() as u8
 }
 
-/// ` (from GRADER_COUNT)` where the environment has the value that is wrong.
-fn of_environment(error: &clap::Error) -> String {
+/// Returns a suffix such as ` (from GRADER_COUNT)` if the invalid value came from an environment
+/// variable. Otherwise returns an empty string.
+fn env_var_suffix(error: &clap::Error) -> String {
     let text = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
     let (argument, value) = (text(ContextKind::InvalidArg), text(ContextKind::InvalidValue));
     let flag = argument.split_whitespace().next().and_then(|flag| flag.strip_prefix("--"));
     let variable = flag.map(|flag| format!("GRADER_{}", flag.to_uppercase().replace('-', "_")));
-    match variable.filter(|name| std::env::var(name).is_ok_and(|set| set == value)) {
+    match variable.filter(|name| std::env::var(name).is_ok_and(|actual| actual == value)) {
         Some(name) => format!(" (from {name})"),
         None => String::new(),
     }
 }
 
-/// What is missing, or was not expected.
-fn misfit(error: &clap::Error) -> String {
-    let all = |kind| match error.get(kind) {
-        Some(ContextValue::Strings(all)) => all.clone(),
-        Some(ContextValue::String(one)) => vec![one.clone()],
+/// Describes the missing or unexpected argument in `error`, with suggestions if there are any.
+fn describe_usage_error(error: &clap::Error) -> String {
+    let context_values = |kind| match error.get(kind) {
+        Some(ContextValue::Strings(values)) => values.clone(),
+        Some(ContextValue::String(value)) => vec![value.clone()],
         _ => Vec::new(),
     };
-    let (what, meant) = match error.kind() {
+    let (problem, suggestions) = match error.kind() {
         ErrorKind::MissingSubcommand => return "a command is missing".to_owned(),
         ErrorKind::MissingRequiredArgument => {
-            return format!("missing: {}", all(ContextKind::InvalidArg).join(" "));
+            return format!("missing: {}", context_values(ContextKind::InvalidArg).join(" "));
         }
         ErrorKind::InvalidSubcommand => {
-            let word = all(ContextKind::InvalidSubcommand).concat();
-            let similar = all(ContextKind::SuggestedSubcommand);
-            let is_first = command_of(error) == "grader";
-            let meant = if is_first { help::commands_like(&word, similar) } else { similar };
-            (format!("there is no command {word}"), meant)
+            let word = context_values(ContextKind::InvalidSubcommand).concat();
+            let similar = context_values(ContextKind::SuggestedSubcommand);
+            let is_top_level = command_name(error) == "grader";
+            let suggestions =
+                if is_top_level { help::suggest_commands(&word, similar) } else { similar };
+            (format!("there is no command {word}"), suggestions)
         }
         _ => {
-            let flag = all(ContextKind::InvalidArg).concat();
-            let meant = help::with_its_command(&flag).into_iter();
+            let flag = context_values(ContextKind::InvalidArg).concat();
+            let suggestions = help::suggest_command_for_flag(&flag).into_iter();
             (
                 format!("unexpected argument {flag}"),
-                meant.chain(all(ContextKind::SuggestedArg)).collect(),
+                suggestions.chain(context_values(ContextKind::SuggestedArg)).collect(),
             )
         }
     };
-    if meant.is_empty() { what } else { format!("{what} (did you mean {}?)", meant.join(" or ")) }
+    if suggestions.is_empty() {
+        problem
+    } else {
+        format!("{problem} (did you mean {}?)", suggestions.join(" or "))
+    }
 }
 
-/// The name of the command that `error` is about: `grader new`.
-fn command_of(error: &clap::Error) -> String {
+/// Returns the name of the command that `error` refers to, such as `grader new`.
+fn command_name(error: &clap::Error) -> String {
     let usage = error.get(ContextKind::Usage).map(ToString::to_string).unwrap_or_default();
-    // The first word is "Usage:".
+    // Skip the first word, which is "Usage:".
     let words = usage.split_whitespace().skip(1);
     let name: Vec<&str> = words.take_while(|word| !word.starts_with(['-', '<', '['])).collect();
     name.join(" ")
 }
 
-/// Where each of the ways to name a submission came from.
-struct Origins([(&'static str, Option<ValueSource>); 3]);
+/// The source (command line or environment) of each of the options that select a submission.
+struct SubmissionSources([(&'static str, Option<ValueSource>); 3]);
 
-impl Origins {
-    fn of(matches: &ArgMatches) -> Self {
+impl SubmissionSources {
+    fn from_matches(matches: &ArgMatches) -> Self {
         Self(["submission", "harness", "reference"].map(|id| (id, matches.value_source(id))))
     }
 
-    /// Lets one of them stand: a flag wins over the environment.
-    fn settle(self, args: &mut SubmissionArgs) -> Result<(), clap::Error> {
-        let from = |source| self.0.iter().filter(move |(_, of)| *of == Some(source));
-        let flags: Vec<_> = from(ValueSource::CommandLine).map(|(id, _)| *id).collect();
+    /// Keeps only one of `--submission`, `--harness` and `--reference` in `args`. A flag overrides
+    /// an environment variable. Fails if two of the options come from the same source, unless a
+    /// flag overrides both.
+    fn resolve(self, args: &mut SubmissionArgs) -> Result<(), clap::Error> {
+        let set_by = |source| self.0.iter().filter(move |(_, actual)| *actual == Some(source));
+        let flags: Vec<_> = set_by(ValueSource::CommandLine).map(|(id, _)| *id).collect();
         let names: Vec<_> = match flags.as_slice() {
-            [] => from(ValueSource::EnvVariable).map(|(id, _)| *id).collect(),
+            [] => set_by(ValueSource::EnvVariable).map(|(id, _)| *id).collect(),
             _ => flags,
         };
-        if let [one, other, ..] = names[..] {
+        if let [first, second, ..] = names[..] {
             return Err(Cli::command().error(
                 ErrorKind::ArgumentConflict,
-                format!("--{one} and --{other} exclude each other: each names what is graded"),
+                format!("--{first} and --{second} exclude each other: each names what is graded"),
             ));
         }
-        let keeps = |id| names.is_empty() || names.contains(&id);
-        args.submission = args.submission.take().filter(|_| keeps("submission"));
-        args.harness = args.harness.take().filter(|_| keeps("harness"));
+        let is_selected = |id| names.is_empty() || names.contains(&id);
+        args.submission = args.submission.take().filter(|_| is_selected("submission"));
+        args.harness = args.harness.take().filter(|_| is_selected("harness"));
         Ok(())
     }
 }
 
-/// The commands.
+/// The subcommands of `grader`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Build a submission, run its tests and report the results
@@ -368,7 +381,7 @@ pub struct GlobalArgs {
 }
 
 impl GlobalArgs {
-    /// How much of a report is shown.
+    /// Returns the level of detail for reports, as selected by `--quiet` or `--verbose`.
     pub fn detail(&self) -> Detail {
         match self {
             Self { quiet: true, .. } => Detail::Failures,
@@ -412,7 +425,7 @@ pub struct SubmissionArgs {
 }
 
 impl SubmissionArgs {
-    /// Whether one of them says what is graded.
+    /// Returns `true` if `--submission`, `--node`, `--harness` or `--reference` is given.
     pub fn is_given(&self) -> bool {
         self.submission.is_some() || self.node.is_some() || self.harness.is_some() || self.reference
     }
@@ -444,23 +457,23 @@ pub struct WorldArgs {
     /// Fail a run that sends more RPCs than this [default: the test's own limit]
     #[arg(long, env = "GRADER_RPC_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::amount)]
+    #[arg(value_parser = values::parse_amount)]
     pub rpc_limit: Option<u64>,
     /// Fail a run that sends more bytes than this [default: the test's own limit]
     #[arg(long, env = "GRADER_BYTE_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::amount)]
+    #[arg(value_parser = values::parse_amount)]
     pub byte_limit: Option<u64>,
     /// Fail a run in which more threads than this poll in a loop instead of waiting; 0 allows none.
     /// Simulated clock only [default: no limit, just a warning]
     #[arg(long, env = "GRADER_BUSY_LIMIT", value_name = "N", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    #[arg(value_parser = values::amount)]
+    #[arg(value_parser = values::parse_amount)]
     pub busy_limit: Option<u64>,
 }
 
 impl WorldArgs {
-    /// The limits for each run.
+    /// Returns the limits for each run that were set by `--time-limit` and the related flags.
     pub fn limits(&self) -> Limits {
         Limits {
             time_s: self.time_limit.map(|seconds| seconds.0),
@@ -509,7 +522,7 @@ pub struct TestArgs {
     /// the same ones for everybody). A violation fails the test explore/any-scenario
     #[arg(long, env = "GRADER_EXPLORE", value_name = "HOW LONG", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub explore: Option<Extent>,
+    pub explore: Option<ExploreLimit>,
     /// Build everything that the runs need, but run nothing
     #[arg(long)]
     pub no_run: bool,
@@ -527,7 +540,7 @@ pub struct TestArgs {
     pub suite_time_limit: Option<Seconds>,
 }
 
-/// Whether a submission's processes are confined.
+/// How strictly the processes of a submission are sandboxed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum SandboxMode {
     /// By all protections, or nothing is run.
@@ -549,7 +562,7 @@ impl From<SandboxMode> for confine::Mode {
     }
 }
 
-/// The outcome when no test matches.
+/// The action to take if no test matches the selection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum NoTests {
     /// Exit with 0, silently.
@@ -598,13 +611,13 @@ mod tests {
 
     #[test]
     fn what_does_not_fit_is_told_in_a_line() {
-        let told = |line: &str| {
+        let error_text = |line: &str| {
             let error = parse(line.split(' ')).expect_err("it does not fit");
-            format!("{}; {}", misfit(&error), command_of(&error))
+            format!("{}; {}", describe_usage_error(&error), command_name(&error))
         };
-        assert_eq!(told("grader new raft"), "missing: <PATH>; grader new");
+        assert_eq!(error_text("grader new raft"), "missing: <PATH>; grader new");
         assert_eq!(
-            told("grader run --cuont 5"),
+            error_text("grader run --cuont 5"),
             "unexpected argument --cuont (did you mean --count?); grader run"
         );
     }

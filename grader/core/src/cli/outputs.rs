@@ -1,4 +1,4 @@
-//! The flags that say where reports go.
+//! The flags that select the report formats and their output files.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -24,18 +24,20 @@ pub struct OutputArgs {
 }
 
 impl OutputArgs {
-    /// Whether a platform reads one of them, which gives points or shows them to others.
-    pub fn are_for_a_platform(&self) -> bool {
+    /// Returns `true` if an output is meant for GitHub Actions or for a course platform. These
+    /// platforms award points or show the results to other people.
+    pub fn is_for_platform(&self) -> bool {
         self.github.unwrap_or(false) || self.files.iter().any(|(format, _)| format.gives_points())
     }
 }
 
-/// The file for each format that is wanted, by the format's name. Each format has a flag.
+/// The output file of each requested report format, keyed by the format's name. Each format has its
+/// own flag.
 #[derive(Clone, Debug, Default)]
 pub struct ReportFiles(pub BTreeMap<&'static str, PathBuf>);
 
 impl ReportFiles {
-    /// Each format that is wanted, with its file.
+    /// Returns each requested report format together with its output file.
     pub fn iter(&self) -> impl Iterator<Item = (&'static Format, &PathBuf)> {
         format::ALL.iter().filter_map(|format| Some((format, self.0.get(format.name)?)))
     }
@@ -68,7 +70,7 @@ impl FromArgMatches for ReportFiles {
     }
 }
 
-/// How a flaky test stands in the XML of `JUnit`.
+/// How a flaky test is reported in `JUnit` XML.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum JunitFlaky {
     /// As failed.

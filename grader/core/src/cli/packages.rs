@@ -1,4 +1,4 @@
-//! The flags of commands that make packages and mend them.
+//! The flags of the commands that create and repair packages: `new`, `setup` and `link`.
 
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -24,7 +24,7 @@ pub struct NewArgs {
     /// Also create files for automatic grading: github, gitlab, gradescope or classroom50; repeat
     /// for more
     #[arg(long, value_name = "WHERE", value_delimiter = ',')]
-    pub ci: Vec<Ci>,
+    pub ci: Vec<CiService>,
     /// Add a rust-toolchain.toml that selects the Rust with which only the package's own code is
     /// compiled; needs the release archive
     #[arg(long, conflicts_with = "language")]
@@ -40,7 +40,7 @@ pub struct SetupArgs {
     /// Also add files for automatic grading: github, gitlab, gradescope or classroom50; repeat for
     /// more. Those that are there are always renewed
     #[arg(long, value_name = "WHERE", value_delimiter = ',')]
-    pub ci: Vec<Ci>,
+    pub ci: Vec<CiService>,
     /// The lab whose suites are run, as for `grader new` [default: what the package implements]
     #[arg(long, value_name = "LAB")]
     pub lab: Option<String>,
@@ -54,29 +54,29 @@ pub struct LinkArgs {
     pub path: PathBuf,
 }
 
-/// The service that runs the grader.
+/// A CI or autograding service that runs `grader`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ci {
+pub enum CiService {
     /// GitHub Actions.
     GitHub,
     /// GitLab CI/CD.
     GitLab,
-    /// Gradescope, by an autograder in a zip.
+    /// Gradescope, which takes the autograder as a zip file.
     Gradescope,
-    /// Classroom 50, by an autograder in a folder.
+    /// Classroom 50, which takes the autograder as a folder.
     Classroom50,
 }
 
-const NAMES: [(&str, Ci); 4] = [
-    ("github", Ci::GitHub),
-    ("gitlab", Ci::GitLab),
-    ("gradescope", Ci::Gradescope),
-    ("classroom50", Ci::Classroom50),
+const SERVICE_NAMES: [(&str, CiService); 4] = [
+    ("github", CiService::GitHub),
+    ("gitlab", CiService::GitLab),
+    ("gradescope", CiService::Gradescope),
+    ("classroom50", CiService::Classroom50),
 ];
 
-impl Ci {
-    /// The file that the service starts from.
-    pub fn file(self) -> &'static str {
+impl CiService {
+    /// Returns the path of the main file that is generated for this service.
+    pub fn entry_file(self) -> &'static str {
         match self {
             Self::GitHub => ".github/workflows/grade.yml",
             Self::GitLab => ".gitlab-ci.yml",
@@ -85,23 +85,24 @@ impl Ci {
         }
     }
 
-    /// Whether it gives grades, and so has the course's tests and points.
+    /// Returns `true` if this service awards grades, and therefore needs the course's tests and
+    /// points.
     pub fn is_autograder(self) -> bool {
         matches!(self, Self::Gradescope | Self::Classroom50)
     }
 
-    /// All services.
+    /// Returns all supported services.
     pub fn all() -> impl Iterator<Item = Self> {
-        NAMES.into_iter().map(|(_, service)| service)
+        SERVICE_NAMES.into_iter().map(|(_, service)| service)
     }
 }
 
-impl FromStr for Ci {
+impl FromStr for CiService {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> anyhow::Result<Self> {
-        let found = NAMES.iter().find(|(name, _)| *name == text);
-        let names = NAMES.map(|(name, _)| name);
+        let found = SERVICE_NAMES.iter().find(|(name, _)| *name == text);
+        let names = SERVICE_NAMES.map(|(name, _)| name);
         found.map(|(_, ci)| *ci).with_context(|| format!("expected one of {}", names.join(", ")))
     }
 }

@@ -7,7 +7,7 @@ use go_labs::date::StartDate;
 use protocol::mark::Mark;
 use scenario::Scenario;
 
-use super::values::{Count, Seed, Span};
+use super::values::{Count, Seed, TimeSpan};
 use super::{LogArgs, SubmissionArgs, WorldArgs};
 
 /// `grader replay`.
@@ -41,7 +41,7 @@ pub struct ReplayArgs {
     pub why: bool,
     /// End the search of --why after this time: 60s, 10m, or a number of seconds [default: 60s]
     #[arg(long = "for", value_name = "TIME", requires = "why", allow_hyphen_values = true)]
-    pub time: Option<Span>,
+    pub time: Option<TimeSpan>,
     /// Make the run under gdb (Rust) or pdb (Python), without limits on wall time.
     /// It needs a terminal, and runs the submission outside the sandbox
     #[arg(long)]

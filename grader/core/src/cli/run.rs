@@ -6,7 +6,7 @@ use clap::Args;
 use clap::builder::BoolishValueParser;
 
 use super::batch::ShardArgs;
-use super::values::Span;
+use super::values::TimeSpan;
 use super::{OutputArgs, SubmissionArgs, TestArgs};
 
 /// `grader run`.
@@ -41,7 +41,7 @@ pub struct RunArgs {
     /// After it no run is started, and the report says what is missing
     #[arg(long, env = "GRADER_SESSION_TIME", value_name = "TIME", hide_env_values = true)]
     #[arg(allow_hyphen_values = true)]
-    pub session_time: Option<Span>,
+    pub session_time: Option<TimeSpan>,
     /// Where reports go.
     #[command(flatten)]
     pub outputs: OutputArgs,

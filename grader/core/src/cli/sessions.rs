@@ -1,12 +1,13 @@
-//! The flags of commands about sessions that were.
+//! The flags of the commands that work on past sessions: `report`, `merge`, `compare`, `history`
+//! and `show`.
 
 use std::path::PathBuf;
 
 use clap::Args;
 
 use super::OutputArgs;
-use super::values::{Chance, Count};
-use crate::history::Name;
+use super::values::{Count, Probability};
+use crate::history::SessionRef;
 
 /// `grader report`.
 #[derive(Debug, Args)]
@@ -54,7 +55,7 @@ pub struct CompareArgs {
     pub after: String,
     /// Accepted probability of reporting a change that is only noise, between 0 and 1
     #[arg(long, value_name = "CHANCE", default_value = "0.05", allow_hyphen_values = true)]
-    pub alpha: Chance,
+    pub alpha: Probability,
     /// Write the comparison as JSON to this file; - means standard output
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
@@ -82,7 +83,7 @@ pub struct HistoryArgs {
 pub struct ShowArgs {
     /// The session: latest, latest~1 for the one before, or the beginning of its name
     #[arg(default_value = "latest")]
-    pub session: Name,
+    pub session: SessionRef,
     /// Where its report goes; without any, it is shown here
     #[command(flatten)]
     pub outputs: OutputArgs,

@@ -1,4 +1,4 @@
-//! The flags of the commands that make `grader` at home in a shell.
+//! The flags of the commands that generate shell completions and manual pages.
 
 use std::path::PathBuf;
 

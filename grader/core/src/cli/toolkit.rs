@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 
-/// `grader toolkit`.
+/// The subcommands of `grader toolkit`.
 #[derive(Debug, Subcommand)]
 pub enum ToolkitCommand {
     /// Build or unpack all that submissions are linked to

@@ -1,4 +1,5 @@
-//! A command line that was typed, taken apart: what somebody else must type to get the same.
+//! Splits a parsed command line into groups of arguments, so that the same command can be run again
+//! on another machine.
 
 use std::ffi::{OsStr, OsString};
 
@@ -7,52 +8,56 @@ use clap::{Arg, ArgMatches, Args, Command, CommandFactory, ValueHint};
 
 use super::{Cli, OutputArgs};
 
-/// The words of a command, by who needs them. What the environment says of the command is among
-/// them, since another machine has another one; `--shard` is not, which is each machine's own.
+/// The arguments of a `grader` command, grouped by purpose.
+///
+/// Options that were set through environment variables are included as flags, because another
+/// machine has a different environment. `--shard` is left out, because it differs for each machine.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Typed {
-    /// Options of every command.
+pub struct CommandLineParts {
+    /// The global options, which every subcommand accepts.
     pub global: Vec<OsString>,
-    /// The name of the command, and what it is about.
+    /// The name of the subcommand, followed by its arguments except the output options.
     pub command: Vec<OsString>,
-    /// Options that say where its result goes.
-    pub outputs: Vec<OsString>,
-    /// The places that they name.
-    pub results: Vec<OsString>,
+    /// The options that specify where the command writes its results.
+    pub output_options: Vec<OsString>,
+    /// The paths that are given as values of the output options.
+    pub output_paths: Vec<OsString>,
 }
 
-impl Typed {
-    /// Takes apart a command line, as [`parse`](super::parse) reads it.
+impl CommandLineParts {
+    /// Parses a command line as [`parse`](super::parse) does, and splits it into groups.
     ///
     /// # Errors
-    /// As there.
-    pub fn read<W>(words: impl IntoIterator<Item = W>) -> Result<Self, clap::Error>
+    /// Returns clap's error if the command line is invalid.
+    pub fn parse<W>(words: impl IntoIterator<Item = W>) -> Result<Self, clap::Error>
     where
         W: Into<OsString> + Clone,
     {
         let mut cli = Cli::command();
         let matches = cli.try_get_matches_from_mut(words)?;
-        Ok(Self::of(&cli, &matches))
+        Ok(Self::from_matches(&cli, &matches))
     }
 
-    /// Takes apart what `cli` has read.
-    pub(super) fn of(cli: &Command, matches: &ArgMatches) -> Self {
+    /// Splits the arguments that `cli` has parsed into groups.
+    pub(super) fn from_matches(cli: &Command, matches: &ArgMatches) -> Self {
         let (name, matches) = matches.subcommand().expect("a command is required");
         let command = cli.find_subcommand(name).expect("it was found");
         let outputs = OutputArgs::augment_args(Command::new(""));
         let is_output = |arg: &Arg| {
             let mut ids = outputs.get_arguments().map(Arg::get_id);
-            // Without a place, it says what is kept of each run.
+            // An option without a value, such as `--html` of `grader class`, does not count as an
+            // output. It selects what is stored for each run.
             (takes_values(arg) && ids.any(|id| id == arg.get_id()))
                 || ["out", "github"].iter().any(|id| arg.get_id() == id)
         };
-        let is_typed = |arg: &&Arg| {
+        let is_forwarded = |arg: &&Arg| {
             let id = arg.get_id().as_str();
             let is_off = || matches!(matches.try_get_one::<bool>(id), Ok(Some(false)));
             match matches.value_source(id) {
                 _ if id == "shard" => false,
                 Some(ValueSource::CommandLine) => true,
-                // Others say where things are on this machine.
+                // Forward only these two global variables. The other global variables describe this
+                // machine, such as its paths.
                 Some(ValueSource::EnvVariable) if arg.is_global_set() => {
                     ["profile", "sandbox"].contains(&id)
                 }
@@ -60,45 +65,46 @@ impl Typed {
                 _ => false,
             }
         };
-        let mut args: Vec<&Arg> = command.get_arguments().filter(is_typed).collect();
+        let mut args: Vec<&Arg> = command.get_arguments().filter(is_forwarded).collect();
         args.sort_by_key(|arg| matches.index_of(arg.get_id().as_str()));
-        let mut typed = Self { command: vec![name.into()], ..Self::default() };
+        let mut parts = Self { command: vec![name.into()], ..Self::default() };
         for arg in args {
-            let place = match arg {
-                arg if arg.is_global_set() => &mut typed.global,
-                arg if is_output(arg) => &mut typed.outputs,
-                _ => &mut typed.command,
+            let group = match arg {
+                arg if arg.is_global_set() => &mut parts.global,
+                arg if is_output(arg) => &mut parts.output_options,
+                _ => &mut parts.command,
             };
-            place.extend(again(arg, matches));
+            group.extend(words_for_arg(arg, matches));
             if is_output(arg) && arg.get_value_hint() == ValueHint::AnyPath {
-                typed.results.extend(values(arg, matches));
+                parts.output_paths.extend(raw_values(arg, matches));
             }
         }
-        typed
+        parts
     }
 }
 
-/// The words for `arg`, with the long name of an option.
-fn again(arg: &Arg, matches: &ArgMatches) -> Vec<OsString> {
-    let Some(name) = arg.get_long() else { return values(arg, matches).collect() };
+/// Returns the command-line words that reproduce `arg`. An option is written with its long name.
+fn words_for_arg(arg: &Arg, matches: &ArgMatches) -> Vec<OsString> {
+    let Some(name) = arg.get_long() else { return raw_values(arg, matches).collect() };
     let name = OsString::from(format!("--{name}"));
     if !takes_values(arg) {
         return vec![name];
     }
-    values(arg, matches).flat_map(|value| option(&name, &value)).collect()
+    raw_values(arg, matches).flat_map(|value| option_words(&name, &value)).collect()
 }
 
 fn takes_values(arg: &Arg) -> bool {
     arg.get_num_args().is_some_and(|number| number.takes_values())
 }
 
-fn values(arg: &Arg, matches: &ArgMatches) -> impl Iterator<Item = OsString> {
+fn raw_values(arg: &Arg, matches: &ArgMatches) -> impl Iterator<Item = OsString> {
     let values = matches.get_raw(arg.get_id().as_str());
     values.into_iter().flatten().map(OsStr::to_owned)
 }
 
-/// An option with its value, which may look like an option itself.
-fn option(name: &OsStr, value: &OsStr) -> Vec<OsString> {
+/// Returns the command-line words for an option and its value. Uses the form `--name=value` if the
+/// value starts with a dash, so that the value is not parsed as an option.
+fn option_words(name: &OsStr, value: &OsStr) -> Vec<OsString> {
     if value.as_encoded_bytes().starts_with(b"-") {
         let mut word = name.to_owned();
         word.push("=");
@@ -112,10 +118,10 @@ fn option(name: &OsStr, value: &OsStr) -> Vec<OsString> {
 mod tests {
     use super::*;
 
-    fn typed(line: &str) -> [String; 3] {
+    fn split_command_line(line: &str) -> [String; 3] {
         let words = format!("grader {line}");
-        let Typed { global, command, outputs, .. } =
-            Typed::read(words.split(' ')).expect("a command");
+        let CommandLineParts { global, command, output_options: outputs, .. } =
+            CommandLineParts::parse(words.split(' ')).expect("a command");
         [global, command, outputs].map(|words| words.join(OsStr::new(" ")).into_string().unwrap())
     }
 
@@ -127,20 +133,22 @@ mod tests {
             "run part2 4a --submission my-raft --count 1_000",
             "--html a.html --github",
         ];
-        assert_eq!(typed(line), expected);
+        assert_eq!(split_command_line(line), expected);
         let line = "class all --html --out grades --suite a,b --suite c --test=-x --failfast";
         let expected = [
             "",
             "class all --html --suite a --suite b --suite c --test=-x --fail-fast",
             "--out grades",
         ];
-        assert_eq!(typed(line), expected);
+        assert_eq!(split_command_line(line), expected);
     }
 
     #[test]
     fn what_was_typed_means_the_same_again() {
         let read = |words: Vec<OsString>| {
-            Typed::read([vec!["grader".into()], words].concat()).expect("a command").command
+            CommandLineParts::parse([vec!["grader".into()], words].concat())
+                .expect("a command")
+                .command
         };
         let once = read(["run", "--suite", "a b", "--seed=0x10"].map(OsString::from).into());
         assert_eq!(once, ["run", "--suite", "a b", "--seed", "0x10"]);

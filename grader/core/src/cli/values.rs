@@ -1,4 +1,4 @@
-//! Values of options, and how they are written.
+//! Types and parsers for the values of command-line options and settings.
 
 use std::fmt;
 use std::num::NonZeroU64;
@@ -10,15 +10,15 @@ use scenario::MAX_SERVERS;
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
-/// How many: at least 1.
+/// A count that is at least 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Count(pub(crate) NonZeroU64);
 
 impl Count {
-    /// One.
+    /// A count of 1.
     pub(crate) const ONE: Self = Self(NonZeroU64::MIN);
 
-    /// As a plain number.
+    /// Returns the count as a `u64`.
     pub const fn get(self) -> u64 {
         self.0.get()
     }
@@ -33,7 +33,8 @@ impl FromStr for Count {
     }
 }
 
-/// A seed: read as decimal, or as `0x` and hexadecimal; written as decimal, as reports write it.
+/// A random seed. It is parsed from decimal, or from hexadecimal with the prefix `0x`. It is
+/// printed in decimal, as in reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub u64);
 
@@ -56,23 +57,23 @@ impl fmt::Display for Seed {
     }
 }
 
-/// Reads a whole number, of RPCs or of bytes.
-pub(crate) fn amount(text: &str) -> Result<u64> {
+/// Parses a non-negative integer, such as a limit on RPCs or bytes. Underscores are ignored.
+pub(crate) fn parse_amount(text: &str) -> Result<u64> {
     text.replace('_', "").parse().ok().context("expected a whole number")
 }
 
-/// Seconds: above 0, and a year at most.
+/// A number of seconds that is greater than 0 and at most one year.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Seconds(pub f64);
 
 impl Seconds {
-    /// A year.
-    const MOST: f64 = 31_536_000.0;
+    /// Maximum number of seconds (one year).
+    const MAX: f64 = 31_536_000.0;
 
     fn new(seconds: f64) -> Result<Self> {
         ensure!(seconds > 0.0, "expected seconds without a unit, above 0, such as 10");
-        let most = Self::MOST;
-        ensure!(seconds <= most, "expected at most {most} seconds, which is a year");
+        let max = Self::MAX;
+        ensure!(seconds <= max, "expected at most {max} seconds, which is a year");
         Ok(Self(seconds))
     }
 }
@@ -81,16 +82,17 @@ impl FromStr for Seconds {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        // "nan" parses, so that it gets the same answer as "-1".
+        // Treat unparsable text as NaN, so that it gets the same error message as "nan" and "-1".
         Self::new(text.parse().unwrap_or(f64::NAN))
     }
 }
 
-/// A span of wall time above zero: a number of seconds, or with units.
+/// A positive wall-clock duration. It is parsed from a number of seconds, or from a value with
+/// units such as `10m`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span(pub Duration);
+pub struct TimeSpan(pub Duration);
 
-impl FromStr for Span {
+impl FromStr for TimeSpan {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
@@ -102,31 +104,31 @@ impl FromStr for Span {
     }
 }
 
-/// How long something goes on: for a time, or for a number of runs.
+/// The limit of an exploration, given as a duration or as a number of runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
-    /// For this wall time.
+pub enum ExploreLimit {
+    /// Stop after this much wall-clock time.
     Time(Duration),
-    /// For so many runs.
+    /// Stop after this number of runs.
     Runs(u64),
 }
 
-impl FromStr for Extent {
+impl FromStr for ExploreLimit {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
         let runs = text.strip_suffix("runs").or(text.strip_suffix("run"));
-        let extent = match runs {
+        let limit = match runs {
             Some(number) => number.trim().parse().ok().map(|count: Count| Self::Runs(count.get())),
-            // A number alone might be either.
+            // Reject a number without a unit, because it could mean either seconds or runs.
             None if text.parse::<f64>().is_ok() => None,
-            None => text.parse().ok().map(|Span(time)| Self::Time(time)),
+            None => text.parse().ok().map(|TimeSpan(time)| Self::Time(time)),
         };
-        extent.context("expected a time (`10s`) or a number of runs (`500runs`)")
+        limit.context("expected a time (`10s`) or a number of runs (`500runs`)")
     }
 }
 
-impl fmt::Display for Extent {
+impl fmt::Display for ExploreLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Time(time) => humantime::format_duration(*time).fmt(f),
@@ -135,11 +137,11 @@ impl fmt::Display for Extent {
     }
 }
 
-/// A chance: above 0 and below 1.
+/// A probability that is greater than 0 and less than 1.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Chance(pub f64);
+pub struct Probability(pub f64);
 
-impl FromStr for Chance {
+impl FromStr for Probability {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
@@ -148,13 +150,13 @@ impl FromStr for Chance {
     }
 }
 
-/// Reads the size of a cluster.
-pub fn servers(text: &str) -> Result<usize> {
+/// Parses the number of servers in a cluster.
+pub fn parse_server_count(text: &str) -> Result<usize> {
     let number = text.trim().parse().ok().filter(|number| (1..=MAX_SERVERS).contains(number));
     number.with_context(|| format!("expected numbers of servers from 1 to {MAX_SERVERS}: `3,5,7`"))
 }
 
-/// The optional faults of an exploration.
+/// The optional kinds of faults that an exploration injects, as given by `--faults`.
 #[derive(Clone, Debug)]
 pub struct Faults(pub Vec<scenario::OptionalFault>);
 
@@ -165,37 +167,40 @@ impl FromStr for Faults {
         match text {
             "all" => Ok(Self(scenario::OptionalFault::ALL.into())),
             "none" => Ok(Self(Vec::new())),
-            _ => text.split(',').map(|it| it.trim().parse()).collect::<Result<_, _>>().map(Self),
+            _ => {
+                text.split(',').map(|name| name.trim().parse()).collect::<Result<_, _>>().map(Self)
+            }
         }
     }
 }
 
-/// In a settings file a seed may also be a string, for the sake of hexadecimal and of 2^63.
+/// A settings file may also give the seed as a string. This allows hexadecimal seeds, and seeds of
+/// 2^63 or more, which do not fit into a TOML integer.
 impl<'de> Deserialize<'de> for Seed {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged, expecting = "expected a number below 2^64, or text with one")]
-        enum Written {
+        enum RawSeed {
             Number(u64),
             Text(String),
         }
-        match Written::deserialize(from)? {
-            Written::Number(seed) => Ok(Self(seed)),
-            Written::Text(text) => text.parse().map_err(de::Error::custom),
+        match RawSeed::deserialize(deserializer)? {
+            RawSeed::Number(seed) => Ok(Self(seed)),
+            RawSeed::Text(text) => text.parse().map_err(de::Error::custom),
         }
     }
 }
 
 impl<'de> Deserialize<'de> for Count {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let number = i64::deserialize(from)?;
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let number = i64::deserialize(deserializer)?;
         number.to_string().parse().map_err(de::Error::custom)
     }
 }
 
 impl<'de> Deserialize<'de> for Seconds {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        Self::new(f64::deserialize(from)?).map_err(de::Error::custom)
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::new(f64::deserialize(deserializer)?).map_err(de::Error::custom)
     }
 }
 
@@ -207,16 +212,16 @@ mod tests {
 
     #[test]
     fn an_extent_is_a_time_or_a_number_of_runs() {
-        for (text, extent) in [
-            ("10s", Extent::Time(Duration::from_secs(10))),
-            ("500runs", Extent::Runs(500)),
-            ("1 run", Extent::Runs(1)),
+        for (text, limit) in [
+            ("10s", ExploreLimit::Time(Duration::from_secs(10))),
+            ("500runs", ExploreLimit::Runs(500)),
+            ("1 run", ExploreLimit::Runs(1)),
         ] {
-            assert_eq!(text.parse().ok(), Some(extent));
-            assert_eq!(extent.to_string().parse().ok(), Some(extent));
+            assert_eq!(text.parse().ok(), Some(limit));
+            assert_eq!(limit.to_string().parse().ok(), Some(limit));
         }
-        for wrong in ["", "10", "0s", "0runs", "runs", "-1s", "nan"] {
-            assert!(wrong.parse::<Extent>().is_err(), "{wrong}");
+        for invalid in ["", "10", "0s", "0runs", "runs", "-1s", "nan"] {
+            assert!(invalid.parse::<ExploreLimit>().is_err(), "{invalid}");
         }
     }
 
@@ -224,8 +229,8 @@ mod tests {
     fn seeds_are_decimal_or_hexadecimal() {
         assert_eq!("17".parse().ok(), Some(Seed(17)));
         assert_eq!("0xff".parse().ok(), Some(Seed(255)));
-        for wrong in ["", "-1", "0x", "0x+1", "ff", "1.5", "18446744073709551616"] {
-            assert!(wrong.parse::<Seed>().is_err(), "{wrong}");
+        for invalid in ["", "-1", "0x", "0x+1", "ff", "1.5", "18446744073709551616"] {
+            assert!(invalid.parse::<Seed>().is_err(), "{invalid}");
         }
     }
 
@@ -233,26 +238,26 @@ mod tests {
     fn seconds_are_positive_and_a_year_at_most() {
         assert_eq!("1.5".parse().ok(), Some(Seconds(1.5)));
         assert_eq!("31536000".parse().ok(), Some(Seconds(31_536_000.0)));
-        for wrong in ["nan", "inf", "1e300", "31536001", "-1", "0", "-0", "", "1s"] {
-            assert!(wrong.parse::<Seconds>().is_err(), "{wrong}");
+        for invalid in ["nan", "inf", "1e300", "31536001", "-1", "0", "-0", "", "1s"] {
+            assert!(invalid.parse::<Seconds>().is_err(), "{invalid}");
         }
     }
 
     #[test]
     fn spans_have_units_or_are_seconds() {
         for (text, seconds) in [("60s", 60), ("10m", 600), ("90", 90), ("1m 5s", 65)] {
-            assert_eq!(text.parse().ok(), Some(Span(Duration::from_secs(seconds))));
+            assert_eq!(text.parse().ok(), Some(TimeSpan(Duration::from_secs(seconds))));
         }
-        for wrong in ["", "0", "0s", "-1", "nan", "inf", "1e999", "soon", "10 parsecs"] {
-            assert!(wrong.parse::<Span>().is_err(), "{wrong}");
+        for invalid in ["", "0", "0s", "-1", "nan", "inf", "1e999", "soon", "10 parsecs"] {
+            assert!(invalid.parse::<TimeSpan>().is_err(), "{invalid}");
         }
     }
 
     #[test]
     fn counts_start_at_one() {
         assert_eq!("1_000".parse::<Count>().map(Count::get).ok(), Some(1000));
-        for wrong in ["0", "-1", "", "x", "1e3"] {
-            assert!(wrong.parse::<Count>().is_err(), "{wrong}");
+        for invalid in ["0", "-1", "", "x", "1e3"] {
+            assert!(invalid.parse::<Count>().is_err(), "{invalid}");
         }
     }
 

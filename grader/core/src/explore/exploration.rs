@@ -1,4 +1,4 @@
-//! Many runs, until enough is found.
+//! Executes exploration runs until a violation is found, or until the time or run limit is reached.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
@@ -6,55 +6,61 @@ use std::time::Instant;
 use runner::{CancelToken, RunResult};
 use scenario::Options;
 
-use super::drawn::{DrawnRun, ExploreWorkers, is_violation};
 use super::findings::Findings;
-use super::guide::Guide;
-use super::plan::Search;
+use super::guide::SearchGuide;
+use super::plan::SearchConfig;
 use super::progress::show_findings;
+use super::runs::{ExploreWorkers, RunSpec, is_violation};
 use crate::terminal::Progress;
 
-/// Explores as `search` says, and gathers what that brings.
+/// Executes the runs of `search` and collects their findings.
 pub fn explore_runs(
-    search: &Search,
+    search: &SearchConfig,
     workers: &ExploreWorkers<'_>,
     cancel: &CancelToken,
     progress: &Progress,
 ) -> Findings {
     let start = Instant::now();
     let mut findings = Findings::default();
-    each(search, workers, cancel, |run, drawn, result| {
-        findings.take(run, drawn, result);
+    for_each_run(search, workers, cancel, |run, spec, result| {
+        findings.add_run(run, spec, result);
         show_findings(progress, &findings);
     });
-    findings.wall = start.elapsed();
+    findings.wall_time = start.elapsed();
     findings
 }
 
-/// Makes the runs that `search` says, and hands each to `on_end`. Without `--keep-going` none
-/// begins after what is looked for was found; those that are under way still end.
-pub(super) fn each(
-    search: &Search,
+/// Executes the runs of `search` and passes each result to `on_end`. Unless `--keep-going` is set,
+/// no new run starts after the first violation (or warning, if `search` stops at warnings). Runs
+/// that are already in progress still finish.
+pub(super) fn for_each_run(
+    search: &SearchConfig,
     workers: &ExploreWorkers<'_>,
     cancel: &CancelToken,
-    on_end: impl FnMut(u64, DrawnRun, RunResult),
+    on_end: impl FnMut(u64, RunSpec, RunResult),
 ) {
-    let begin = workers.holder.used();
-    let is_over =
-        || search.time.is_some_and(|time| workers.holder.used().saturating_sub(begin) >= time);
-    let enough = AtomicBool::new(false);
+    let used_at_start = workers.holder.used();
+    let is_out_of_time = || {
+        search
+            .max_time
+            .is_some_and(|time| workers.holder.used().saturating_sub(used_at_start) >= time)
+    };
+    let found_enough = AtomicBool::new(false);
     let snapshots = search.lab.explore_snapshots.iter().any(|kind| workers.implements(kind));
     let options = Options { snapshots, ..search.options.clone() };
-    let search = &Search { options, ..search.clone() };
-    let guide = Guide::new(search);
-    let ends = || enough.load(Ordering::Relaxed) || cancel.is_cancelled() || is_over();
-    let next = || if ends() { None } else { guide.next(ends) };
-    let notice = |run: u64, drawn: &DrawnRun, result: &RunResult| {
-        let warned = || result.record.as_ref().is_some_and(|record| !record.warnings.is_empty());
-        let is_found = is_violation(result) || (search.ends_at_warnings && warned());
+    let search = &SearchConfig { options, ..search.clone() };
+    let guide = SearchGuide::new(search);
+    let should_stop =
+        || found_enough.load(Ordering::Relaxed) || cancel.is_cancelled() || is_out_of_time();
+    let next = || if should_stop() { None } else { guide.next_run(should_stop) };
+    let observe = |run: u64, spec: &RunSpec, result: &RunResult| {
+        let has_warning =
+            || result.record.as_ref().is_some_and(|record| !record.warnings.is_empty());
+        let is_found = is_violation(result) || (search.stop_on_warning && has_warning());
         if is_found && !search.keep_going {
-            enough.store(true, Ordering::Relaxed);
+            found_enough.store(true, Ordering::Relaxed);
         }
-        guide.learn(run, drawn, result);
+        guide.record_result(run, spec, result);
     };
-    workers.make(next, notice, cancel, on_end);
+    workers.run_all(next, observe, cancel, on_end);
 }

@@ -1,4 +1,4 @@
-//! The findings of an exploration.
+//! Collects the violations, warnings and statistics from the runs of an exploration.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,102 +10,114 @@ use reports::properties::Properties;
 use runner::RunResult;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::drawn::{DrawnRun, is_undetermined};
+use super::runs::{RunSpec, is_undetermined};
 
-/// The findings of all runs.
+/// The accumulated results of all runs of an exploration.
 #[derive(Debug, Default)]
 pub struct Findings {
-    /// Runs that ended.
+    /// Number of finished runs.
     pub runs: u64,
-    /// Log entries committed, in all runs.
+    /// Total number of log entries committed in all runs.
     pub commits: u64,
-    /// Seconds on the simulated clock.
+    /// Total simulated time of all runs, in seconds.
     pub virtual_s: f64,
-    /// Wall time from the first run to the last.
-    pub wall: Duration,
-    /// Hashes of the distinct mixes, of 53 bits: of a long exploration there are very many.
-    pub(crate) mixes: BTreeSet<u64>,
-    /// Results for the properties, from all runs that can be judged.
+    /// Wall-clock time from the start of the first run to the end of the last run.
+    pub wall_time: Duration,
+    /// 53-bit hashes of the distinct pairs of scenario type (`Scenario::mix`) and scheduling policy
+    /// that were run. Only hashes are stored, because a long exploration has very many such pairs.
+    pub(crate) mix_hashes: BTreeSet<u64>,
+    /// Results of the property checks, from all runs whose outcome is not undetermined.
     pub properties: Properties,
-    /// Warnings, each distinct one once.
+    /// The distinct warnings of all runs.
     pub warnings: Distinct,
-    /// A run for each shape of warning, with its words. It is the one with the fewest events, and
-    /// then the least seed, so its line is short and does not depend on shards.
-    pub examples: BTreeMap<String, (DrawnRun, String)>,
-    /// The earliest run that gave a warning, with the first that it gave.
-    pub warned: Option<(u64, String)>,
-    /// The distinct violations, by the way in which a run fails: the earliest run, and how many
-    /// there were.
+    /// An example run and its message for each kind of warning, keyed by the message without its
+    /// numbers. The example is the run with the fewest events, and then the smallest seed. This
+    /// keeps its replay command short and independent of sharding.
+    pub warning_examples: BTreeMap<String, (RunSpec, String)>,
+    /// The number of the earliest run that produced a warning, and the first warning of that run.
+    pub first_warning: Option<(u64, String)>,
+    /// The distinct violations, keyed by the kind of failure. Each entry has the earliest failing
+    /// run and the number of such runs.
     pub violations: BTreeMap<Key, Violation>,
-    /// Runs about which nothing can be said.
-    pub undetermined: u64,
-    /// The first of those runs.
-    pub(crate) unjudged: Vec<Ended>,
-    /// The message that the submission has no Raft, if it has none.
+    /// Number of runs that failed for a reason that is not attributable to the submission.
+    pub undetermined_runs: u64,
+    /// The first few runs with an undetermined outcome, as examples for the report.
+    pub(crate) undetermined_examples: Vec<RunFailure>,
+    /// The failure message, if a run reported that the submission does not implement Raft at all.
     pub not_implemented: Option<String>,
 }
 
-/// A distinct violation.
+/// A group of runs that failed in the same way.
 #[derive(Clone, Debug)]
 pub struct Violation {
     /// Number of the earliest run that failed in this way.
-    pub run: u64,
-    /// Runs that failed in this way.
-    pub runs: u64,
-    /// The earliest of them.
-    pub ended: Ended,
+    pub first_run: u64,
+    /// Number of runs that failed in this way.
+    pub run_count: u64,
+    /// The earliest run that failed in this way.
+    pub first_failure: RunFailure,
 }
 
-/// A run that failed, and how.
+/// The inputs and the result of a failed exploration run.
 #[derive(Clone, Debug)]
-pub struct Ended {
-    /// The run.
-    pub drawn: DrawnRun,
-    /// Why it failed.
+pub struct RunFailure {
+    /// The scenario, seed and policy of the failed run.
+    pub spec: RunSpec,
+    /// The reason why the run failed.
     pub failure: Failure,
-    /// Record of the run, if it left one.
+    /// The record that the harness wrote for the run, if there is one.
     pub record: Option<Record>,
 }
 
-/// Most undetermined runs that are reported.
-pub(super) const UNJUDGED: usize = 3;
+/// Maximum number of undetermined runs that are listed in the report.
+pub(super) const MAX_UNDETERMINED_EXAMPLES: usize = 3;
 
 impl Findings {
-    /// The violations, taken out, the earliest first.
-    pub fn violations(&mut self) -> Vec<Violation> {
+    /// Removes and returns the violations, ordered by their earliest run.
+    pub fn take_violations(&mut self) -> Vec<Violation> {
         let mut violations: Vec<Violation> =
             std::mem::take(&mut self.violations).into_values().collect();
-        violations.sort_by_key(|violation| violation.run);
+        violations.sort_by_key(|violation| violation.first_run);
         violations
     }
 
-    /// Why there was nothing to explore: the submission has no Raft, or no run came further than to
-    /// code that is not written.
-    pub fn unwritten(&self) -> Option<String> {
-        let ends_there =
-            |found: &&Violation| found.ended.failure.kind == FailureKind::NotImplemented;
-        let ended_there: u64 = self.violations.values().filter(ends_there).map(|it| it.runs).sum();
-        let first = self.violations.values().filter(ends_there).min_by_key(|found| found.run);
-        let reached = first.filter(|_| ended_there == self.runs).map(|found| {
-            let Failure { message, location, .. } = &found.ended.failure;
-            let at = location.as_deref().map_or_else(String::new, |at| format!("{at}: "));
-            format!("every run ended at code that is not written: {at}{message}")
+    /// Returns an explanation if there was nothing to explore, because the submission does not
+    /// implement Raft or every run stopped at unimplemented code. Otherwise returns `None`.
+    pub fn unimplemented_reason(&self) -> Option<String> {
+        let is_unimplemented = |violation: &&Violation| {
+            violation.first_failure.failure.kind == FailureKind::NotImplemented
+        };
+        let unimplemented_runs: u64 = self
+            .violations
+            .values()
+            .filter(is_unimplemented)
+            .map(|violation| violation.run_count)
+            .sum();
+        let first = self
+            .violations
+            .values()
+            .filter(is_unimplemented)
+            .min_by_key(|violation| violation.first_run);
+        let reason = first.filter(|_| unimplemented_runs == self.runs).map(|violation| {
+            let Failure { message, location, .. } = &violation.first_failure.failure;
+            let prefix = location.as_deref().map_or_else(String::new, |place| format!("{place}: "));
+            format!("every run ended at code that is not written: {prefix}{message}")
         });
-        self.not_implemented.clone().or(reached)
+        self.not_implemented.clone().or(reason)
     }
 
-    /// Takes in a run.
-    pub fn take(&mut self, run: u64, drawn: DrawnRun, result: RunResult) {
+    /// Adds the result of a finished run to the findings.
+    pub fn add_run(&mut self, run: u64, spec: RunSpec, result: RunResult) {
         self.runs += 1;
-        let mix = format!("{} {}", drawn.scenario.mix(), drawn.policy);
-        self.mixes.insert(xxh3_64(mix.as_bytes()) >> 11);
+        let mix = format!("{} {}", spec.scenario.mix(), spec.policy);
+        self.mix_hashes.insert(xxh3_64(mix.as_bytes()) >> 11);
         if let Some(record) = &result.record {
             self.virtual_s += record.virtual_s;
             self.commits += record.commits;
             self.warnings.add(run, record.warnings.iter().map(String::as_str));
-            record.warnings.iter().for_each(|warning| self.keep_example(warning, &drawn));
-            let warned = record.warnings.first().map(|warning| (run, warning.clone()));
-            self.warned = self.warned.take().into_iter().chain(warned).min();
+            record.warnings.iter().for_each(|warning| self.update_warning_example(warning, &spec));
+            let first_warning = record.warnings.first().map(|warning| (run, warning.clone()));
+            self.first_warning = self.first_warning.take().into_iter().chain(first_warning).min();
         }
         let failure = result.failure().cloned();
         if !failure.as_ref().is_some_and(is_undetermined) {
@@ -113,39 +125,50 @@ impl Findings {
         }
         match failure {
             None => {}
-            // Code that is not written has a place, and reaching it is a failure like others.
+            // A `NotImplemented` failure without a source location means that the whole contract is
+            // missing. With a location, the run reached a stub, which counts as an ordinary
+            // failure.
             Some(failure)
                 if failure.kind == FailureKind::NotImplemented && failure.location.is_none() =>
             {
                 self.not_implemented = Some(failure.message);
             }
-            Some(failure) => self.blame(run, Ended { drawn, failure, record: result.record }),
+            Some(failure) => {
+                self.add_failure(run, RunFailure { spec, failure, record: result.record });
+            }
         }
     }
 
-    fn keep_example(&mut self, warning: &str, drawn: &DrawnRun) {
-        let (shape, has_room) = (shape(&cut(warning)), self.examples.len() < DISTINCT_CAP);
-        let rank = |run: &DrawnRun| (run.scenario.events.len(), run.seed);
-        if self.examples.get(&shape).map_or(has_room, |(known, _)| rank(drawn) < rank(known)) {
-            self.examples.insert(shape, (drawn.clone(), cut(warning)));
+    fn update_warning_example(&mut self, warning: &str, spec: &RunSpec) {
+        let (shape, has_room) = (shape(&cut(warning)), self.warning_examples.len() < DISTINCT_CAP);
+        let rank = |run: &RunSpec| (run.scenario.events.len(), run.seed);
+        if self
+            .warning_examples
+            .get(&shape)
+            .map_or(has_room, |(example, _)| rank(spec) < rank(example))
+        {
+            self.warning_examples.insert(shape, (spec.clone(), cut(warning)));
         }
     }
 
-    fn blame(&mut self, run: u64, ended: Ended) {
-        if is_undetermined(&ended.failure) {
-            self.undetermined += 1;
-            if self.unjudged.len() < UNJUDGED {
-                self.unjudged.push(ended);
+    fn add_failure(&mut self, run: u64, failed_run: RunFailure) {
+        if is_undetermined(&failed_run.failure) {
+            self.undetermined_runs += 1;
+            if self.undetermined_examples.len() < MAX_UNDETERMINED_EXAMPLES {
+                self.undetermined_examples.push(failed_run);
             }
             return;
         }
-        let way = Key::of(&ended.failure);
-        match self.violations.get_mut(&way) {
-            None => drop(self.violations.insert(way, Violation { run, runs: 1, ended })),
-            Some(known) => {
-                known.runs += 1;
-                if run < known.run {
-                    (known.run, known.ended) = (run, ended);
+        let key = Key::of(&failed_run.failure);
+        match self.violations.get_mut(&key) {
+            None => drop(self.violations.insert(
+                key,
+                Violation { first_run: run, run_count: 1, first_failure: failed_run },
+            )),
+            Some(existing) => {
+                existing.run_count += 1;
+                if run < existing.first_run {
+                    (existing.first_run, existing.first_failure) = (run, failed_run);
                 }
             }
         }

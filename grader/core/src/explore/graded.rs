@@ -1,67 +1,83 @@
-//! An exploration as a test among others: it comes after them, and is told like them.
+//! Runs an exploration as one more test of a session. The exploration runs after the other tests
+//! and is reported in the same way.
 
 use std::time::Duration;
 
 use reports::RunOutcome;
 use runner::{CancelToken, RunResult};
 
-use super::account;
-use super::drawn::{DrawnRun, ExploreWorkers, is_violation};
-use super::exploration::each;
-use super::findings::{Ended, Findings, Violation};
-use super::plan::{Effort as Work, SHRINK, Search};
+use super::exploration::for_each_run;
+use super::findings::{Findings, RunFailure, Violation};
+use super::plan::{DEFAULT_SHRINK_TIME, SearchConfig, ShrinkBudget as Work};
 use super::progress::show_findings;
-use super::shrink::{Shrunk, shrink};
-use crate::build::exploration::TEST;
-use crate::cli::values::Extent;
+use super::reporting;
+use super::runs::{ExploreWorkers, RunSpec, is_violation};
+use super::shrink::{ShrinkResult, shrink};
+use crate::build::exploration::TEST_ID;
+use crate::cli::values::ExploreLimit;
 use crate::plan::submission::Source;
 use crate::session::collect::Collector;
-use crate::session::replay_line::Origin;
+use crate::session::replay_line::RunOrigin;
 use crate::terminal::Progress;
 
-/// For how long its suite explores where nobody says it.
-const USUAL: Extent = Extent::Time(Duration::from_secs(10));
-/// The runs of a session with the base seed `seed`, for `source`.
-pub fn search(extent: Option<Extent>, seed: u64, source: &Source) -> Search {
-    let (runs, time) = match extent.unwrap_or(USUAL) {
-        Extent::Runs(runs) => (Some(runs), None),
-        Extent::Time(time) => (None, Some(time)),
+/// Duration of the exploration test if no limit is configured.
+const DEFAULT_LIMIT: ExploreLimit = ExploreLimit::Time(Duration::from_secs(10));
+/// Returns the search settings for exploring `source` in a session with the base seed `seed`.
+pub fn search_for_session(limit: Option<ExploreLimit>, seed: u64, source: &Source) -> SearchConfig {
+    let (runs, time) = match limit.unwrap_or(DEFAULT_LIMIT) {
+        ExploreLimit::Runs(runs) => (Some(runs), None),
+        ExploreLimit::Time(time) => (None, Some(time)),
     };
-    let usual = if source.go().is_some() { Search::in_go() } else { Search::default() };
-    Search { runs, time, seed, ..usual }
+    let defaults = if source.go_package().is_some() {
+        SearchConfig::for_go_raft()
+    } else {
+        SearchConfig::default()
+    };
+    SearchConfig { max_runs: runs, max_time: time, seed, ..defaults }
 }
 
-/// Explores as `search` says and hands each run to `collector`. Of the runs that fail it is the
-/// earliest alone, made smaller: the others were under way beside it by chance.
+/// Executes the runs of `search` and passes their outcomes to `collector`. Only the earliest
+/// violation is reported, after shrinking. Later violations are dropped, because their runs only
+/// happened to be in progress at the same time.
 pub fn explore(
-    search: &Search,
+    search: &SearchConfig,
     workers: &ExploreWorkers<'_>,
     collector: &mut Collector<'_>,
     cancel: &CancelToken,
     progress: &Progress,
 ) {
     let mut findings = Findings::default();
-    each(search, workers, cancel, |run, drawn, result| {
+    for_each_run(search, workers, cancel, |run, spec, result| {
         if !is_violation(&result) {
-            collector.explored(&outcome(&collector.origin, run, &drawn, &result));
+            collector.record_explored_run(&non_violation_outcome(
+                &collector.origin,
+                run,
+                &spec,
+                &result,
+            ));
         }
-        findings.take(run, drawn, result);
+        findings.add_run(run, spec, result);
         show_findings(progress, &findings);
     });
-    let Some(first) = findings.violations().into_iter().next() else { return };
-    let effort = Work { time: SHRINK, runs: None };
-    let shrunk = shrink(workers, &first.ended, effort, cancel, progress);
-    let found = found(collector, first, shrunk);
-    collector.explored(&found);
+    let Some(first) = findings.take_violations().into_iter().next() else { return };
+    let effort = Work { max_time: DEFAULT_SHRINK_TIME, max_runs: None };
+    let shrunk = shrink(workers, &first.first_failure, effort, cancel, progress);
+    let outcome = violation_outcome(collector, first, shrunk);
+    collector.record_explored_run(&outcome);
 }
 
-/// A run that passed, or of which nothing can be said.
-fn outcome(origin: &Origin, run: u64, drawn: &DrawnRun, result: &RunResult) -> RunOutcome {
+/// Builds the outcome of a run that passed or whose result is undetermined.
+fn non_violation_outcome(
+    origin: &RunOrigin,
+    run: u64,
+    spec: &RunSpec,
+    result: &RunResult,
+) -> RunOutcome {
     let has_warned = result.record.as_ref().is_some_and(|record| !record.warnings.is_empty());
     RunOutcome {
-        test: TEST.to_owned(),
+        test: TEST_ID.to_owned(),
         iteration: run,
-        seed: drawn.seed,
+        seed: spec.seed,
         failure: result.failure().cloned(),
         is_disturbed: false,
         record: result.record.clone(),
@@ -70,24 +86,30 @@ fn outcome(origin: &Origin, run: u64, drawn: &DrawnRun, result: &RunResult) -> R
         log: None,
         output: Vec::new(),
         replay: if has_warned {
-            account::line(origin, drawn, result.mark())
+            reporting::format_replay_command(origin, spec, result.mark())
         } else {
             String::new()
         },
     }
 }
 
-/// The run to look at: the smallest that fails as the first did, with all that was done in it.
-fn found(collector: &Collector<'_>, first: Violation, shrunk: Shrunk) -> RunOutcome {
-    let Ended { drawn, record, .. } = shrunk.smallest.as_ref().unwrap_or(&first.ended).clone();
-    let mut violation = account::violation(&collector.origin, first);
-    account::add_shrunk(&collector.origin, &mut violation, shrunk);
-    let told = violation.told();
-    let mut failure = told.failure.clone();
+/// Builds the outcome for a violation from the smallest run that fails in the same way as `first`.
+/// The failure details include the history of that run.
+fn violation_outcome(
+    collector: &Collector<'_>,
+    first: Violation,
+    shrunk: ShrinkResult,
+) -> RunOutcome {
+    let RunFailure { spec: drawn, record, .. } =
+        shrunk.smallest.as_ref().unwrap_or(&first.first_failure).clone();
+    let mut violation = reporting::violation_report(&collector.origin, first);
+    reporting::add_shrink_result(&collector.origin, &mut violation, shrunk);
+    let reported_run = violation.told();
+    let mut failure = reported_run.failure.clone();
     failure.details.push(violation.shrinking());
-    failure.details.extend(told.history.iter().cloned());
+    failure.details.extend(reported_run.history.iter().cloned());
     RunOutcome {
-        test: TEST.to_owned(),
+        test: TEST_ID.to_owned(),
         iteration: violation.run,
         seed: drawn.seed,
         failure: Some(failure),
@@ -97,6 +119,6 @@ fn found(collector: &Collector<'_>, first: Violation, shrunk: Shrunk) -> RunOutc
         cpu_s: None,
         log: None,
         output: Vec::new(),
-        replay: told.replay.clone(),
+        replay: reported_run.replay.clone(),
     }
 }

@@ -1,19 +1,20 @@
-//! Chooses the next run: one drawn afresh, or one made from runs that led somewhere new.
+//! Chooses the next run of an exploration, which is either random or a mutation of an earlier run.
 //!
-//! Each run says into which [situations](protocol::Record::situations) its servers got. Half of the
-//! runs go on from one that got into a rare situation, with a few changes, as fuzzers of programs
-//! do with inputs that reach rare branches. The others are drawn, so that a search never gets
-//! stuck.
+//! Each run reports the [situations](protocol::Record::situations) that its servers reached, which
+//! serve as a coverage signal. Half of the runs are mutations of a run that reached a rare
+//! situation. Coverage-guided fuzzers do the same with inputs that reach rare branches. The other
+//! runs are random, so that the search never gets stuck.
 //!
-//! Once a run has shown a [lead](Lead), a quarter of the runs are aimed at it, in place of some
-//! that go on from rare situations. A safe Raft can show leads, too, so they never get more.
+//! A [lead](Lead) is a sign of a possible bug. Once a run has shown a lead, a quarter of the runs
+//! target it, replacing some of the mutations. Leads never get a larger share, because a safe Raft
+//! can show them too.
 //!
-//! Runs are made in rounds. What a round found is used from the round after the next one on: by
-//! then it is complete, however many runs there are at a time, so the same seed makes the same
-//! search.
+//! Runs are grouped into rounds. The results of round `n` are used from round `n + 2` on, which
+//! starts only after round `n` is complete. The same seed therefore gives the same search,
+//! regardless of how many runs execute in parallel.
 //!
-//! A shard learns from its own runs only. So it makes the same search on any machine, whatever the
-//! others find.
+//! A shard learns only from its own runs. Its search is therefore the same on every machine,
+//! regardless of what other shards find.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -22,185 +23,222 @@ use std::time::Duration;
 use protocol::{Lead, Record};
 use runner::RunResult;
 
-use super::drawn::{DrawnRun, policy_of};
-use super::plan::Search;
+use super::plan::SearchConfig;
+use super::runs::{RunSpec, policy_for_seed};
 use crate::plan::seeds;
 
-/// Runs in a round.
-const ROUND: u64 = 16;
-/// Number of situations drawn. The rarest of them gives the run from which another goes on.
-const DRAWN: u64 = 6;
-/// One of so many runs is aimed at a lead.
-const AIMED_ONE_IN: u64 = 4;
-/// Time between two checks whether all is over, while a worker waits for a round.
-const LOOK: Duration = Duration::from_millis(50);
+/// Number of runs in a round.
+const RUNS_PER_ROUND: u64 = 16;
+/// Number of coverage points that are sampled to choose a run to mutate. The run that reached the
+/// rarest of the sampled points is chosen.
+const RARITY_SAMPLE_SIZE: u64 = 6;
+/// One in this many runs targets a `Lead`, which is a sign of a possible bug from an earlier run.
+const TARGETED_ONE_IN: u64 = 4;
+/// Interval at which a worker checks for cancellation while it waits for a round to complete.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Chooses the next run, and learns from those that ended.
+/// Chooses the next run of an exploration, based on the coverage of the finished runs.
 #[derive(Debug)]
-pub(super) struct Guide<'a> {
-    search: &'a Search,
-    state: Mutex<State>,
-    ended: Condvar,
+pub(super) struct SearchGuide<'a> {
+    search: &'a SearchConfig,
+    state: Mutex<GuideState>,
+    run_finished: Condvar,
 }
 
 #[derive(Debug, Default)]
-struct State {
-    /// Runs that were begun.
-    begun: u64,
-    /// Rounds whose findings are in use.
-    learned: u64,
-    situations: BTreeMap<u32, Situation>,
-    /// The keys of `situations`, sorted, so that drawing one does not walk the map.
-    keys: Vec<u32>,
-    /// The latest run that has shown each lead.
-    leads: BTreeMap<Lead, Arc<DrawnRun>>,
-    /// The runs that have ended in rounds that are not in use yet, by how many began before them.
-    ended: BTreeMap<u64, Ended>,
+struct GuideState {
+    /// Number of runs that have been started.
+    started_runs: u64,
+    /// Number of rounds whose results have been added to `situations` and `leads`.
+    merged_rounds: u64,
+    situations: BTreeMap<u32, SituationStats>,
+    /// The keys of `situations` in sorted order, so that a random key can be picked without
+    /// iterating over the map.
+    situation_keys: Vec<u32>,
+    /// For each `Lead` (a sign of a possible bug), the latest run that showed it.
+    leads: BTreeMap<Lead, Arc<RunSpec>>,
+    /// Results of finished runs whose round has not been merged yet, keyed by the order in which
+    /// the runs started.
+    pending_results: BTreeMap<u64, RunFeedback>,
 }
 
-/// The parts of a run that others learn from.
+/// The results of a finished run that guide the choice of later runs.
 #[derive(Debug)]
-struct Ended {
-    drawn: Arc<DrawnRun>,
+struct RunFeedback {
+    spec: Arc<RunSpec>,
     rpcs: u64,
     situations: Vec<u32>,
     leads: BTreeSet<Lead>,
 }
 
-/// A situation, and the runs that got into it.
+/// Statistics about the runs that reached one coverage point (a "situation").
 #[derive(Debug)]
-struct Situation {
-    /// Runs that got into it.
-    runs: u64,
-    /// Of those runs, the one with the fewest messages, which takes the least time.
-    drawn: Arc<DrawnRun>,
-    /// Number of messages in that run.
+struct SituationStats {
+    /// Number of runs that reached this coverage point.
+    run_count: u64,
+    /// The run with the fewest RPCs among those that reached this coverage point. That run is the
+    /// fastest to execute.
+    cheapest_run: Arc<RunSpec>,
+    /// Number of RPCs in `cheapest_run`.
     rpcs: u64,
 }
 
-impl<'a> Guide<'a> {
-    pub(super) fn new(search: &'a Search) -> Self {
-        Self { search, state: Mutex::default(), ended: Condvar::new() }
+impl<'a> SearchGuide<'a> {
+    pub(super) fn new(search: &'a SearchConfig) -> Self {
+        Self { search, state: Mutex::default(), run_finished: Condvar::new() }
     }
 
-    /// The next run and its number; none where there are enough. Where the round before the last is
-    /// not complete, it waits for that until `gives_up`.
-    pub(super) fn next(&self, gives_up: impl Fn() -> bool) -> Option<(u64, DrawnRun)> {
+    /// Returns the number and the inputs of the next run, or `None` if the run limit is reached.
+    ///
+    /// Blocks until the results that the next run depends on are available. Returns `None` if
+    /// `should_stop` returns `true` during that wait.
+    pub(super) fn next_run(&self, should_stop: impl Fn() -> bool) -> Option<(u64, RunSpec)> {
         let mut state = self.lock();
         loop {
-            if self.search.own_runs().is_some_and(|runs| state.begun >= runs) {
+            if self.search.max_shard_runs().is_some_and(|runs| state.started_runs >= runs) {
                 return None;
             }
-            if state.is_ready() {
+            if state.merge_needed_rounds() {
                 break;
             }
-            if gives_up() {
+            if should_stop() {
                 return None;
             }
-            let waited = self.ended.wait_timeout(state, LOOK);
-            state = waited.unwrap_or_else(PoisonError::into_inner).0;
+            let wait_result = self.run_finished.wait_timeout(state, POLL_INTERVAL);
+            state = wait_result.unwrap_or_else(PoisonError::into_inner).0;
         }
-        let turn = state.begun;
-        state.begun += 1;
-        Some((self.search.shard.nth(0, turn), state.drawn(turn, self.search)))
+        let local_index = state.started_runs;
+        state.started_runs += 1;
+        Some((self.search.shard.nth(0, local_index), state.generate_run(local_index, self.search)))
     }
 
-    /// Learns from a run.
-    pub(super) fn learn(&self, run: u64, drawn: &DrawnRun, result: &RunResult) {
-        let told = |record: &Record| (record.rpcs, record.situations.clone(), record.leads.clone());
-        let (rpcs, situations, leads) = result.record.as_ref().map(told).unwrap_or_default();
-        self.take_in(run, Ended { drawn: Arc::new(drawn.clone()), rpcs, situations, leads });
+    /// Records the coverage of a finished run, so that it can guide later runs.
+    pub(super) fn record_result(&self, run: u64, spec: &RunSpec, result: &RunResult) {
+        let extract =
+            |record: &Record| (record.rpcs, record.situations.clone(), record.leads.clone());
+        let (rpcs, situations, leads) = result.record.as_ref().map(extract).unwrap_or_default();
+        self.add_feedback(
+            run,
+            RunFeedback { spec: Arc::new(spec.clone()), rpcs, situations, leads },
+        );
     }
 
-    fn take_in(&self, run: u64, ended: Ended) {
-        let turn = run / self.search.shard.of();
-        self.lock().ended.insert(turn, ended);
-        self.ended.notify_all();
+    fn add_feedback(&self, run: u64, feedback: RunFeedback) {
+        let local_index = run / self.search.shard.of();
+        self.lock().pending_results.insert(local_index, feedback);
+        self.run_finished.notify_all();
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, GuideState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl State {
-    /// Whether the next run can be made; takes over what is to be known for it.
-    fn is_ready(&mut self) -> bool {
-        let needed = (self.begun / ROUND).saturating_sub(1);
-        while self.learned < needed {
-            let round = self.learned * ROUND..(self.learned + 1) * ROUND;
-            if self.ended.range(round.clone()).count() < ROUND as usize {
+impl GuideState {
+    /// Merges the results of all rounds that the next run depends on. Returns `false` if one of
+    /// these rounds is not complete yet.
+    fn merge_needed_rounds(&mut self) -> bool {
+        let needed_rounds = (self.started_runs / RUNS_PER_ROUND).saturating_sub(1);
+        while self.merged_rounds < needed_rounds {
+            let round =
+                self.merged_rounds * RUNS_PER_ROUND..(self.merged_rounds + 1) * RUNS_PER_ROUND;
+            if self.pending_results.range(round.clone()).count() < RUNS_PER_ROUND as usize {
                 return false;
             }
             for run in round {
-                if let Some(ended) = self.ended.remove(&run) {
-                    self.take(&ended);
+                if let Some(feedback) = self.pending_results.remove(&run) {
+                    self.merge_feedback(&feedback);
                 }
             }
             #[expect(clippy::stable_sort_primitive, reason = "merges new keys in linear time")]
-            self.keys.sort();
-            self.learned += 1;
+            self.situation_keys.sort();
+            self.merged_rounds += 1;
         }
         true
     }
 
-    fn take(&mut self, ended: &Ended) {
-        let Ended { drawn, rpcs, situations, leads } = ended;
+    fn merge_feedback(&mut self, feedback: &RunFeedback) {
+        let RunFeedback { spec: drawn, rpcs, situations, leads } = feedback;
         self.leads.extend(leads.iter().map(|lead| (*lead, Arc::clone(drawn))));
         for situation in situations {
-            let known = self.situations.entry(*situation).or_insert_with(|| {
-                self.keys.push(*situation);
-                Situation { runs: 0, drawn: drawn.clone(), rpcs: *rpcs }
+            let stats = self.situations.entry(*situation).or_insert_with(|| {
+                self.situation_keys.push(*situation);
+                SituationStats { run_count: 0, cheapest_run: drawn.clone(), rpcs: *rpcs }
             });
-            known.runs += 1;
-            if *rpcs < known.rpcs {
-                (known.drawn, known.rpcs) = (drawn.clone(), *rpcs);
+            stats.run_count += 1;
+            if *rpcs < stats.rpcs {
+                (stats.cheapest_run, stats.rpcs) = (drawn.clone(), *rpcs);
             }
         }
     }
 
-    /// The run that begins after `turn` others.
-    fn drawn(&self, turn: u64, search: &Search) -> DrawnRun {
-        let run = search.shard.nth(0, turn);
-        let fresh = DrawnRun::draw(search, run);
+    /// Generates the inputs of the run that this shard starts at position `local_index`, counted
+    /// from 0.
+    fn generate_run(&self, local_index: u64, search: &SearchConfig) -> RunSpec {
+        let run = search.shard.nth(0, local_index);
+        let random_run = RunSpec::generate(search, run);
         if let Some(scenario) = &search.scenario {
-            return DrawnRun { scenario: Arc::clone(scenario), ..fresh };
+            return RunSpec { scenario: Arc::clone(scenario), ..random_run };
         }
-        if let Some(aimed) = self.aimed(turn, &fresh, search) {
-            return aimed;
+        if let Some(targeted) = self.targeted_run(local_index, &random_run, search) {
+            return targeted;
         }
-        let rare = |what| self.rare(seeds::of_run(fresh.seed, what, 0));
-        let Some((from, other)) = rare("from").zip(rare("other")).filter(|_| turn % 2 == 1) else {
-            return fresh;
+        let pick_rare = |purpose| self.pick_rare_run(seeds::run_seed(random_run.seed, purpose, 0));
+        let Some((parent, other)) =
+            pick_rare("from").zip(pick_rare("other")).filter(|_| local_index % 2 == 1)
+        else {
+            return random_run;
         };
-        let scenario = from.scenario.changed(fresh.seed, &other.scenario);
+        let scenario = parent.scenario.changed(random_run.seed, &other.scenario);
         let policy = search.policy.unwrap_or_else(|| {
-            if fresh.seed.is_multiple_of(2) { from.policy } else { policy_of(fresh.seed) }
+            if random_run.seed.is_multiple_of(2) {
+                parent.policy
+            } else {
+                policy_for_seed(random_run.seed)
+            }
         });
-        DrawnRun { policy, ..fresh.with(scenario) }
+        RunSpec { policy, ..random_run.with_scenario(scenario) }
     }
 
-    /// A run that is aimed at a lead, if there is one and this turn is for it.
-    fn aimed(&self, turn: u64, fresh: &DrawnRun, search: &Search) -> Option<DrawnRun> {
-        let place = (turn / AIMED_ONE_IN).checked_rem(self.leads.len() as u64)?;
-        let (lead, from) =
-            self.leads.iter().nth(place as usize).filter(|_| turn % AIMED_ONE_IN == 1)?;
-        let scenario = from.scenario.aimed_at(*lead, fresh.seed, &search.options);
-        // Only the same schedule shows the lead again, and only other ones elect other leaders.
-        let repeats_it = scenario.network == from.scenario.network
-            && scenario.events.first() == from.scenario.events.first();
-        Some(if repeats_it { from.with(scenario) } else { fresh.with(scenario) })
+    /// Returns a run that targets a `Lead` (a sign of a possible bug). Returns `None` if no lead is
+    /// known, or if the run at `local_index` is not reserved for leads.
+    fn targeted_run(
+        &self,
+        local_index: u64,
+        random_run: &RunSpec,
+        search: &SearchConfig,
+    ) -> Option<RunSpec> {
+        let lead_index = (local_index / TARGETED_ONE_IN).checked_rem(self.leads.len() as u64)?;
+        let (lead, parent) = self
+            .leads
+            .iter()
+            .nth(lead_index as usize)
+            .filter(|_| local_index % TARGETED_ONE_IN == 1)?;
+        let scenario = parent.scenario.aimed_at(*lead, random_run.seed, &search.options);
+        // If the new scenario starts like the original, reuse the original seed and policy, because
+        // only the same schedule reproduces the lead. Otherwise use a new schedule, so that other
+        // leaders get elected.
+        let has_same_start = scenario.network == parent.scenario.network
+            && scenario.events.first() == parent.scenario.events.first();
+        Some(if has_same_start {
+            parent.with_scenario(scenario)
+        } else {
+            random_run.with_scenario(scenario)
+        })
     }
 
-    /// A run that got into a rare situation; none before anything is known.
-    fn rare(&self, seed: u64) -> Option<&DrawnRun> {
-        let all = self.situations.len() as u64;
-        let draw = |number| {
-            let place = seeds::of_run(seed, "rare", number) % all;
-            self.situations.get(&self.keys[place as usize])
+    /// Picks a run that reached a rarely seen coverage point. Returns `None` if no coverage has
+    /// been recorded yet.
+    fn pick_rare_run(&self, seed: u64) -> Option<&RunSpec> {
+        let count = self.situations.len() as u64;
+        let sample = |number| {
+            let index = seeds::run_seed(seed, "rare", number) % count;
+            self.situations.get(&self.situation_keys[index as usize])
         };
-        let drawn = (0..DRAWN).filter(|_| all > 0).filter_map(draw);
-        drawn.min_by_key(|situation| situation.runs).map(|situation| &*situation.drawn)
+        let samples = (0..RARITY_SAMPLE_SIZE).filter(|_| count > 0).filter_map(sample);
+        samples
+            .min_by_key(|situation| situation.run_count)
+            .map(|situation| &*situation.cheapest_run)
     }
 }
 
@@ -211,42 +249,46 @@ mod tests {
 
     use super::*;
 
-    /// The scenarios of a shard's search in which so many runs are under way at a time and the
-    /// latest, or the earliest, ends first.
-    fn scenarios(shard: &str, at_once: usize, latest_first: bool) -> Vec<String> {
+    /// Simulates the search of `shard` with `parallel_runs` runs in progress, and returns the
+    /// scenarios in the order in which they start. If `latest_first` is set, the newest run always
+    /// finishes first, and otherwise the oldest.
+    fn simulate_search(shard: &str, parallel_runs: usize, latest_first: bool) -> Vec<String> {
         let shard: Shard = shard.parse().expect("a shard");
-        let runs = Some(8 * ROUND * shard.of());
-        let search = Search { runs, seed: 7, shard, ..Search::default() };
-        let guide = Guide::new(&search);
-        let (mut under_way, mut scenarios) = (Vec::new(), Vec::new());
+        let runs = Some(8 * RUNS_PER_ROUND * shard.of());
+        let search = SearchConfig { max_runs: runs, seed: 7, shard, ..SearchConfig::default() };
+        let guide = SearchGuide::new(&search);
+        let (mut in_progress, mut scenarios) = (Vec::new(), Vec::new());
         loop {
-            let next = (under_way.len() < at_once).then(|| guide.next(|| true));
-            if let Some((run, drawn)) = next.flatten() {
-                scenarios.push(format!("{run} {} {}", drawn.scenario, drawn.policy));
-                under_way.push((run, drawn));
+            let next = (in_progress.len() < parallel_runs).then(|| guide.next_run(|| true));
+            if let Some((run, spec)) = next.flatten() {
+                scenarios.push(format!("{run} {} {}", spec.scenario, spec.policy));
+                in_progress.push((run, spec));
                 continue;
             }
-            let place = if latest_first { under_way.len().saturating_sub(1) } else { 0 };
-            if under_way.is_empty() {
+            let index = if latest_first { in_progress.len().saturating_sub(1) } else { 0 };
+            if in_progress.is_empty() {
                 return scenarios;
             }
-            let (run, drawn) = under_way.remove(place);
-            let hash = xxh3_64(drawn.scenario.to_string().as_bytes()) as u32;
+            let (run, spec) = in_progress.remove(index);
+            let hash = xxh3_64(spec.scenario.to_string().as_bytes()) as u32;
             let situations = vec![hash % 5, hash % 100, hash];
-            let drawn = Arc::new(drawn);
+            let spec = Arc::new(spec);
             let leads =
                 hash.is_multiple_of(20).then_some(Lead::ForgottenEntry).into_iter().collect();
-            guide.take_in(run, Ended { drawn, rpcs: u64::from(hash % 1000), situations, leads });
+            guide.add_feedback(
+                run,
+                RunFeedback { spec, rpcs: u64::from(hash % 1000), situations, leads },
+            );
         }
     }
 
     #[test]
     fn what_comes_next_does_not_depend_on_who_ends_first() {
         for shard in ["1/1", "2/4"] {
-            let one_by_one = scenarios(shard, 1, false);
-            assert_eq!(one_by_one.len(), 8 * ROUND as usize);
-            assert_eq!(one_by_one, scenarios(shard, 7, true));
-            assert_eq!(one_by_one, scenarios(shard, 40, false));
+            let one_by_one = simulate_search(shard, 1, false);
+            assert_eq!(one_by_one.len(), 8 * RUNS_PER_ROUND as usize);
+            assert_eq!(one_by_one, simulate_search(shard, 7, true));
+            assert_eq!(one_by_one, simulate_search(shard, 40, false));
         }
     }
 }

@@ -1,29 +1,30 @@
-//! Looks for schedules and faults under which a submission breaks, and makes what it finds smaller.
+//! Searches for thread schedules and faults that make a submission fail, and shrinks the failing
+//! runs.
 //!
 //! ```text
 //! seeds ─► run (a scenario, a seed, a policy) ─► exploration ─► findings ─► shrink
 //! ```
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`plan`] | the flags, resolved |
-//! | [`drawn`] | one run: drawn, made, and the way in which it fails |
-//! | [`exploration`] | many runs, until enough is found |
-//! | `guide` | which run is next: drawn afresh, or made of those that led somewhere new |
-//! | [`findings`] | what the runs found |
-//! | [`shrink`] | the smallest run that fails in the same way |
-//! | [`progress`] | how far it is, shown meanwhile |
-//! | [`account`] | the report of an exploration |
-//! | [`shards`] | the findings of several machines, joined |
-//! | [`graded`] | an exploration as a test among others |
+//! | [`plan`] | resolves the flags |
+//! | [`runs`] | generates the inputs of a run, and executes runs |
+//! | [`exploration`] | executes runs until a violation is found or a limit is reached |
+//! | `guide` | chooses the next run: a random one, or a mutation of an earlier run |
+//! | [`findings`] | collects the results of the runs |
+//! | [`shrink`] | finds the smallest run that fails in the same way |
+//! | [`progress`] | displays the progress |
+//! | [`reporting`] | builds the report of an exploration |
+//! | [`shards`] | merges the findings of several machines |
+//! | [`graded`] | runs an exploration as one of the tests of a session |
 
-pub mod account;
-pub mod drawn;
 pub mod exploration;
 pub mod findings;
 pub mod graded;
 mod guide;
 pub mod plan;
 pub mod progress;
+pub mod reporting;
+pub mod runs;
 pub mod shards;
 pub mod shrink;

@@ -1,4 +1,4 @@
-//! The flags of `grader explore`, resolved.
+//! Resolves the flags of `grader explore` and the settings file into an `ExplorePlan`.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -19,136 +19,144 @@ use crate::lab::{Lab, Labs, RAFT};
 use crate::plan::isolation;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::Source;
-use crate::plan::{self, Base};
+use crate::plan::{self, BaseConfig};
 
-/// Length of an exploration, unless the flags say otherwise.
-const TIME: Duration = Duration::from_mins(1);
-/// Time for making a violation smaller, unless the flags say otherwise.
-pub(super) const SHRINK: Duration = Duration::from_secs(20);
+/// Default duration of an exploration.
+const DEFAULT_EXPLORE_TIME: Duration = Duration::from_mins(1);
+/// Default time limit for shrinking one violation.
+pub(super) const DEFAULT_SHRINK_TIME: Duration = Duration::from_secs(20);
 
-/// The name of the optional faults among the terms.
-pub(super) const FAULTS: &str = "--faults";
+/// Key of the `--faults` value in `Terms`, the settings on which all shards must agree.
+pub(super) const FAULTS_KEY: &str = "--faults";
 
-/// How much is done to make a violation smaller.
+/// The limits for shrinking one violation.
 #[derive(Clone, Copy, Debug)]
-pub struct Effort {
-    /// Longest time.
-    pub time: Duration,
-    /// Most runs; none for as many as there is time for.
-    pub runs: Option<u64>,
+pub struct ShrinkBudget {
+    /// Maximum time to spend on shrinking.
+    pub max_time: Duration,
+    /// Maximum number of runs for shrinking. `None` means that only the time limit applies.
+    pub max_runs: Option<u64>,
 }
 
-/// Which runs are made, and how many.
+/// The settings that determine which runs an exploration executes, and how many.
 #[derive(Clone, Debug)]
-pub struct Search {
-    /// The lab that is explored.
+pub struct SearchConfig {
+    /// The lab to explore.
     pub lab: &'static Lab,
-    /// Most runs; none for as many as there is time for.
-    pub runs: Option<u64>,
-    /// Longest time; none for as long as the runs take.
-    pub time: Option<Duration>,
-    /// Base seed.
+    /// Maximum number of runs, across all shards. `None` means that there is no limit on runs.
+    pub max_runs: Option<u64>,
+    /// Maximum duration of the exploration. `None` means that there is no time limit.
+    pub max_time: Option<Duration>,
+    /// Base seed, from which the seed of each run is derived.
     pub seed: u64,
-    /// Limits for the scenarios that are drawn.
+    /// Constraints on the randomly generated scenarios.
     pub options: Options,
-    /// Draws the scenario of a seed.
-    pub draw: fn(u64, &Options) -> Scenario,
-    /// The scenario of all runs; none where each draws its own.
+    /// Function that generates a random scenario from a seed.
+    pub generate_scenario: fn(u64, &Options) -> Scenario,
+    /// A fixed scenario for all runs. `None` means that each run generates its own scenario.
     pub scenario: Option<Arc<Scenario>>,
-    /// The policy of all runs; none where each draws its own.
+    /// A fixed scheduling policy for all runs. `None` means that each run picks a random policy.
     pub policy: Option<Policy>,
-    /// Whether to go on after a violation.
+    /// Whether the exploration continues after the first violation.
     pub keep_going: bool,
-    /// Whether a warning is enough to end it.
-    pub ends_at_warnings: bool,
-    /// The part of the runs that is made here.
+    /// Whether a warning stops the exploration, as a violation does.
+    pub stop_on_warning: bool,
+    /// The shard that selects which runs this process executes.
     pub shard: Shard,
 }
 
-impl Default for Search {
+impl Default for SearchConfig {
     fn default() -> Self {
-        Self::of(Labs::explored())
+        Self::for_lab(Labs::default_to_explore())
     }
 }
 
-impl Search {
-    /// A search without end, as the `lab.toml` of `lab` describes it.
-    pub fn of(lab: &'static Lab) -> Self {
+impl SearchConfig {
+    /// Returns a search without time or run limits, configured by the `lab.toml` of `lab`.
+    pub fn for_lab(lab: &'static Lab) -> Self {
         let options = Options {
             servers: lab.explore_servers.clone(),
             clients: lab.explore_clients.clone(),
             faults: lab.explore_faults.clone(),
             without: lab.explore_without.clone(),
             roles: lab.explore_roles.clone(),
-            contract: (lab != Labs::explored()).then(|| lab.contracts[0].clone()),
+            contract: (lab != Labs::default_to_explore()).then(|| lab.contracts[0].clone()),
             ..Options::default()
         };
         let (runs, time, policy, shard) = (None, None, None, Shard::default());
         Self {
             lab,
-            runs,
-            time,
+            max_runs: runs,
+            max_time: time,
             seed: 0,
-            draw: Scenario::draw,
+            generate_scenario: Scenario::draw,
             options,
             scenario: None,
             policy,
             keep_going: false,
-            ends_at_warnings: false,
+            stop_on_warning: false,
             shard,
         }
     }
 
-    /// A search without end in a Raft in Go, whose runtime has no policies.
-    pub(crate) fn in_go() -> Self {
-        let raft = Self::of(Labs::all().each().next().expect("Raft"));
+    /// Returns a search without time or run limits for a Raft written in Go. The policy is fixed,
+    /// because the Go runtime does not support scheduling policies.
+    pub(crate) fn for_go_raft() -> Self {
+        let raft = Self::for_lab(Labs::all().iter().next().expect("Raft"));
         let options =
             Options { servers: SERVERS.into(), faults: GO_FAULTS.into(), ..Options::default() };
-        Self { options, draw: Scenario::draw_widely, policy: Some(Policy::default()), ..raft }
+        Self {
+            options,
+            generate_scenario: Scenario::draw_widely,
+            policy: Some(Policy::default()),
+            ..raft
+        }
     }
 
-    /// Most runs that are made here; none for as many as there is time for.
-    pub fn own_runs(&self) -> Option<u64> {
-        self.runs.map(|runs| self.shard.runs(0, runs))
+    /// Returns the maximum number of runs for this shard, or `None` if there is no limit on runs.
+    pub fn max_shard_runs(&self) -> Option<u64> {
+        self.max_runs.map(|runs| self.shard.runs(0, runs))
     }
 }
 
-/// The plan of an exploration: what is explored, and how much of it.
+/// The resolved options of `grader explore`.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent choices")]
 pub struct ExplorePlan {
-    /// Source of the program that makes the runs.
+    /// The submission from which the test program is built.
     pub source: Source,
-    /// Whether servers have processes of their own.
+    /// Whether each server runs in a separate process.
     pub isolation: Isolation,
-    /// Whether the code is the caller's own, and the result is for nobody else.
-    pub is_own: bool,
-    /// Which runs are made.
-    pub search: Search,
-    /// The test whose failing scenario is searched; none where scenarios are drawn.
+    /// Whether users are testing their own code, and nobody else relies on the result.
+    pub is_own_code: bool,
+    /// The settings that determine which runs are executed.
+    pub search: SearchConfig,
+    /// The test whose failing scenario is explored (`--test`). `None` means that scenarios are
+    /// generated randomly.
     pub test: Option<String>,
-    /// Runs at a time.
+    /// Number of runs to execute in parallel.
     pub jobs: Jobs,
-    /// How much is done to make each violation smaller; none for nothing.
-    pub shrink: Option<Effort>,
-    /// Whether the findings are to be joined with those of other machines.
-    pub is_part: bool,
-    /// The findings of shards that are joined.
-    pub merge: Vec<PathBuf>,
-    /// Whether the base seed was given, and not drawn.
+    /// The limits for shrinking each violation. `None` disables shrinking.
+    pub shrink: Option<ShrinkBudget>,
+    /// Whether this exploration is one shard, whose findings are merged with other shards later.
+    pub is_shard: bool,
+    /// Files with the findings of other shards, as given by `--merge`.
+    pub merge_files: Vec<PathBuf>,
+    /// Whether the base seed was specified instead of being generated randomly.
     pub has_seed: bool,
-    /// Whether the lab was named.
+    /// Whether the lab was specified on the command line.
     pub has_lab: bool,
-    /// Whether the optional faults were named.
+    /// Whether `--faults` was specified.
     pub has_faults: bool,
-    /// Whether everything is built, and nothing run.
+    /// Whether to stop after building, without executing any run (`--no-run`).
     pub no_run: bool,
-    /// Path of the JSON report; `-` for standard output.
+    /// Path of the JSON report. `-` means standard output.
     pub json: Option<PathBuf>,
 }
 
-/// The lab whose scenarios `test` plays: the one with the name of its suite, or else Raft.
-fn lab_of(test: &str) -> Result<&'static Lab> {
+/// Returns the lab whose random scenarios `test` runs. This is the lab with the same name as the
+/// test's suite, or Raft if there is no such lab. Fails if `test` does not run random scenarios.
+fn lab_for_test(test: &str) -> Result<&'static Lab> {
     let Some((suite, scenario::DRAWN_TEST)) = test.split_once('/') else {
         return Err(Stop::usage(format!(
             "`{}` plays no drawn scenarios; name a test such as kv/{}",
@@ -156,47 +164,51 @@ fn lab_of(test: &str) -> Result<&'static Lab> {
             scenario::DRAWN_TEST
         )));
     };
-    Labs::to_explore(suite).or_else(|_| Labs::to_explore(RAFT))
+    Labs::find_explorable(suite).or_else(|_| Labs::find_explorable(RAFT))
 }
 
-/// Refuses the flags that a lab in Go cannot follow. There, `--faults all` means all that it can.
-fn check_for_go(args: &ExploreArgs) -> Result<()> {
-    let named = args.faults.iter().filter(|faults| faults.0 != OptionalFault::ALL);
-    let lacking = named.flat_map(|faults| &faults.0).find(|fault| !GO_FAULTS.contains(fault));
-    let refused = (lacking.map(|fault| format!("--faults {fault}")))
+/// Rejects the flags that are not supported for a lab in Go. `--faults all` is accepted, and means
+/// all faults that are supported in Go.
+fn validate_go_flags(args: &ExploreArgs) -> Result<()> {
+    let explicit = args.faults.iter().filter(|faults| faults.0 != OptionalFault::ALL);
+    let unsupported =
+        explicit.flat_map(|faults| &faults.0).find(|fault| !GO_FAULTS.contains(fault));
+    let rejected_flag = (unsupported.map(|fault| format!("--faults {fault}")))
         .or(args.policy.map(|_| "--policy".to_owned()))
         .or(args.test.as_ref().map(|_| "--test".to_owned()))
         .or(args.lab.clone().filter(|lab| lab != RAFT));
-    refused.map_or(Ok(()), |words| {
+    rejected_flag.map_or(Ok(()), |words| {
         Err(Stop::usage(format!("a lab in Go cannot be explored with `{words}`; leave it out")))
     })
 }
 
 impl ExplorePlan {
-    /// Resolves the flags. Of the settings file only what says nothing of tests counts: the
-    /// submission, `isolation`, `jobs` and `seed`. `find` looks for the submission, once the other
-    /// flags are known to be right.
+    /// Resolves the flags into a plan. From the settings file, only the submission, `isolation`,
+    /// `jobs` and `seed` are used, since the other settings concern tests. `find_source` locates
+    /// the submission, and is called after the lab and the shard have been validated.
     pub fn new(
         args: ExploreArgs,
-        base: &Base,
-        find: impl FnOnce(&SubmissionArgs) -> Result<Source>,
+        base: &BaseConfig,
+        find_source: impl FnOnce(&SubmissionArgs) -> Result<Source>,
     ) -> Result<Self> {
         let settings = &base.settings;
         let runs = args.runs.map(Count::get);
-        let time = args.time.map(|span| span.0).or(runs.is_none().then_some(TIME));
+        let time = args.time.map(|span| span.0).or(runs.is_none().then_some(DEFAULT_EXPLORE_TIME));
         let lab = match &args.test {
-            Some(test) => lab_of(test)?,
-            None => args.lab.as_deref().map_or(Ok(Labs::explored()), Labs::to_explore)?,
+            Some(test) => lab_for_test(test)?,
+            None => {
+                args.lab.as_deref().map_or(Ok(Labs::default_to_explore()), Labs::find_explorable)?
+            }
         };
         let seed = args.batch.seed.or(settings.seed);
-        let shard = args.shard.with_seed(seed)?;
-        let source = find(&args.submission)?;
-        let is_in_go = source.go().is_some();
+        let shard = args.shard.validated_shard(seed)?;
+        let source = find_source(&args.submission)?;
+        let is_in_go = source.go_package().is_some();
         if is_in_go {
-            check_for_go(&args)?;
+            validate_go_flags(&args)?;
         }
-        let Search { lab, mut options, draw, policy, .. } =
-            if is_in_go { Search::in_go() } else { Search::of(lab) };
+        let SearchConfig { lab, mut options, generate_scenario: draw, policy, .. } =
+            if is_in_go { SearchConfig::for_go_raft() } else { SearchConfig::for_lab(lab) };
         if let Some(faults) = &args.faults {
             options.faults.clone_from(&faults.0);
             options.faults.retain(|fault| !is_in_go || GO_FAULTS.contains(fault));
@@ -204,49 +216,53 @@ impl ExplorePlan {
         if !args.servers.is_empty() {
             options.servers = args.servers;
         }
-        let search = Search {
+        let search = SearchConfig {
             lab,
-            runs,
-            time,
+            max_runs: runs,
+            max_time: time,
             seed: plan::base_seed(seed)?,
-            draw,
+            generate_scenario: draw,
             options,
             scenario: None,
             policy: args.policy.or(policy),
             keep_going: args.keep_going,
-            ends_at_warnings: false,
+            stop_on_warning: false,
             shard: shard.unwrap_or_default(),
         };
-        let part = |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
+        let default_json =
+            |shard: Shard| format!("found-{}-of-{}.json", shard.number(), shard.of()).into();
         let is_shared = shard.is_some() || !args.merge.is_empty();
-        let is_own = isolation::is_own(&source, &args.submission, settings) && !is_shared;
-        let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
-        let isolation = isolation::resolve(asked, is_own);
-        isolation::check(isolation, &source)?;
+        let is_own = isolation::is_own_code(&source, &args.submission, settings) && !is_shared;
+        let requested = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
+        let isolation = isolation::resolve(requested, is_own);
+        isolation::validate(isolation, &source)?;
         Ok(Self {
             source,
             isolation,
-            is_own,
+            is_own_code: is_own,
             search,
             test: args.test,
             jobs: Jobs::new(args.batch.jobs.or(settings.jobs))?,
-            shrink: (!args.no_shrink).then(|| Effort {
-                time: args.shrink_for.map_or(SHRINK, |span| span.0),
-                runs: args.shrink_runs.map(Count::get),
+            shrink: (!args.no_shrink).then(|| ShrinkBudget {
+                max_time: args.shrink_for.map_or(DEFAULT_SHRINK_TIME, |span| span.0),
+                max_runs: args.shrink_runs.map(Count::get),
             }),
-            is_part: shard.is_some(),
-            merge: args.merge,
+            is_shard: shard.is_some(),
+            merge_files: args.merge,
             has_seed: seed.is_some(),
             has_lab: args.lab.is_some(),
             has_faults: args.faults.is_some(),
             no_run: args.no_run,
-            json: args.json.or_else(|| shard.map(part)),
+            json: args.json.or_else(|| shard.map(default_json)),
         })
     }
 
-    /// All that the runs follow from, each under its name.
+    /// Returns all settings that determine the runs, keyed by name. Shards can only be merged if
+    /// these settings match.
     pub fn terms(&self, harness: &Harness) -> Terms {
-        let Search { runs, time, seed, options, policy, keep_going, .. } = &self.search;
+        let SearchConfig {
+            max_runs: runs, max_time: time, seed, options, policy, keep_going, ..
+        } = &self.search;
         let servers: Vec<String> = options.servers.iter().map(ToString::to_string).collect();
         let time = time.map(|time| humantime::format_duration(time).to_string());
         let faults: BTreeSet<String> = options.faults.iter().map(ToString::to_string).collect();
@@ -256,12 +272,12 @@ impl ExplorePlan {
             ("--runs", runs.map_or_else(String::new, |runs| runs.to_string())),
             ("--for", time.unwrap_or_default()),
             ("--servers", servers.join(",")),
-            (FAULTS, Vec::from_iter(faults).join(",")),
+            (FAULTS_KEY, Vec::from_iter(faults).join(",")),
             ("the lab's contract", options.contract.clone().unwrap_or_default()),
             ("--policy", policy.map_or_else(String::new, |policy| policy.to_string())),
             ("--keep-going", keep_going.to_string()),
         ]);
-        terms.extend(crate::build::made_with(harness, &self.source));
+        terms.extend(crate::build::run_inputs(harness, &self.source));
         terms
     }
 }

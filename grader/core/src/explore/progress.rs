@@ -4,12 +4,12 @@ use reports::units::plural;
 use scenario::Scenario;
 
 use super::findings::Findings;
-use super::plan::Search;
+use super::plan::SearchConfig;
 use crate::terminal::{Progress, ProgressMode};
 
-/// Starts to show the progress of `search`.
-pub fn start(search: &Search, mode: ProgressMode) -> Progress {
-    let runs = search.own_runs();
+/// Creates the progress display for `search`.
+pub fn start(search: &SearchConfig, mode: ProgressMode) -> Progress {
+    let runs = search.max_shard_runs();
     let template = match runs {
         Some(_) => "{spinner} {bar:30} {pos}/{len} runs, {elapsed}, {msg}",
         None => "{spinner} {pos} runs, {elapsed}, {msg}",
@@ -17,17 +17,19 @@ pub fn start(search: &Search, mode: ProgressMode) -> Progress {
     Progress::new(mode, runs, template).spinning()
 }
 
-/// Shows the findings after a run.
+/// Updates the progress display with the number of runs and violations so far.
 pub(super) fn show_findings(progress: &Progress, findings: &Findings) {
     if let Some(bar) = &progress.bar {
         bar.set_position(findings.runs);
-        bar.set_message(found(findings));
+        bar.set_message(summarize_findings(findings));
     }
-    progress.heartbeat(|| format!("{}, {}", plural(findings.runs, "run"), found(findings)));
+    progress.heartbeat(|| {
+        format!("{}, {}", plural(findings.runs, "run"), summarize_findings(findings))
+    });
 }
 
-/// Shows the smallest scenario so far.
-pub(super) fn show_shrunk(progress: &Progress, scenario: &Scenario, tries: u64) {
+/// Updates the progress display with the size of the smallest failing scenario so far.
+pub(super) fn show_shrink_progress(progress: &Progress, scenario: &Scenario, tries: u64) {
     let events = plural(scenario.events.len() as u64, "event");
     let servers = plural(scenario.servers as u64, "server");
     let line = format!("shrinking: {events}, {servers}, after {}", plural(tries, "attempt"));
@@ -35,13 +37,13 @@ pub(super) fn show_shrunk(progress: &Progress, scenario: &Scenario, tries: u64) 
     progress.message(line);
 }
 
-fn found(findings: &Findings) -> String {
-    let found = match findings.violations.len() as u64 {
+fn summarize_findings(findings: &Findings) -> String {
+    let summary = match findings.violations.len() as u64 {
         0 => "nothing found".to_owned(),
-        many => plural(many, "distinct violation"),
+        count => plural(count, "distinct violation"),
     };
-    match findings.undetermined {
-        0 => found,
-        many => format!("{found}, {many} undetermined"),
+    match findings.undetermined_runs {
+        0 => summary,
+        count => format!("{summary}, {count} undetermined"),
     }
 }

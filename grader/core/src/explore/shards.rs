@@ -1,4 +1,5 @@
-//! The shards of an exploration: which are there, and all that they found as one report.
+//! Reads the reports of an exploration's shards, determines which shards are missing, and merges
+//! the reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,156 +16,169 @@ use reports::properties::Properties;
 use reports::terms::{self, Terms};
 use reports::units::rounded;
 
-use super::account::told;
-use super::findings::UNJUDGED;
-use super::plan::{ExplorePlan, FAULTS};
+use super::findings::MAX_UNDETERMINED_EXAMPLES;
+use super::plan::{ExplorePlan, FAULTS_KEY};
+use super::reporting::parse_failed_run;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::{self, FOUND_CAP, Links};
 use crate::terminal;
 
-/// The findings of other machines.
+/// The exploration reports of the shards that ran on other machines.
 #[derive(Debug, Default)]
 pub struct OtherShards {
     origins: Origins<Shard>,
-    found: Vec<(PathBuf, Exploration)>,
+    reports: Vec<(PathBuf, Exploration)>,
 }
 
 impl OtherShards {
-    /// Reads the files that `plan` names. Unless a seed was given, the plan gets the one from
-    /// there.
+    /// Reads the shard reports that were given with `--merge`. If no seed was specified, sets the
+    /// seed of `plan` to the seed in the first report.
     ///
     /// # Errors
-    /// When a file has no findings of a shard, or its shard does not fit the others.
+    /// Fails if a file is not the report of a shard, or if its shard conflicts with the other
+    /// shards.
     pub fn read(plan: &mut ExplorePlan) -> Result<Self> {
         let mut others = Self::default();
-        for file in &plan.merge {
-            let (shard, found) = read(file)
-                .map_err(|why| Stop::new(SETUP, format!("{} {why:#}", file.display())))?;
+        for file in &plan.merge_files {
+            let (shard, report) = read_shard_report(file)
+                .map_err(|error| Stop::new(SETUP, format!("{} {error:#}", file.display())))?;
             if !plan.has_seed {
-                (plan.search.seed, plan.has_seed) = (found.seed.0, true);
+                (plan.search.seed, plan.has_seed) = (report.seed.0, true);
             }
-            // The releases drew no optional faults.
-            if !plan.has_faults && found.part.iter().any(|part| !part.terms.contains_key(FAULTS)) {
+            // A report without a `--faults` value comes from an earlier release, which injected no
+            // optional faults. Disable these faults, so that the remaining shards match.
+            if !plan.has_faults
+                && report.part.iter().any(|part| !part.terms.contains_key(FAULTS_KEY))
+            {
                 plan.search.options.faults.clear();
             }
-            if found.interrupted {
+            if report.interrupted {
                 let file = file.display();
                 terminal::warn(&format!("{file} was stopped early: shard {shard} is made anew"));
                 continue;
             }
             others.origins.add_shard(shard, file).map_err(exit::unmergeable)?;
-            others.found.push((file.clone(), found));
+            others.reports.push((file.clone(), report));
         }
         Ok(others)
     }
 
-    /// The shards that are missing; all that `plan` means where none is there.
+    /// Returns the shards that still have to be run. If no reports were read, this is the shard of
+    /// `plan`.
     pub fn missing(&self, plan: &ExplorePlan) -> Vec<Shard> {
-        if self.found.is_empty() { vec![plan.search.shard] } else { self.origins.missing() }
+        if self.reports.is_empty() { vec![plan.search.shard] } else { self.origins.missing() }
     }
 
-    /// Returns the findings.
+    /// Returns the reports of the other shards, after validating their settings.
     ///
     /// # Errors
-    /// When some were made on other terms than `expected`.
-    pub fn on(self, expected: &Terms) -> Result<Vec<Exploration>> {
+    /// Fails if a report was produced with settings that differ from `expected`.
+    pub fn into_validated_reports(self, expected: &Terms) -> Result<Vec<Exploration>> {
         let mut expected = expected.clone();
-        let parts = self.found.iter().filter_map(|(file, it)| Some((file, it.part.as_ref()?)));
+        let parts =
+            self.reports.iter().filter_map(|(file, report)| Some((file, report.part.as_ref()?)));
         for (index, (file, part)) in parts.enumerate() {
-            // If no shard is missing, none is made here, so another grader may have made them all.
+            // If no shard is missing, this process executes no runs. The shards may then come from
+            // a different version of `grader`, so compare their versions with the first report
+            // instead.
             if index == 0 && self.origins.missing().is_empty() {
                 expected.extend(terms::of_the_grader(&part.terms));
             }
             terms::check(file, &part.terms, &expected).map_err(exit::unmergeable)?;
         }
-        Ok(self.found.into_iter().map(|(_, found)| found).collect())
+        Ok(self.reports.into_iter().map(|(_, report)| report).collect())
     }
 }
 
-/// Reads the findings of a shard. An error is the rest of a sentence that begins with the file.
-fn read(file: &Path) -> anyhow::Result<(Shard, Exploration)> {
-    // Only its text: that has the cause already, which would be named twice.
+/// Reads the report of one shard. An error message is worded to follow the file name, as in "is
+/// damaged".
+fn read_shard_report(file: &Path) -> anyhow::Result<(Shard, Exploration)> {
+    // Keep only the error's message. The message already includes the cause, which would otherwise
+    // be printed twice.
     let text = files::bytes(file, FOUND_CAP, Links::Followed).map_err(Error::msg)?;
-    let found: Exploration = harmless::from_json(&text, &["path"]).context("is no exploration")?;
-    for violation in &found.violations {
-        told(&violation.found).context("is damaged")?;
+    let report: Exploration = harmless::from_json(&text, &["path"]).context("is no exploration")?;
+    for violation in &report.violations {
+        parse_failed_run(&violation.found).context("is damaged")?;
     }
-    let shard = found.part.as_ref().map(|part| part.shard);
+    let shard = report.part.as_ref().map(|part| part.shard);
     let shard = shard.context("has no shard: `grader explore --shard` writes them")?;
-    Ok((shard, found))
+    Ok((shard, report))
 }
 
-/// One report on all that `parts` of an exploration found, of which there must be one at least.
-pub fn join(mut parts: Vec<Exploration>) -> Exploration {
-    parts.sort_by_key(|found| found.part.as_ref().map(|part| part.shard));
+/// Merges the reports of an exploration's shards into one report. `parts` must not be empty.
+pub fn merge_reports(mut parts: Vec<Exploration>) -> Exploration {
+    parts.sort_by_key(|report| report.part.as_ref().map(|part| part.shard));
     let mut properties = Properties::default();
     let mut mixes = BTreeSet::<u64>::new();
     let mut warnings = Distinct::default();
     let mut violations: BTreeMap<Key, Violation> = BTreeMap::new();
-    for (number, found) in (0..).zip(&parts) {
-        properties.join(number, &found.properties);
-        mixes.extend(found.part.iter().flat_map(|part| &part.mixes));
-        for warning in &found.warnings {
+    for (number, report) in (0..).zip(&parts) {
+        properties.join(number, &report.properties);
+        mixes.extend(report.part.iter().flat_map(|part| &part.mixes));
+        for warning in &report.warnings {
             warnings.add_runs(number, &warning.message, warning.runs);
         }
-        for violation in &found.violations {
-            add(&mut violations, violation.clone());
+        for violation in &report.violations {
+            merge_violation(&mut violations, violation.clone());
         }
     }
     let mut violations: Vec<Violation> = violations.into_values().collect();
     violations.sort_by_key(|violation| violation.run);
     let warning = |(message, runs): (String, u64)| {
-        let all = parts.iter().flat_map(|found| &found.warnings);
-        let alike = all.filter(|warning| shape(&warning.message) == shape(&message));
-        let with_lines = alike.filter(|warning| warning.replay.is_some());
-        match with_lines.min_by_key(|warning| rank(warning.replay.as_ref()?)) {
+        let all_warnings = parts.iter().flat_map(|report| &report.warnings);
+        let similar = all_warnings.filter(|warning| shape(&warning.message) == shape(&message));
+        let with_replay = similar.filter(|warning| warning.replay.is_some());
+        match with_replay.min_by_key(|warning| replay_sort_key(warning.replay.as_ref()?)) {
             Some(example) => Warning { runs, ..example.clone() },
             None => Warning { replay: None, message, runs },
         }
     };
     let warnings = warnings.listed().into_iter().map(warning).collect();
-    let mut joined = parts.remove(0);
-    for found in parts {
-        let started = joined.started.min(found.started);
-        let end = |of: &Exploration| of.started.duration_since(started).as_secs_f64() + of.wall_s;
-        joined.wall_s = rounded(end(&joined).max(end(&found)), 6);
-        joined.started = started;
-        joined.interrupted |= found.interrupted;
-        joined.runs = joined.runs.saturating_add(found.runs);
-        joined.commits = joined.commits.saturating_add(found.commits);
-        joined.virtual_s = rounded(joined.virtual_s + found.virtual_s, 6);
-        let (all, more) = (&mut joined.undetermined, found.undetermined);
-        all.runs = all.runs.saturating_add(more.runs);
-        all.messages.extend(more.messages);
-        all.messages.truncate(UNJUDGED);
-        all.replay = all.replay.take().or(more.replay);
+    let mut merged = parts.remove(0);
+    for report in parts {
+        let started = merged.started.min(report.started);
+        let end =
+            |part: &Exploration| part.started.duration_since(started).as_secs_f64() + part.wall_s;
+        merged.wall_s = rounded(end(&merged).max(end(&report)), 6);
+        merged.started = started;
+        merged.interrupted |= report.interrupted;
+        merged.runs = merged.runs.saturating_add(report.runs);
+        merged.commits = merged.commits.saturating_add(report.commits);
+        merged.virtual_s = rounded(merged.virtual_s + report.virtual_s, 6);
+        let (total, extra) = (&mut merged.undetermined, report.undetermined);
+        total.runs = total.runs.saturating_add(extra.runs);
+        total.messages.extend(extra.messages);
+        total.messages.truncate(MAX_UNDETERMINED_EXAMPLES);
+        total.replay = total.replay.take().or(extra.replay);
     }
-    joined.mixes = mixes.len() as u64;
-    joined.properties = properties.listed(joined.runs.saturating_sub(joined.undetermined.runs));
-    joined.warnings = warnings;
-    joined.violations = violations;
-    joined.outcome = joined.conclusion();
-    joined
+    merged.mixes = mixes.len() as u64;
+    merged.properties = properties.listed(merged.runs.saturating_sub(merged.undetermined.runs));
+    merged.warnings = warnings;
+    merged.violations = violations;
+    merged.outcome = merged.conclusion();
+    merged
 }
 
-/// The number of events in the scenario of a replay line, and its seed.
-fn rank(line: &str) -> Option<(usize, u64)> {
+/// Returns the sort key of a replay command: the number of events in its scenario, then its seed.
+/// Returns `None` if the command cannot be parsed.
+fn replay_sort_key(line: &str) -> Option<(usize, u64)> {
     let words = reports::replay::words(line)?;
     let value = |name: &str| words.iter().skip_while(|word| *word != name).nth(1)?.to_str();
     let scenario: scenario::Scenario = value("--scenario")?.parse().ok()?;
     Some((scenario.events.len(), value("--seed")?.parse().ok()?))
 }
 
-/// Adds a violation to those that fail in the same way, which are told by the earliest run.
-fn add(violations: &mut BTreeMap<Key, Violation>, violation: Violation) {
-    let way = Key::of(&violation.found.failure);
-    let Some(known) = violations.get_mut(&way) else {
-        violations.insert(way, violation);
+/// Merges `violation` into the entry for the same kind of failure. The entry keeps the earliest run
+/// and the total number of runs.
+fn merge_violation(violations: &mut BTreeMap<Key, Violation>, violation: Violation) {
+    let key = Key::of(&violation.found.failure);
+    let Some(existing) = violations.get_mut(&key) else {
+        violations.insert(key, violation);
         return;
     };
-    let runs = known.runs.saturating_add(violation.runs);
-    if violation.run < known.run {
-        *known = violation;
+    let runs = existing.runs.saturating_add(violation.runs);
+    if violation.run < existing.run {
+        *existing = violation;
     }
-    known.runs = runs;
+    existing.runs = runs;
 }

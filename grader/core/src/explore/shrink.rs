@@ -1,10 +1,11 @@
-//! The smallest run that fails in the same way.
+//! Shrinks a failing run to the smallest run that fails in the same way.
 //!
-//! A change of the scenario shifts every random choice after it. So a candidate is run on several
-//! schedules before it is given up: first on the one that failed, then on others. Most violations
-//! need few. For those that need a rare schedule, there are further rounds with more, first for the
-//! boldest candidates alone: where one run in hundreds fails, many small steps would take for ever,
-//! and a few great ones do not.
+//! Any change to the scenario shifts all later random choices. Each candidate scenario is therefore
+//! tried on several schedules before it is discarded, starting with the schedule that failed.
+//!
+//! Most violations need only a few schedules. For violations that need a rare schedule, later
+//! rounds try more schedules, at first only on the candidates that remove the most. If only one run
+//! in hundreds fails, a few large steps are much faster than many small steps.
 
 use std::sync::Mutex;
 use std::sync::PoisonError;
@@ -15,117 +16,123 @@ use reports::groups::Key;
 use runner::{CancelToken, RunResult};
 use scenario::{Millis, shrink};
 
-use super::drawn::{DrawnRun, ExploreWorkers};
-use super::findings::Ended;
-use super::plan::Effort;
-use super::progress::show_shrunk;
+use super::findings::RunFailure;
+use super::plan::ShrinkBudget;
+use super::progress::show_shrink_progress;
+use super::runs::{ExploreWorkers, RunSpec};
 use crate::terminal::Progress;
 
-/// How candidates are tried.
+/// The parameters of one round of shrinking.
 #[derive(Clone, Copy, Debug)]
-struct Round {
-    /// Schedules on which each is tried before it is given up.
+struct ShrinkRound {
+    /// Number of schedules on which a candidate scenario is tried before it is discarded.
     schedules: u64,
-    /// Number of candidates, the boldest first.
-    candidates: usize,
+    /// Maximum number of candidate scenarios to try in one step. The candidates that remove the
+    /// most are tried first.
+    max_candidates: usize,
 }
 
-/// The rounds, in order. Each is repeated until it finds nothing smaller.
-const ROUNDS: [Round; 5] = [
-    Round { schedules: 3, candidates: usize::MAX },
-    Round { schedules: 12, candidates: 40 },
-    Round { schedules: 50, candidates: 16 },
-    Round { schedules: 200, candidates: 10 },
-    Round { schedules: 200, candidates: usize::MAX },
+/// The rounds of shrinking, in order. Each round is repeated until it finds no smaller failing run.
+const SHRINK_ROUNDS: [ShrinkRound; 5] = [
+    ShrinkRound { schedules: 3, max_candidates: usize::MAX },
+    ShrinkRound { schedules: 12, max_candidates: 40 },
+    ShrinkRound { schedules: 50, max_candidates: 16 },
+    ShrinkRound { schedules: 200, max_candidates: 10 },
+    ShrinkRound { schedules: 200, max_candidates: usize::MAX },
 ];
 
 /// The result of shrinking a run.
 #[derive(Debug)]
-pub struct Shrunk {
-    /// Whether the run failed in the same way once more; none when it was stopped.
+pub struct ShrinkResult {
+    /// Whether the original run failed in the same way when it was repeated. `None` if the
+    /// repetition was cancelled.
     pub reproduced: Option<bool>,
-    /// The smallest run; none when nothing smaller was found.
-    pub(crate) smallest: Option<Ended>,
-    /// Runs up to the last that counted; others were under way beside it.
+    /// The smallest failing run, or `None` if no run smaller than the original was found.
+    pub(crate) smallest: Option<RunFailure>,
+    /// Number of runs that shrinking needed. Runs that were started in parallel after a successful
+    /// candidate are not counted.
     pub(crate) tries: u64,
-    /// Wall time.
-    pub wall: Duration,
+    /// Wall-clock time spent on shrinking.
+    pub wall_time: Duration,
 }
 
-/// Makes `found` smaller with this effort, or until `cancel`.
+/// Searches for a smaller run that fails in the same way as `original`. Stops early if `budget` is
+/// used up or `cancel` is triggered.
 pub fn shrink(
     workers: &ExploreWorkers<'_>,
-    found: &Ended,
-    effort: Effort,
+    original: &RunFailure,
+    budget: ShrinkBudget,
     cancel: &CancelToken,
     progress: &Progress,
-) -> Shrunk {
+) -> ShrinkResult {
     let start = Instant::now();
-    let mut work = Shrinking {
+    let mut shrinker = Shrinker {
         workers,
         cancel,
-        best: found.clone(),
-        boldness: usize::MAX,
+        best: original.clone(),
+        max_removed_events: usize::MAX,
         tries: 0,
         start,
-        effort,
+        budget,
     };
-    let again = workers.make_one(&found.drawn, cancel);
-    work.tries += 1;
-    let reproduced = again.map(|again| work.is_same(&again));
-    let mut smaller = false;
+    let rerun = workers.run_one(&original.spec, cancel);
+    shrinker.tries += 1;
+    let reproduced = rerun.map(|result| shrinker.is_same_failure(&result));
+    let mut has_shrunk = false;
     if reproduced == Some(true) {
-        smaller |= work.cut_the_end();
-        for round in ROUNDS {
-            work.boldness = usize::MAX;
-            while work.step(round) {
-                smaller = true;
-                work.cut_the_end();
-                show_shrunk(progress, &work.best.drawn.scenario, work.tries);
+        has_shrunk |= shrinker.truncate_after_failure();
+        for round in SHRINK_ROUNDS {
+            shrinker.max_removed_events = usize::MAX;
+            while shrinker.step(round) {
+                has_shrunk = true;
+                shrinker.truncate_after_failure();
+                show_shrink_progress(progress, &shrinker.best.spec.scenario, shrinker.tries);
             }
         }
     }
-    Shrunk {
+    ShrinkResult {
         reproduced,
-        smallest: smaller.then_some(work.best),
-        tries: work.tries,
-        wall: work.start.elapsed(),
+        smallest: has_shrunk.then_some(shrinker.best),
+        tries: shrinker.tries,
+        wall_time: shrinker.start.elapsed(),
     }
 }
 
-struct Shrinking<'a> {
+struct Shrinker<'a> {
     workers: &'a ExploreWorkers<'a>,
     cancel: &'a CancelToken,
-    /// The smallest so far.
-    best: Ended,
-    /// Most events that go at once: what was too bold before mostly stays so.
-    boldness: usize,
-    /// As [`Shrunk::tries`].
+    /// The smallest failing run found so far.
+    best: RunFailure,
+    /// Maximum number of events that one step may remove. The limit follows the last successful
+    /// step, because larger removals that failed before usually fail again.
+    max_removed_events: usize,
+    /// Number of runs used so far, counted in the same way as [`ShrinkResult::tries`].
     tries: u64,
     start: Instant,
-    effort: Effort,
+    budget: ShrinkBudget,
 }
 
-impl Shrinking<'_> {
-    /// Whether time, or the number of runs, is used up when `tries` more than counted have begun.
-    fn is_over(&self, tries: u64) -> bool {
-        let Effort { time, runs } = self.effort;
-        self.start.elapsed() >= time || runs.is_some_and(|runs| self.tries + tries >= runs)
+impl Shrinker<'_> {
+    /// Returns `true` if the time limit or the run limit is reached. `pending_tries` is the number
+    /// of started runs that `self.tries` does not include yet.
+    fn is_budget_exhausted(&self, pending_tries: u64) -> bool {
+        let ShrinkBudget { max_time: time, max_runs: runs } = self.budget;
+        self.start.elapsed() >= time || runs.is_some_and(|runs| self.tries + pending_tries >= runs)
     }
 
-    /// Leaves out what comes after the failure. Returns whether that gave a smaller run that fails
-    /// in the same way.
-    fn cut_the_end(&mut self) -> bool {
-        let seen_s = self.best.record.as_ref().map(|record| record.virtual_s);
-        let cut = seen_s.and_then(|seen_s| {
-            let seen = Millis((seen_s * 1000.0).ceil() as u32);
-            shrink::up_to(&self.best.drawn.scenario, seen)
+    /// Removes the part of the scenario that comes after the failure. Returns `true` if the shorter
+    /// run fails in the same way.
+    fn truncate_after_failure(&mut self) -> bool {
+        let failure_time_s = self.best.record.as_ref().map(|record| record.virtual_s);
+        let truncated = failure_time_s.and_then(|failure_time_s| {
+            let failure_time = Millis((failure_time_s * 1000.0).ceil() as u32);
+            shrink::up_to(&self.best.spec.scenario, failure_time)
         });
-        let Some(cut) = cut else { return false };
-        let drawn = self.best.drawn.with(cut);
+        let Some(truncated) = truncated else { return false };
+        let spec = self.best.spec.with_scenario(truncated);
         self.tries += 1;
-        let result = self.workers.make_one(&drawn, self.cancel);
-        match result.and_then(|result| self.same(&drawn, result)) {
+        let result = self.workers.run_one(&spec, self.cancel);
+        match result.and_then(|result| self.matching_failure(&spec, result)) {
             Some(smaller) => {
                 self.best = smaller;
                 true
@@ -134,36 +141,39 @@ impl Shrinking<'_> {
         }
     }
 
-    /// Takes one step to something smaller, and returns whether there was one. Of the candidates
-    /// that fail in the same way it is the first, however many runs are made at a time and
-    /// whichever ends first: exploring again gives the same.
-    fn step(&mut self, round: Round) -> bool {
-        let from = self.best.drawn.clone();
-        let candidates = shrink::candidates(&from.scenario, self.boldness).take(round.candidates);
+    /// Tries the smaller candidate scenarios, and returns `true` if one of them fails in the same
+    /// way. The first such candidate in candidate order is chosen. The result therefore does not
+    /// depend on the parallelism or on which run finishes first.
+    fn step(&mut self, round: ShrinkRound) -> bool {
+        let current = self.best.spec.clone();
+        let candidates = shrink::candidates(&current.scenario, self.max_removed_events)
+            .take(round.max_candidates);
         let has_policies = self.workers.has_policies;
         let candidates = candidates.flat_map(|smaller| {
-            let drawn = from.with(smaller);
-            (0..round.schedules).map(move |number| drawn.variation(number, has_policies))
+            let spec = current.with_scenario(smaller);
+            (0..round.schedules).map(move |number| spec.variation(number, has_policies))
         });
         let candidates = Mutex::new((0..).zip(candidates));
         let found = AtomicBool::new(false);
         let next = || {
-            // The lock is poisoned only when drawing a candidate panicked, which ends everything.
+            // Ignore lock poisoning. The lock is poisoned only if generating a candidate panicked,
+            // and that panic ends the whole exploration.
             let mut candidates = candidates.lock().unwrap_or_else(PoisonError::into_inner);
             let (number, candidate) = candidates.next()?;
-            let goes_on = !found.load(Ordering::Relaxed) && !self.is_over(number);
-            goes_on.then_some((number, candidate))
+            let should_continue =
+                !found.load(Ordering::Relaxed) && !self.is_budget_exhausted(number);
+            should_continue.then_some((number, candidate))
         };
-        let notice = |_: u64, _: &DrawnRun, result: &RunResult| {
-            if self.is_same(result) {
+        let observe = |_: u64, _: &RunSpec, result: &RunResult| {
+            if self.is_same_failure(result) {
                 found.store(true, Ordering::Relaxed);
             }
         };
         let (mut tries, mut first) = (0, None);
-        self.workers.make(next, notice, self.cancel, |number, drawn, result| {
+        self.workers.run_all(next, observe, self.cancel, |number, spec, result| {
             tries = tries.max(number + 1);
-            if let Some(smaller) = self.same(&drawn, result)
-                && first.as_ref().is_none_or(|(known, _)| number < *known)
+            if let Some(smaller) = self.matching_failure(&spec, result)
+                && first.as_ref().is_none_or(|(first_number, _)| number < *first_number)
             {
                 first = Some((number, smaller));
             }
@@ -173,27 +183,27 @@ impl Shrinking<'_> {
             return false;
         };
         self.tries += number + 1;
-        let gone = from.scenario.events.len() - smaller.drawn.scenario.events.len();
-        if gone > 0 {
-            self.boldness = gone * 4;
+        let removed_events = current.scenario.events.len() - smaller.spec.scenario.events.len();
+        if removed_events > 0 {
+            self.max_removed_events = removed_events * 4;
         }
         self.best = smaller;
         true
     }
 
-    /// The run, if it failed in the same way.
-    fn same(&self, drawn: &DrawnRun, result: RunResult) -> Option<Ended> {
-        let same = self.is_same(&result);
-        ended(drawn, result).filter(|_| same)
+    /// Returns the failed run if it failed in the same way as the best run so far.
+    fn matching_failure(&self, spec: &RunSpec, result: RunResult) -> Option<RunFailure> {
+        let is_same = self.is_same_failure(&result);
+        run_failure(spec, result).filter(|_| is_same)
     }
 
-    fn is_same(&self, result: &RunResult) -> bool {
+    fn is_same_failure(&self, result: &RunResult) -> bool {
         result.failure().is_some_and(|failure| Key::of(failure) == Key::of(&self.best.failure))
     }
 }
 
-/// The run, if it failed.
-fn ended(drawn: &DrawnRun, result: RunResult) -> Option<Ended> {
+/// Combines `spec` and `result` into a `RunFailure`. Returns `None` if the run passed.
+fn run_failure(spec: &RunSpec, result: RunResult) -> Option<RunFailure> {
     let failure = result.failure()?.clone();
-    Some(Ended { drawn: drawn.clone(), failure, record: result.record })
+    Some(RunFailure { spec: spec.clone(), failure, record: result.record })
 }

@@ -1,5 +1,5 @@
-//! Past sessions, kept on this machine: each in a folder of its own, which holds its report, the
-//! timelines that the report names, and a few words for a list.
+//! Stores past sessions on this machine. Each session has a folder with its report, the timelines
+//! that the report refers to, and a short summary for listings.
 //!
 //! ```text
 //! STORE/20261126-100348-3fa9/entry.json
@@ -7,9 +7,9 @@
 //!                            part2.re-election-4711.timeline
 //! ```
 //!
-//! A folder appears as a whole or not at all, so any number of graders may keep sessions at the
-//! same time. When a session is kept, those that are too old or too many are removed, and never
-//! anything that is no session.
+//! A session's folder is created atomically, so any number of `grader` processes can save sessions
+//! at the same time. Saving a session also removes the sessions that exceed the age or count limit.
+//! Files that do not belong to a session are never removed.
 
 mod name;
 mod prune;
@@ -30,119 +30,126 @@ use serde::{Deserialize, Serialize};
 
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
-pub use name::Name;
+pub use name::SessionRef;
 pub(crate) use prune::Retention;
 
-/// The file with the few words; a folder that has it is a session.
-const ENTRY: &str = "entry.json";
-const REPORT: &str = "report.json";
+/// Name of the file with a session's summary. A folder counts as a session if it contains this
+/// file.
+const ENTRY_FILE: &str = "entry.json";
+const REPORT_FILE: &str = "report.json";
 
-/// Prefix of the names of folders that are not finished.
-const UNFINISHED: &str = ".new-";
+/// Name prefix of session folders that are still being written.
+const UNFINISHED_PREFIX: &str = ".new-";
 
-/// The store.
+/// The folder of past sessions, together with its retention policy.
 #[derive(Clone, Debug)]
-pub struct Store {
+pub struct HistoryStore {
     folder: PathBuf,
-    keep: Retention,
+    retention: Retention,
 }
 
-/// A session, in a few words.
+/// The summary of a stored session, as `grader history` lists it.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Entry {
-    /// Name of the session: date, time (UTC) and four hexadecimal digits.
+pub struct SessionSummary {
+    /// ID of the session, which consists of the date, the time (UTC) and four hexadecimal digits.
     pub id: String,
-    /// Time when it began.
+    /// Time at which the session started.
     pub started: Timestamp,
     /// Name of the submission.
     pub submission: String,
-    /// The folder of its package; none for the built-in reference.
+    /// Folder of the submission's package. `None` for the built-in reference solution.
     pub path: Option<PathBuf>,
-    /// Ids of the suites that were to be run.
+    /// IDs of the suites that were selected to run.
     pub suites: Vec<String>,
-    /// Totals of its report.
+    /// The totals from the session's report.
     pub totals: Totals,
 }
 
-impl Store {
-    /// The store in this folder, or else in the folder for a person's state.
+impl HistoryStore {
+    /// Creates a store that uses `folder`, or by default a folder in the user's XDG state
+    /// directory.
     ///
     /// # Errors
-    /// When no folder is named and there is no home.
-    pub fn new(folder: Option<PathBuf>, keep: Retention) -> Result<Self> {
+    /// Fails if `folder` is `None` and the home directory is unknown.
+    pub fn new(folder: Option<PathBuf>, retention: Retention) -> Result<Self> {
         let folder = folder.map_or_else(default_folder, Ok)?;
-        Ok(Self { folder, keep })
+        Ok(Self { folder, retention })
     }
 
-    /// Keeps a session, and lets those go that are too old or too many.
+    /// Saves `report` as a new session, and then removes the sessions that exceed the retention
+    /// limits.
     ///
     /// # Errors
-    /// When a file cannot be written; the store is then as it was.
-    pub fn keep(&self, report: &Report) -> io::Result<()> {
+    /// Fails if a file cannot be written, which leaves the store unchanged, or if an old session
+    /// cannot be removed.
+    pub fn save(&self, report: &Report) -> io::Result<()> {
         fs::create_dir_all(&self.folder)?;
-        let unfinished = tempfile::Builder::new().prefix(UNFINISHED).tempdir_in(&self.folder)?;
-        let id = free_id(&self.folder, report.started)?;
-        let place = self.folder.join(&id);
-        let report = with_timelines(report.clone(), unfinished.path(), &place)?;
-        fs::write(unfinished.path().join(REPORT), reports::json::render(&report))?;
-        let entry = serde_json::to_vec_pretty(&Entry::of(&report, id))?;
-        fs::write(unfinished.path().join(ENTRY), entry)?;
-        fs::rename(unfinished.path(), &place)?;
-        // It has another name now, so there is nothing left to remove.
+        let unfinished =
+            tempfile::Builder::new().prefix(UNFINISHED_PREFIX).tempdir_in(&self.folder)?;
+        let id = unused_session_id(&self.folder, report.started)?;
+        let session_folder = self.folder.join(&id);
+        let report = copy_timelines(report.clone(), unfinished.path(), &session_folder)?;
+        fs::write(unfinished.path().join(REPORT_FILE), reports::json::render(&report))?;
+        let entry = serde_json::to_vec_pretty(&SessionSummary::from_report(&report, id))?;
+        fs::write(unfinished.path().join(ENTRY_FILE), entry)?;
+        fs::rename(unfinished.path(), &session_folder)?;
+        // Disable the cleanup of the temporary folder, because the folder has been renamed.
         drop(unfinished.keep());
         self.prune(Timestamp::now())
     }
 
-    /// All sessions, the latest first. What cannot be read is none.
-    pub fn entries(&self) -> Vec<Entry> {
+    /// Returns all stored sessions, newest first. Sessions that cannot be read are skipped.
+    pub fn entries(&self) -> Vec<SessionSummary> {
         let folders = walk::entries(&self.folder);
-        // Several sessions can begin in one second, so it counts when each was kept, too.
+        // Also read the time at which each session was saved. It decides the order of sessions that
+        // started in the same second.
         let read = |folder: walk::Entry| {
-            let file = folder.path.join(ENTRY);
+            let file = folder.path.join(ENTRY_FILE);
             let text = files::bytes(&file, SETTINGS_CAP, Links::Followed).ok()?;
-            let entry: Entry = serde_json::from_slice(&text).ok()?;
-            let kept = fs::metadata(file).and_then(|found| found.modified()).ok()?;
-            (folder.name() == &*entry.id).then_some((kept, entry))
+            let entry: SessionSummary = serde_json::from_slice(&text).ok()?;
+            let saved_at = fs::metadata(file).and_then(|metadata| metadata.modified()).ok()?;
+            (folder.name() == &*entry.id).then_some((saved_at, entry))
         };
-        let mut entries: Vec<(SystemTime, Entry)> = folders.filter_map(read).collect();
-        entries.sort_by_key(|(kept, entry)| Reverse((entry.started, *kept)));
+        let mut entries: Vec<(SystemTime, SessionSummary)> = folders.filter_map(read).collect();
+        entries.sort_by_key(|(saved_at, entry)| Reverse((entry.started, *saved_at)));
         entries.into_iter().map(|(_, entry)| entry).collect()
     }
 
-    /// The report of a session.
+    /// Reads the report of a stored session.
     ///
     /// # Errors
-    /// When it cannot be read.
-    pub fn report(&self, entry: &Entry) -> Result<Report> {
-        let file = self.folder.join(&entry.id).join(REPORT);
+    /// Fails if the report cannot be read.
+    pub fn read_report(&self, entry: &SessionSummary) -> Result<Report> {
+        let file = self.folder.join(&entry.id).join(REPORT_FILE);
         Report::read(&file).map_err(|error| Stop::new(SETUP, error.to_string()))
     }
 
-    /// The folder.
+    /// Returns the folder in which the sessions are stored.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 }
 
-impl Entry {
-    fn of(report: &Report, id: String) -> Self {
+impl SessionSummary {
+    fn from_report(report: &Report, id: String) -> Self {
         Self {
             id,
             started: report.started,
             submission: report.submission.name.clone(),
             path: report.submission.path.as_ref().map(PathBuf::from),
-            suites: of_runs(report).map(|suite| suite.id.clone()).collect(),
+            suites: attempted_suites(report).map(|suite| suite.id.clone()).collect(),
             totals: report.totals,
         }
     }
 }
 
-/// The suites of which a test was to run: not those of labs that the submission leaves out.
-fn of_runs(report: &Report) -> impl Iterator<Item = &SuiteReport> {
-    let is_meant = |test: &TestReport| {
+/// Returns the suites in which at least one test ran or was planned. Suites of labs that the
+/// submission does not implement are skipped.
+fn attempted_suites(report: &Report) -> impl Iterator<Item = &SuiteReport> {
+    let is_attempted = |test: &TestReport| {
         test.runs > 0 || (test.planned > 0 && test.verdict != TestVerdict::NotImplemented)
     };
-    report.suites.iter().filter(move |suite| suite.tests.iter().any(is_meant))
+    report.suites.iter().filter(move |suite| suite.tests.iter().any(is_attempted))
 }
 
 fn default_folder() -> Result<PathBuf> {
@@ -153,27 +160,28 @@ fn default_folder() -> Result<PathBuf> {
     Ok(state.join("grader").join("history"))
 }
 
-/// A name that no session has.
-fn free_id(store: &Path, started: Timestamp) -> io::Result<String> {
+/// Generates a session ID that is not yet used in `store`.
+fn unused_session_id(store: &Path, started: Timestamp) -> io::Result<String> {
     let time = started.to_zoned(TimeZone::UTC).strftime("%Y%m%d-%H%M%S").to_string();
     loop {
-        let letters = runner::secret::seed()? & 0xffff;
-        let id = format!("{time}-{letters:04x}");
+        let suffix = runner::secret::seed()? & 0xffff;
+        let id = format!("{time}-{suffix:04x}");
         if !store.join(&id).exists() {
             return Ok(id);
         }
     }
 }
 
-/// The report with its timelines copied to `folder`, which is going to be `place`. One that is gone
-/// is left out.
-fn with_timelines(mut report: Report, folder: &Path, place: &Path) -> io::Result<Report> {
+/// Copies the timeline files of `report` into `folder`, which is later renamed to `final_folder`.
+/// Returns the report with its timeline paths pointing into `final_folder`. A timeline whose file
+/// no longer exists is dropped.
+fn copy_timelines(mut report: Report, folder: &Path, final_folder: &Path) -> io::Result<Report> {
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     for timeline in tests.flat_map(TestReport::timelines_mut) {
         let Some(file) = timeline.take().map(PathBuf::from) else { continue };
         let Some(name) = file.file_name().filter(|_| file.is_file()) else { continue };
         fs::copy(&file, folder.join(name))?;
-        *timeline = Some(place.join(name).to_string_lossy().into_owned());
+        *timeline = Some(final_folder.join(name).to_string_lossy().into_owned());
     }
     Ok(report)
 }

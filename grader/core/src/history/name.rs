@@ -1,36 +1,37 @@
-//! How a person names a session: `latest`, `latest~2`, or how its name begins.
+//! Resolves a user's reference to a stored session: `latest`, `latest~2`, or a prefix of the
+//! session's ID.
 
 use std::path::Path;
 use std::str::FromStr;
 
 use anyhow::Context;
 
-use super::{Entry, Store};
+use super::{HistoryStore, SessionSummary};
 use crate::exit::{NO_TESTS, Result, Stop};
 
-/// A name as it was typed.
+/// A reference to a stored session, as given on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Name {
-    /// So many sessions before the latest.
+pub enum SessionRef {
+    /// The session that is this many sessions older than the latest. 0 means the latest session.
     Latest(usize),
-    /// The one whose name begins so.
-    Beginning(String),
+    /// The session whose ID starts with this prefix.
+    IdPrefix(String),
 }
 
 const LATEST: &str = "latest";
 
-impl FromStr for Name {
+impl FromStr for SessionRef {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> anyhow::Result<Self> {
-        let back = |digits: &str| digits.parse().ok().map(Self::Latest);
-        let found = match text.split_once('~') {
+        let parse_offset = |digits: &str| digits.parse().ok().map(Self::Latest);
+        let parsed = match text.split_once('~') {
             _ if text == LATEST => Some(Self::Latest(0)),
-            Some((LATEST, digits)) => back(digits),
+            Some((LATEST, digits)) => parse_offset(digits),
             Some(_) => None,
-            None => (!text.is_empty()).then(|| Self::Beginning(text.to_owned())),
+            None => (!text.is_empty()).then(|| Self::IdPrefix(text.to_owned())),
         };
-        found.with_context(|| {
+        parsed.with_context(|| {
             format!(
                 "expected `latest`, `latest~N` or the beginning of a session's name, not {text:?}"
             )
@@ -38,39 +39,45 @@ impl FromStr for Name {
     }
 }
 
-impl Store {
-    /// The session of this name. `latest` is of the package in `folder`, if any session is.
+impl HistoryStore {
+    /// Finds the session that `name` refers to. `latest` refers to the sessions of the package in
+    /// `folder`, or to all sessions if that package has none.
     ///
     /// # Errors
-    /// When there is none, or several begin so.
-    pub fn find(&self, name: &Name, folder: &Path) -> Result<Entry> {
-        let none = |what: String| {
+    /// Fails if no session matches, or if several session IDs start with the prefix.
+    pub fn find(&self, name: &SessionRef, folder: &Path) -> Result<SessionSummary> {
+        let not_found = |problem: String| {
             let store = self.folder().display();
-            Stop::new(NO_TESTS, format!("{what} in {store}; `grader history` lists all sessions"))
+            Stop::new(
+                NO_TESTS,
+                format!("{problem} in {store}; `grader history` lists all sessions"),
+            )
         };
         let mut entries = match name {
-            Name::Latest(_) => self.of_folder(folder),
-            Name::Beginning(_) => self.entries(),
+            SessionRef::Latest(_) => self.package_entries_or_all(folder),
+            SessionRef::IdPrefix(_) => self.entries(),
         };
         match name {
-            Name::Latest(back) if *back < entries.len() => Ok(entries.swap_remove(*back)),
-            Name::Latest(_) => {
+            SessionRef::Latest(offset) if *offset < entries.len() => {
+                Ok(entries.swap_remove(*offset))
+            }
+            SessionRef::Latest(_) => {
                 let sessions = match entries.len() {
                     0 => "no session is kept".to_owned(),
                     1 => "only 1 session is kept".to_owned(),
-                    many => format!("only {many} sessions are kept"),
+                    count => format!("only {count} sessions are kept"),
                 };
                 let store = self.folder().display();
-                let why = format!("{sessions} in {store}; each `grader run` adds one");
-                Err(Stop::new(NO_TESTS, why))
+                let message = format!("{sessions} in {store}; each `grader run` adds one");
+                Err(Stop::new(NO_TESTS, message))
             }
-            Name::Beginning(beginning) => {
-                entries.retain(|entry| entry.id.starts_with(beginning.as_str()));
+            SessionRef::IdPrefix(prefix) => {
+                entries.retain(|entry| entry.id.starts_with(prefix.as_str()));
                 match entries.as_slice() {
                     [_] => Ok(entries.remove(0)),
-                    [] => Err(none(format!("no session `{beginning}`"))),
+                    [] => Err(not_found(format!("no session `{prefix}`"))),
                     [first, second, ..] => Err(Stop::usage(format!(
-                        "`{beginning}` is ambiguous: both {} and {} begin with it; type more of \
+                        "`{prefix}` is ambiguous: both {} and {} begin with it; type more of \
                          the name",
                         first.id, second.id
                     ))),
@@ -79,19 +86,22 @@ impl Store {
         }
     }
 
-    /// The sessions of the package around `folder`, the latest first; all where there is none.
-    pub fn of_folder(&self, folder: &Path) -> Vec<Entry> {
-        let mut here = self.only_of(folder);
-        if let Some(package) = crate::package::around(folder).filter(|_| here.is_empty()) {
-            here = self.only_of(package);
+    /// Returns the sessions of the package that contains `folder`, newest first. Returns all
+    /// sessions if that package has none.
+    pub fn package_entries_or_all(&self, folder: &Path) -> Vec<SessionSummary> {
+        let mut entries = self.package_entries(folder);
+        if let Some(package) =
+            crate::package::enclosing_submission(folder).filter(|_| entries.is_empty())
+        {
+            entries = self.package_entries(package);
         }
-        if here.is_empty() { self.entries() } else { here }
+        if entries.is_empty() { self.entries() } else { entries }
     }
 
-    /// The sessions of the package in `folder`, the latest first.
-    pub fn only_of(&self, folder: &Path) -> Vec<Entry> {
-        let is_here = |entry: &Entry| entry.path.as_deref() == Some(folder);
-        self.entries().into_iter().filter(is_here).collect()
+    /// Returns the sessions whose submission is exactly `folder`, newest first.
+    pub fn package_entries(&self, folder: &Path) -> Vec<SessionSummary> {
+        let is_in_folder = |entry: &SessionSummary| entry.path.as_deref() == Some(folder);
+        self.entries().into_iter().filter(is_in_folder).collect()
     }
 }
 
@@ -101,11 +111,11 @@ mod tests {
 
     #[test]
     fn names_are_read() {
-        assert_eq!("latest".parse().ok(), Some(Name::Latest(0)));
-        assert_eq!("latest~12".parse().ok(), Some(Name::Latest(12)));
-        assert_eq!("20261126".parse().ok(), Some(Name::Beginning("20261126".to_owned())));
-        for wrong in ["", "latest~", "latest~x", "a~1"] {
-            assert!(wrong.parse::<Name>().is_err(), "{wrong}");
+        assert_eq!("latest".parse().ok(), Some(SessionRef::Latest(0)));
+        assert_eq!("latest~12".parse().ok(), Some(SessionRef::Latest(12)));
+        assert_eq!("20261126".parse().ok(), Some(SessionRef::IdPrefix("20261126".to_owned())));
+        for invalid in ["", "latest~", "latest~x", "a~1"] {
+            assert!(invalid.parse::<SessionRef>().is_err(), "{invalid}");
         }
     }
 }

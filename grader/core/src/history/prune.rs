@@ -1,4 +1,4 @@
-//! Removes sessions that are too old or too many.
+//! Removes the stored sessions that exceed the age limit or the count limit.
 
 use std::fs;
 use std::io;
@@ -7,62 +7,66 @@ use std::time::{Duration, SystemTime};
 use confine::walk;
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Entry, Store, UNFINISHED};
+use super::{HistoryStore, SessionSummary, UNFINISHED_PREFIX};
 
-/// How many sessions stay, and how long.
+/// Limits on the number and the age of stored sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retention {
-    /// Days since a session began.
-    pub days: u32,
-    /// Sessions of all submissions.
-    pub sessions: usize,
+    /// Maximum age of a session in days, measured from its start.
+    pub max_days: u32,
+    /// Maximum number of stored sessions, across all submissions.
+    pub max_sessions: usize,
 }
 
 impl Default for Retention {
     fn default() -> Self {
-        Self { days: 90, sessions: 200 }
+        Self { max_days: 90, max_sessions: 200 }
     }
 }
 
-/// Age at which an unfinished folder is given up: it will never be finished.
-const GIVEN_UP: Duration = Duration::from_hours(24);
+/// Age after which an unfinished session folder is considered abandoned and is removed.
+const MAX_UNFINISHED_AGE: Duration = Duration::from_hours(24);
 
-impl Store {
-    /// Removes sessions that are too old at the moment `now`, and those that are too many.
+impl HistoryStore {
+    /// Removes the sessions that are too old at the time `now`, and the oldest sessions beyond the
+    /// count limit.
     ///
     /// # Errors
-    /// When a session cannot be removed.
+    /// Fails if a session cannot be removed.
     pub fn prune(&self, now: Timestamp) -> io::Result<()> {
-        let kept = SignedDuration::from_hours(24 * i64::from(self.keep.days));
-        let oldest = now.checked_sub(kept).unwrap_or(Timestamp::MIN);
+        let max_age = SignedDuration::from_hours(24 * i64::from(self.retention.max_days));
+        let cutoff = now.checked_sub(max_age).unwrap_or(Timestamp::MIN);
         let entries = self.entries();
-        let goes = |(place, entry): &(usize, &Entry)| {
-            *place >= self.keep.sessions || entry.started < oldest
+        let is_expired = |(index, entry): &(usize, &SessionSummary)| {
+            *index >= self.retention.max_sessions || entry.started < cutoff
         };
-        for (_, entry) in entries.iter().enumerate().filter(goes) {
+        for (_, entry) in entries.iter().enumerate().filter(is_expired) {
             self.remove(entry)?;
         }
         self.remove_unfinished()
     }
 
-    /// Removes a session. One that another grader has removed meanwhile is gone, too.
+    /// Removes a session. Also succeeds if another `grader` process has already removed the
+    /// session.
     ///
     /// # Errors
-    /// When it cannot be removed.
-    pub fn remove(&self, entry: &Entry) -> io::Result<()> {
+    /// Fails if the session's folder cannot be removed.
+    pub fn remove(&self, entry: &SessionSummary) -> io::Result<()> {
         match fs::remove_dir_all(self.folder().join(&entry.id)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
     }
 
-    /// Removes the unfinished folders that killed graders have left behind.
+    /// Removes old unfinished session folders, which `grader` leaves behind if it is killed while
+    /// saving.
     fn remove_unfinished(&self) -> io::Result<()> {
         for folder in walk::entries(self.folder()) {
-            let is_old = |changed: SystemTime| changed.elapsed().is_ok_and(|age| age > GIVEN_UP);
-            let changed = folder.path.symlink_metadata().and_then(|metadata| metadata.modified());
-            let is_unfinished = folder.name().to_string_lossy().starts_with(UNFINISHED);
-            if is_unfinished && changed.is_ok_and(is_old) {
+            let is_old =
+                |modified: SystemTime| modified.elapsed().is_ok_and(|age| age > MAX_UNFINISHED_AGE);
+            let modified = folder.path.symlink_metadata().and_then(|metadata| metadata.modified());
+            let is_unfinished = folder.name().to_string_lossy().starts_with(UNFINISHED_PREFIX);
+            if is_unfinished && modified.is_ok_and(is_old) {
                 fs::remove_dir_all(folder.path)?;
             }
         }

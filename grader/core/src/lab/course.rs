@@ -1,4 +1,5 @@
-//! The folders that a course's `labs` names: a lab, a crate of tests, or a library for submissions.
+//! Reads the folders that are listed in a course's `labs` setting. Each folder is a lab, a crate of
+//! tests, or a library for submissions.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -8,39 +9,41 @@ use confine::files::Links;
 use confine::walk::Walk;
 use toml::{Table, Value};
 
-use super::FILE;
+use super::LAB_FILE;
 
-/// A crate of a course.
+/// A Rust crate that a course provides.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Crate {
-    /// The name of its package.
+pub struct CourseCrate {
+    /// The package name from the crate's `Cargo.toml`.
     pub name: String,
     /// The crate's folder.
     pub folder: PathBuf,
-    /// Whether submissions link it. Else it has a `LAB`, and only the judge does.
+    /// Whether submissions link this crate. If `false`, the crate defines a `LAB` with tests, and
+    /// only the judge links it.
     pub is_api: bool,
 }
 
-/// Whether `folder` is a lab, or a student's package with a copy of a lab's crates.
+/// Returns `true` if `folder` is a lab, or a student's package that contains a copy of a lab's
+/// crates.
 pub fn is_lab(folder: &Path) -> bool {
-    let has = |file: &str| folder.join(file).is_file();
-    has(FILE) || (has("api/Cargo.toml") && has("suite/Cargo.toml"))
+    let has_file = |file: &str| folder.join(file).is_file();
+    has_file(LAB_FILE) || (has_file("api/Cargo.toml") && has_file("suite/Cargo.toml"))
 }
 
-/// The crates in `folder`, each before those that depend on it.
-pub fn crates(folder: &Path) -> Result<Vec<Crate>> {
+/// Reads the course's crates in `folder`. Each crate is listed before the crates that depend on it.
+pub fn read_crates(folder: &Path) -> Result<Vec<CourseCrate>> {
     let read = |folder: PathBuf, is_api| {
         let file = folder.join("Cargo.toml");
         let shown = file.display();
         let text = fs::read_to_string(&file).with_context(|| format!("cannot read {shown}"))?;
         let manifest: Option<Table> = text.trim_start_matches('\u{feff}').parse().ok();
-        let name = manifest.as_ref().and_then(|it| it.get("package")?.get("name")?.as_str());
+        let name = manifest.as_ref().and_then(|table| table.get("package")?.get("name")?.as_str());
         let name = name.with_context(|| format!("{shown} is no manifest of a package"))?;
         let path = ["metadata", "grader", "for-submissions"];
-        let package = manifest.as_ref().and_then(|it| it.get("package"));
+        let package = manifest.as_ref().and_then(|table| table.get("package"));
         let flag = path.iter().fold(package, |table, key| table?.get(key));
         let is_api = is_api || flag.and_then(Value::as_bool) == Some(true);
-        Ok(Crate { name: name.to_owned(), folder: folder.clone(), is_api })
+        Ok(CourseCrate { name: name.to_owned(), folder: folder.clone(), is_api })
     };
     if is_lab(folder) {
         [read(folder.join("api"), true), read(folder.join("suite"), false)].into_iter().collect()
@@ -49,18 +52,21 @@ pub fn crates(folder: &Path) -> Result<Vec<Crate>> {
     }
 }
 
-/// Whether `folder` is a library for submissions whose sources name the contract `kind`. Such a
-/// library has no `lab.toml` that could list it.
-pub(crate) fn is_library_with(folder: &Path, kind: &str) -> bool {
-    let is_library = crates(folder).is_ok_and(|all| all.iter().all(|it| it.is_api));
-    let names_it = |(_, text): &(String, String)| text.contains(&format!("{kind:?}"));
-    is_library && files(folder).is_ok_and(|files| files.iter().any(names_it))
+/// Returns `true` if `folder` is a library for submissions whose sources mention the contract
+/// `kind`. The sources are searched because such a library has no `lab.toml` that lists its
+/// contracts.
+pub(crate) fn is_library_for_contract(folder: &Path, kind: &str) -> bool {
+    let is_library = read_crates(folder)
+        .is_ok_and(|found_crates| found_crates.iter().all(|course_crate| course_crate.is_api));
+    let mentions_kind = |(_, text): &(String, String)| text.contains(&format!("{kind:?}"));
+    is_library && read_files(folder).is_ok_and(|files| files.iter().any(mentions_kind))
 }
 
-/// All that grading needs of `folder`, by path: neither a solution nor what was built.
-pub fn files(folder: &Path) -> Result<Vec<(String, String)>> {
-    let parts: &[&str] = if folder.join(FILE).is_file() {
-        &[FILE, "api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src", "starter"]
+/// Reads the files in `folder` that grading needs, as sorted (path, contents) pairs. Solutions and
+/// build output are left out.
+pub fn read_files(folder: &Path) -> Result<Vec<(String, String)>> {
+    let parts: &[&str] = if folder.join(LAB_FILE).is_file() {
+        &[LAB_FILE, "api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src", "starter"]
     } else if is_lab(folder) {
         &["api/Cargo.toml", "api/src", "suite/Cargo.toml", "suite/src"]
     } else {
@@ -68,21 +74,21 @@ pub fn files(folder: &Path) -> Result<Vec<(String, String)>> {
     };
     let mut files = Vec::new();
     for part in parts {
-        let failed = || format!("cannot read {}", folder.join(part).display());
-        add(folder, (*part).to_owned(), &mut files).with_context(failed)?;
+        let read_error = || format!("cannot read {}", folder.join(part).display());
+        collect_files(folder, (*part).to_owned(), &mut files).with_context(read_error)?;
     }
     files.sort();
     Ok(files)
 }
 
-fn add(folder: &Path, path: String, files: &mut Vec<(String, String)>) -> io::Result<()> {
-    let place = folder.join(&path);
-    if !place.is_dir() {
-        files.push((path, fs::read_to_string(place)?));
+fn collect_files(folder: &Path, path: String, files: &mut Vec<(String, String)>) -> io::Result<()> {
+    let full_path = folder.join(&path);
+    if !full_path.is_dir() {
+        files.push((path, fs::read_to_string(full_path)?));
         return Ok(());
     }
-    // Editors and file managers leave hidden files.
-    for entry in Walk::new(&place, Links::Followed).entering(|folder| !folder.is_hidden()) {
+    // Skip hidden files, because editors and file managers create them.
+    for entry in Walk::new(&full_path, Links::Followed).entering(|folder| !folder.is_hidden()) {
         let entry = entry?;
         if !entry.kind.is_dir() && !entry.is_hidden() {
             let name = format!("{path}/{}", entry.relative.display());

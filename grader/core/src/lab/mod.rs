@@ -1,4 +1,5 @@
-//! The labs, ours and a course's own, as their `lab.toml` describes them.
+//! Loads the descriptions of the built-in labs and of a course's own labs from their `lab.toml`
+//! files.
 
 pub mod course;
 
@@ -13,74 +14,85 @@ use scenario::{CommonFault, OptionalFault, Scenario};
 use serde::Deserialize;
 use toml::Table;
 
-use self::course::Crate;
+use self::course::CourseCrate;
 use crate::exit::{Result, Stop};
 use crate::files::line_at;
 use crate::suggest::hint;
 
-/// The kind of Raft's contract, which servers in other languages implement.
+/// The kind (identifier) of the Raft contract, which servers in other languages also implement.
 pub const RAFT: &str = "raft";
-/// The kinds of our contracts that servers in other languages can implement.
-pub(crate) const IN_ANY_LANGUAGE: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
-/// The kind of the contract that opens a Raft to tests of single rules.
+/// The kinds of the built-in contracts that can be implemented in languages other than Rust.
+pub(crate) const ANY_LANGUAGE_KINDS: [&str; 3] = [RAFT, "raft-snapshots", "kv"];
+/// The kind of the contract that exposes a Raft's internals, so that tests can check individual
+/// rules.
 pub const RAFT_INTERNALS: &str = "raft-internals";
 
-/// The file that describes a lab.
-pub const FILE: &str = "lab.toml";
+/// Name of the file that describes a lab.
+pub const LAB_FILE: &str = "lab.toml";
 
-/// A lab. The comments of its keys are the table in `docs/settings.md`.
+/// The description of a lab, read from its `lab.toml`. The table of keys in `docs/settings.md` is
+/// generated from the doc comments of these fields.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Lab {
-    /// Name of the lab and of the starter's module: a to z, digits and hyphens.
+    /// Name of the lab and of the starter's module. It may contain a to z, digits and hyphens.
     #[serde(deserialize_with = "name")]
-    pub name: Name,
-    /// One line about the lab, for the starter's README.
+    pub name: StaticStr,
+    /// One-line description of the lab, for the starter's README.
     pub title: String,
-    /// The `KIND` of each contract that a solution implements. Scenarios run against the first.
+    /// The `KIND` of each contract that a solution implements. Scenarios run against the first
+    /// contract.
     pub contracts: Vec<String>,
-    /// Contracts that a solution may leave out. `grader class DIR LAB` skips their suites unless
-    /// you name them, too.
+    /// Contracts that a solution does not have to implement. `grader class DIR LAB` skips their
+    /// suites unless you list these suites explicitly.
     #[serde(default)]
     pub optional: Vec<String>,
-    /// Cluster sizes that `grader explore` tries: `[3, 5]`. Your `LAB` then needs an `explorer`.
+    /// Cluster sizes that `grader explore` tries, such as `[3, 5]`. If this is set, the suite's
+    /// `LAB` must have an `explorer`.
     #[serde(default)]
     pub(crate) explore_servers: Vec<usize>,
-    /// Numbers of clients that it tries: `[2, 4]`.
+    /// Numbers of clients that `grader explore` tries, such as `[2, 4]`.
     #[serde(default)]
     pub(crate) explore_clients: Vec<usize>,
-    /// More faults that it injects: `hold`, `duplicate`, `link`, `pause`, `clock`.
+    /// Additional faults that `grader explore` injects: `hold`, `duplicate`, `link`, `pause`,
+    /// `clock`.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_faults: Vec<OptionalFault>,
-    /// Faults that it leaves out: `crash`, `partition`, `loss`, `delay`.
+    /// Default faults that `grader explore` does not inject for this lab: `crash`, `partition`,
+    /// `loss`, `delay`.
     #[serde(default, deserialize_with = "faults")]
     pub(crate) explore_without: Vec<CommonFault>,
-    /// Roles and groups that scenarios may name: `["backup"]`.
+    /// Names of the server roles and groups that scenarios may refer to, such as `["backup"]`.
     #[serde(default, deserialize_with = "roles")]
-    pub(crate) explore_roles: Vec<Name>,
-    /// A contract. Solutions that implement it are explored with snapshots, too.
+    pub(crate) explore_roles: Vec<StaticStr>,
+    /// The `KIND` of a contract. If a solution implements this contract, `grader explore` also
+    /// tests it with snapshots.
     pub(crate) explore_snapshots: Option<String>,
-    /// The table `[starter]`, which describes what `grader new` writes.
+    /// The `[starter]` table, which describes the package that `grader new` creates.
     pub starter: Starter,
-    /// The lab's folder, if it is a course's own.
+    /// The folder of a course's own lab. `None` for a built-in lab.
     #[serde(skip)]
     pub folder: Option<PathBuf>,
     /// The API and suite crates of a course's own lab.
     #[serde(skip)]
-    pub crates: Vec<Crate>,
+    pub crates: Vec<CourseCrate>,
 }
 
-/// Serde would borrow a plain `&str` from the file.
-type Name = &'static str;
+/// A static string. Fields use this alias because serde would try to borrow a plain `&str` field
+/// from the input.
+type StaticStr = &'static str;
 
-fn name<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Name, D::Error> {
-    let name = String::deserialize(from)?;
-    let wrong = || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
-    is_name(&name).then(|| &*name.leak()).ok_or_else(wrong)
+/// Deserializes and validates the name of a lab.
+fn name<'a, D: serde::Deserializer<'a>>(deserializer: D) -> Result<StaticStr, D::Error> {
+    let name = String::deserialize(deserializer)?;
+    let invalid_name =
+        || serde::de::Error::custom("a lab's name has only a to z, digits and hyphens");
+    is_valid_name(&name).then(|| &*name.leak()).ok_or_else(invalid_name)
 }
 
-fn roles<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Vec<Name>, D::Error> {
-    let names = Vec::<String>::deserialize(from)?;
+/// Deserializes and validates a list of role names.
+fn roles<'a, D: serde::Deserializer<'a>>(deserializer: D) -> Result<Vec<StaticStr>, D::Error> {
+    let names = Vec::<String>::deserialize(deserializer)?;
     if let Some(name) = names.iter().find(|name| !scenario::text::is_role(name)) {
         return Err(serde::de::Error::custom(format!(
             "`{}` cannot be a role; take a word of a to z, digits and hyphens that scenarios do \
@@ -91,69 +103,71 @@ fn roles<'a, D: serde::Deserializer<'a>>(from: D) -> Result<Vec<Name>, D::Error>
     Ok(names.into_iter().map(|name| &*name.leak()).collect())
 }
 
-/// Refuses a scenario that names a role which no lab has.
+/// Returns an error if `scenario` refers to a role that no lab defines.
 pub fn check_roles(scenario: &Scenario) -> Result<()> {
-    let roles: Vec<_> = Labs::all().each().flat_map(|lab| lab.explore_roles.clone()).collect();
-    let remedy = Labs::of_course().map_or("", |_| "; or add it to `explore-roles` in lab.toml");
-    scenario.check_roles(&roles).map_err(|why| Stop::usage(format!("{why}{remedy}")))
+    let roles: Vec<_> = Labs::all().iter().flat_map(|lab| lab.explore_roles.clone()).collect();
+    let remedy = Labs::course_labs().map_or("", |_| "; or add it to `explore-roles` in lab.toml");
+    scenario.check_roles(&roles).map_err(|error| Stop::usage(format!("{error}{remedy}")))
 }
 
+/// Deserializes a list of faults from their names.
 fn faults<'a, D: serde::Deserializer<'a>, F: FromStr<Err = String>>(
-    from: D,
+    deserializer: D,
 ) -> Result<Vec<F>, D::Error> {
-    let names = Vec::<String>::deserialize(from)?;
+    let names = Vec::<String>::deserialize(deserializer)?;
     names.iter().map(|name| name.parse().map_err(serde::de::Error::custom)).collect()
 }
 
-/// Whether `text` can be the name of a lab, a suite or a test.
-pub fn is_name(text: &str) -> bool {
-    let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
-    !text.is_empty() && text.chars().all(is_plain)
+/// Returns `true` if `text` is a valid name for a lab, a suite or a test.
+pub fn is_valid_name(text: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    !text.is_empty() && text.chars().all(is_allowed)
 }
 
 /// The starter package of a lab.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Starter {
-    /// One of our labs whose starter is included: `"raft"`. Files in `starter/raft/` are added to
-    /// its module.
+    /// A built-in lab whose starter is included in this starter, such as `"raft"`. Files in
+    /// `starter/raft/` are then added to the module of that built-in lab.
     pub builds_on: Option<String>,
-    /// The suites, in the order in which students work on them.
+    /// The lab's suites, in the order in which students work on them.
     pub suites: Vec<String>,
-    /// Suites that a server in another language cannot pass.
+    /// Suites that only a solution in Rust can pass.
     #[serde(default)]
     pub only_in_rust: Vec<String>,
-    /// The calls on `Submission` in the starter's `lib.rs`:
+    /// The method calls on `Submission` in the starter's `lib.rs`, such as
     /// `[".implement::<my_api::Mine, _>(mine::Server::new)"]`.
     pub calls: Vec<String>,
-    /// The starter's dependencies: the lab's API, the toolkit's crates, `csv`, `postcard`, `rand`,
-    /// `serde`, `tempfile` or `tracing`.
+    /// The starter's dependencies. Allowed are the lab's API crate, the toolkit's crates, `csv`,
+    /// `postcard`, `rand`, `serde`, `tempfile` and `tracing`.
     pub crates: Vec<String>,
     /// The lab's section of the package's README.
     #[serde(skip)]
     pub readme: String,
-    /// The lab's files: the name within its module, and the text.
+    /// The starter's source files, as pairs of the path within the lab's module and the contents.
     #[serde(skip)]
     pub files: Vec<(String, String)>,
 }
 
 impl Lab {
-    /// The lab with these files, each with its path in the lab's folder.
-    fn of(files: &[(impl AsRef<str>, impl AsRef<str>)]) -> anyhow::Result<Self> {
+    /// Parses a lab from its files, given as pairs of the path in the lab's folder and the
+    /// contents.
+    fn from_files(files: &[(impl AsRef<str>, impl AsRef<str>)]) -> anyhow::Result<Self> {
         let files = || files.iter().map(|(path, text)| (path.as_ref(), text.as_ref()));
-        let (_, text) = files().find(|(path, _)| *path == FILE).context("there is none")?;
+        let (_, text) = files().find(|(path, _)| *path == LAB_FILE).context("there is none")?;
         let text = text.trim_start_matches('\u{feff}');
-        let mut lab: Self = toml::from_str(text).map_err(|why| {
-            let line = line_at(text, why.span().map_or(0, |span| span.start));
-            anyhow!("line {line}: {}", why.message())
+        let mut lab: Self = toml::from_str(text).map_err(|error| {
+            let line = line_at(text, error.span().map_or(0, |span| span.start));
+            anyhow!("line {line}: {}", error.message())
         })?;
         ensure!(!lab.contracts.is_empty(), "`contracts` is empty; name the kind of its contract");
-        let is_size = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
-        let most = scenario::MAX_SERVERS;
-        ensure!(lab.explore_servers.iter().all(is_size), "a cluster has 1 to {most} servers");
-        let most = scenario::MAX_CLIENTS;
-        let is_size = |clients| (1..=most).contains(clients);
-        ensure!(lab.explore_clients.iter().all(is_size), "a cluster has 1 to {most} clients");
+        let is_in_range = |servers| (1..=scenario::MAX_SERVERS).contains(servers);
+        let max = scenario::MAX_SERVERS;
+        ensure!(lab.explore_servers.iter().all(is_in_range), "a cluster has 1 to {max} servers");
+        let max = scenario::MAX_CLIENTS;
+        let is_in_range = |clients| (1..=max).contains(clients);
+        ensure!(lab.explore_clients.iter().all(is_in_range), "a cluster has 1 to {max} clients");
         for (path, text) in files() {
             match path.strip_prefix("starter/") {
                 Some("README.md") => text.clone_into(&mut lab.starter.readme),
@@ -164,98 +178,111 @@ impl Lab {
         Ok(lab)
     }
 
-    /// The course's lab in `folder`.
+    /// Reads and validates a course's own lab from `folder`.
     fn read(folder: &Path) -> anyhow::Result<Self> {
-        let lab = Self::of(&course::files(folder)?)?;
-        let crates = course::crates(folder)?;
+        let lab = Self::from_files(&course::read_files(folder)?)?;
+        let crates = course::read_crates(folder)?;
         let is_known = |name: &&String| {
-            LIBRARIES.iter().any(|(known, _)| known == name)
+            THIRD_PARTY_CRATES.iter().any(|(known, _)| known == name)
                 || toolkit_folder(name).is_some()
-                || crates.iter().any(|own| own.name == **name)
+                || crates.iter().any(|lab_crate| lab_crate.name == **name)
         };
         if let Some(unknown) = lab.starter.crates.iter().find(|name| !is_known(name)) {
-            let known = LIBRARIES.map(|(name, _)| name).join(", ");
+            let known = THIRD_PARTY_CRATES.map(|(name, _)| name).join(", ");
             anyhow::bail!(
                 "`crates` has `{unknown}`; name its API, the toolkit's crates or {known}"
             );
         }
         if let Some(base) = &lab.starter.builds_on {
-            let is_ours = built_in().iter().any(|lab| lab.name == base);
-            ensure!(is_ours, "`builds-on` has `{base}`; name a lab of the toolkit, such as raft");
+            let is_built_in = parse_built_in_labs().iter().any(|lab| lab.name == base);
+            ensure!(
+                is_built_in,
+                "`builds-on` has `{base}`; name a lab of the toolkit, such as raft"
+            );
         }
         Ok(Self { folder: Some(folder.to_owned()), crates, ..lab })
     }
 
-    /// The name of its module in a package.
-    pub fn module(&self) -> String {
+    /// Returns the name of the lab's Rust module in a student's package.
+    pub fn module_name(&self) -> String {
         self.name.replace('-', "_")
     }
 
-    /// The files of its starter, each with its path in a package.
+    /// Returns the starter's source files, as pairs of the path in a student's package and the
+    /// contents.
     pub fn starter_files(&self) -> impl Iterator<Item = (String, &str)> {
         self.starter.files.iter().map(|(name, text)| {
             let folder = name.split_once('/').map(|(folder, _)| folder);
-            let joins_base = folder.is_some() && folder == self.starter.builds_on.as_deref();
-            let module = if joins_base { String::new() } else { self.module() + "/" };
+            let is_in_base_lab = folder.is_some() && folder == self.starter.builds_on.as_deref();
+            let module = if is_in_base_lab { String::new() } else { self.module_name() + "/" };
             (format!("src/{module}{name}"), text.as_str())
         })
     }
 
-    /// The kinds of its contracts that servers in other languages can implement.
+    /// Returns the kinds of this lab's contracts that can be implemented in languages other than
+    /// Rust.
     pub fn kinds_in_any_language(&self) -> impl Iterator<Item = &str> {
         let kinds = self.contracts.iter().map(String::as_str);
-        kinds.filter(|kind| self.folder.is_some() || IN_ANY_LANGUAGE.contains(kind))
+        kinds.filter(|kind| self.folder.is_some() || ANY_LANGUAGE_KINDS.contains(kind))
     }
 
-    /// Whether scenarios can be played to it.
+    /// Returns `true` if `grader explore` can run scenarios against this lab.
     pub fn is_explorable(&self) -> bool {
         !self.explore_servers.is_empty()
     }
 
-    /// Whether the submission of `catalogue` implements any of its contracts.
+    /// Returns `true` if the submission that `catalogue` describes implements at least one of this
+    /// lab's contracts.
     pub fn is_implemented(&self, catalogue: &Catalogue) -> bool {
-        catalogue.suites.iter().any(|suite| self.has(suite) && suite.implemented)
+        catalogue.suites.iter().any(|suite| self.has_suite(suite) && suite.implemented)
     }
 
-    /// Whether the suite runs solutions of it.
-    pub fn has(&self, suite: &SuiteInfo) -> bool {
+    /// Returns `true` if `suite` runs tests against one of this lab's contracts.
+    pub fn has_suite(&self, suite: &SuiteInfo) -> bool {
         suite.kind == SuiteKind::Runs && self.contracts.iter().any(|kind| suite.tests_kind(kind))
     }
 }
 
-/// The files of each of our labs; `build.rs` lists them.
-const BUILT_IN: &[&[(&str, &str)]] = include!(concat!(env!("OUT_DIR"), "/labs.rs"));
+/// The files of each built-in lab, as (path, contents) pairs. `build.rs` generates this list.
+const BUILT_IN_LAB_FILES: &[&[(&str, &str)]] = include!(concat!(env!("OUT_DIR"), "/labs.rs"));
 
-fn built_in() -> Vec<Lab> {
-    BUILT_IN.iter().map(|files| Lab::of(files).expect("a tested lab")).collect()
+fn parse_built_in_labs() -> Vec<Lab> {
+    BUILT_IN_LAB_FILES.iter().map(|files| Lab::from_files(files).expect("a tested lab")).collect()
 }
 
-/// Our labs and then the course's, once the settings are read.
-static WITH_COURSE: OnceLock<Vec<Lab>> = OnceLock::new();
+/// The built-in labs followed by the course's own labs. `register` sets this list after the
+/// settings have been read.
+static REGISTERED_LABS: OnceLock<Vec<Lab>> = OnceLock::new();
 
-/// Makes the labs in these folders known. A crate that only adds tests is no lab.
+/// Registers the course's labs in `folders`. A folder without a `lab.toml`, such as a crate that
+/// only adds tests, is skipped.
 pub(crate) fn register(folders: &[PathBuf]) -> Result<()> {
-    let mut all = built_in();
-    for folder in folders.iter().filter(|folder| folder.join(FILE).is_file()) {
-        let wrong = |why: String| Stop::usage(format!("{}: {why}", folder.join(FILE).display()));
-        let lab = Lab::read(folder).map_err(|why| wrong(format!("{why:#}")))?;
+    let mut labs = parse_built_in_labs();
+    for folder in folders.iter().filter(|folder| folder.join(LAB_FILE).is_file()) {
+        let usage_error =
+            |reason: String| Stop::usage(format!("{}: {reason}", folder.join(LAB_FILE).display()));
+        let lab = Lab::read(folder).map_err(|error| usage_error(format!("{error:#}")))?;
         let clashes = |other: &&Lab| {
-            other.name == lab.name || other.contracts.iter().any(|it| lab.contracts.contains(it))
+            other.name == lab.name
+                || other.contracts.iter().any(|kind| lab.contracts.contains(kind))
         };
-        if let Some(other) = all.iter().find(clashes) {
+        if let Some(other) = labs.iter().find(clashes) {
             let name = other.name;
-            return Err(wrong(format!("the lab `{name}` has that name or contract; take another")));
+            return Err(usage_error(format!(
+                "the lab `{name}` has that name or contract; take another"
+            )));
         }
-        all.push(lab);
+        labs.push(lab);
     }
-    let _ = WITH_COURSE.set(all);
+    let _ = REGISTERED_LABS.set(labs);
     Ok(())
 }
 
-/// The word for all of our labs at once.
-const ALL: &str = "all";
+/// The lab name that selects all built-in labs.
+const ALL_LABS_NAME: &str = "all";
 
-/// The folder of the toolkit's crate `name`.
+/// Returns the folder of the toolkit crate `name`, relative to the workspace root. Returns `None`
+/// if the toolkit has no such crate.
 fn toolkit_folder(name: &str) -> Option<&'static str> {
     static WORKSPACE: LazyLock<Table> = LazyLock::new(|| {
         include_str!("../../../../Cargo.toml").parse().expect("cargo has read it")
@@ -263,15 +290,18 @@ fn toolkit_folder(name: &str) -> Option<&'static str> {
     WORKSPACE["workspace"]["dependencies"].get(name)?.get("path")?.as_str()
 }
 
-/// The toolkit's crate `name`, as a dependency in a submission's `Cargo.toml`.
-pub fn toolkit_crate(name: &str) -> String {
-    // The only other one is the API of a course's lab, which a package has a copy of.
+/// Returns the dependency specification of the toolkit crate `name`, for a submission's
+/// `Cargo.toml`.
+pub fn toolkit_dependency(name: &str) -> String {
+    // A crate that is not part of the toolkit must be the API of a course's lab. A package has a
+    // copy of that crate in `api`.
     let path = toolkit_folder(name).map_or("api".into(), |folder| format!("toolkit/{folder}"));
     format!(r#"{{ path = "{path}" }}"#)
 }
 
-/// Other people's crates that a submission depends on, each as its line in `Cargo.toml`.
-const LIBRARIES: [(&str, &str); 6] = [
+/// The third-party crates that a submission may use, each with its dependency specification for
+/// `Cargo.toml`.
+const THIRD_PARTY_CRATES: [(&str, &str); 6] = [
     ("csv", r#""1.4""#),
     ("postcard", r#"{ version = "1.1", default-features = false, features = ["use-std"] }"#),
     ("rand", r#"{ version = "0.10.4", default-features = false, features = ["std"] }"#),
@@ -280,90 +310,95 @@ const LIBRARIES: [(&str, &str); 6] = [
     ("tracing", r#"{ version = "0.1.44", default-features = false, features = ["std"] }"#),
 ];
 
-/// One lab, or several.
+/// A set of one or more labs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Labs(&'static [Lab]);
 
 impl Labs {
-    /// Ours and the course's.
+    /// Returns the built-in labs and the course's own labs.
     pub fn all() -> Self {
-        static OURS: LazyLock<Vec<Lab>> = LazyLock::new(built_in);
-        Self(WITH_COURSE.get().unwrap_or_else(|| &OURS))
+        static BUILT_IN_LABS: LazyLock<Vec<Lab>> = LazyLock::new(parse_built_in_labs);
+        Self(REGISTERED_LABS.get().unwrap_or_else(|| &BUILT_IN_LABS))
     }
 
-    /// Ours.
+    /// Returns the labs that are built into the toolkit.
     pub fn built_in() -> Self {
-        Self(&Self::all().0[..BUILT_IN.len()])
+        Self(&Self::all().0[..BUILT_IN_LAB_FILES.len()])
     }
 
-    /// The course's own; none where it has none.
-    pub fn of_course() -> Option<Self> {
-        Some(Self(&Self::all().0[BUILT_IN.len()..])).filter(|labs| !labs.0.is_empty())
+    /// Returns the course's own labs, or `None` if the course defines no labs.
+    pub fn course_labs() -> Option<Self> {
+        Some(Self(&Self::all().0[BUILT_IN_LAB_FILES.len()..])).filter(|labs| !labs.0.is_empty())
     }
 
-    /// The lab that is explored unless another is named: the course's last that can be, or Raft.
-    pub fn explored() -> &'static Lab {
+    /// Returns the lab that `grader explore` uses by default. This is the course's last explorable
+    /// lab, or Raft if there is none.
+    pub fn default_to_explore() -> &'static Lab {
         let is_default = |lab: &&Lab| lab.folder.is_some() || lab.name == RAFT;
         Self::explorable().filter(is_default).last().expect("Raft can be")
     }
 
-    /// The labs that can be explored.
+    /// Returns the labs that `grader explore` supports.
     pub fn explorable() -> impl Iterator<Item = &'static Lab> + Clone {
-        Self::all().each().filter(|lab| lab.is_explorable())
+        Self::all().iter().filter(|lab| lab.is_explorable())
     }
 
-    /// The lab of this name, if it can be explored.
-    pub(crate) fn to_explore(text: &str) -> Result<&'static Lab> {
+    /// Returns the explorable lab named `text`, or a usage error if there is no such lab.
+    pub(crate) fn find_explorable(text: &str) -> Result<&'static Lab> {
         Self::explorable().find(|lab| lab.name == text).ok_or_else(|| {
             let names: Vec<&str> = Self::explorable().map(|lab| lab.name).collect();
-            let (meant, names) = (hint(text, names.iter().copied()), names.join(", "));
+            let (suggestion, names) = (hint(text, names.iter().copied()), names.join(", "));
             let text = text.escape_debug();
-            Stop::usage(format!("no lab `{text}` can be explored{meant}; name one of {names}"))
+            Stop::usage(format!("no lab `{text}` can be explored{suggestion}; name one of {names}"))
         })
     }
 
-    /// The lab of this name, or all of ours.
-    pub fn named(text: &str) -> Result<Self> {
-        if text == ALL {
+    /// Returns the lab named `text`, or all built-in labs if `text` is `all`. Fails if the name is
+    /// unknown.
+    pub fn from_name(text: &str) -> Result<Self> {
+        if text == ALL_LABS_NAME {
             return Ok(Self::built_in());
         }
-        Self::singly().find(|lab| lab.name() == text).ok_or_else(|| {
-            let names: Vec<&str> = Self::singly().map(Self::name).chain([ALL]).collect();
-            let (meant, names) = (hint(text, names.iter().copied()), names.join(", "));
+        Self::single_labs().find(|lab| lab.name() == text).ok_or_else(|| {
+            let names: Vec<&str> =
+                Self::single_labs().map(Self::name).chain([ALL_LABS_NAME]).collect();
+            let (suggestion, names) = (hint(text, names.iter().copied()), names.join(", "));
             let text = text.escape_debug();
-            Stop::usage(format!("no lab is named `{text}`{meant}; the lab is one of {names}"))
+            Stop::usage(format!("no lab is named `{text}`{suggestion}; the lab is one of {names}"))
         })
     }
 
-    /// Each lab by itself.
-    pub fn singly() -> impl DoubleEndedIterator<Item = Self> {
+    /// Returns every known lab as a separate one-element `Labs`.
+    pub fn single_labs() -> impl DoubleEndedIterator<Item = Self> {
         Self::all().0.chunks(1).map(Self)
     }
 
-    /// Each of them.
-    pub fn each(self) -> impl Iterator<Item = &'static Lab> + Clone {
+    /// Iterates over the labs in this set.
+    pub fn iter(self) -> impl Iterator<Item = &'static Lab> + Clone {
         self.0.iter()
     }
 
-    /// The labs whose starters a package gets: each of them, after the one that it builds on.
+    /// Returns the labs in this set together with the labs that they build on, each after its base.
+    /// A new package contains the starters of all these labs.
     pub fn with_bases(self) -> impl Iterator<Item = &'static Lab> + Clone {
         let is_base = move |base: &Lab| {
-            self.each().any(|lab| lab.starter.builds_on.as_deref() == Some(base.name))
+            self.iter().any(|lab| lab.starter.builds_on.as_deref() == Some(base.name))
         };
         Self::all()
-            .each()
-            .filter(move |lab| self.each().any(|own| own.name == lab.name) || is_base(lab))
+            .iter()
+            .filter(move |lab| self.iter().any(|member| member.name == lab.name) || is_base(lab))
     }
 
-    /// The name of the lab, or of all labs together.
+    /// Returns the name of the lab, or `all` if this set contains several labs.
     pub fn name(self) -> &'static str {
         match self.0 {
             [lab] => lab.name,
-            _ => ALL,
+            _ => ALL_LABS_NAME,
         }
     }
 
-    /// The title of the lab, or of all labs together.
+    /// Returns the title of the lab, or a title for all built-in labs if this set contains several
+    /// labs.
     pub fn title(self) -> &'static str {
         match self.0 {
             [lab] => &lab.title,
@@ -371,21 +406,22 @@ impl Labs {
         }
     }
 
-    /// The lines of a package's `[dependencies]`: the toolkit's crates, then the others.
+    /// Returns the lines for the `[dependencies]` table of a new package. The toolkit's crates come
+    /// before the third-party crates.
     pub fn dependencies(self) -> Vec<String> {
         let mut names: BTreeSet<&str> =
             self.with_bases().flat_map(|lab| &lab.starter.crates).map(String::as_str).collect();
-        let libraries = LIBRARIES.iter().filter(|(name, _)| names.remove(name));
+        let libraries = THIRD_PARTY_CRATES.iter().filter(|(name, _)| names.remove(name));
         let libraries: Vec<_> = libraries.map(|(name, line)| format!("{name} = {line}")).collect();
         let has_mapreduce = self.with_bases().any(|lab| lab.name == "mapreduce");
-        let ours = names.into_iter().map(|name| {
-            let line = format!("{name} = {}", toolkit_crate(name));
+        let toolkit_lines = names.into_iter().map(|name| {
+            let line = format!("{name} = {}", toolkit_dependency(name));
             if name == "contracts" && !has_mapreduce {
                 return line.replace(" }", ", default-features = false }");
             }
             line
         });
-        ours.chain(libraries).collect()
+        toolkit_lines.chain(libraries).collect()
     }
 }
 
@@ -396,9 +432,9 @@ mod tests {
     #[test]
     fn a_submission_uses_the_versions_of_the_toolkit() {
         let workspace: Table = include_str!("../../../../Cargo.toml").parse().expect("a manifest");
-        for (name, line) in LIBRARIES {
-            let written: Table = format!("{name} = {line}").parse().expect("a dependency");
-            assert_eq!(written[name], workspace["workspace"]["dependencies"][name], "{name}");
+        for (name, line) in THIRD_PARTY_CRATES {
+            let parsed: Table = format!("{name} = {line}").parse().expect("a dependency");
+            assert_eq!(parsed[name], workspace["workspace"]["dependencies"][name], "{name}");
         }
     }
 
@@ -422,16 +458,16 @@ mod tests {
             r#"labrt = { path = "toolkit/engine/labrt" }"#,
             r#"tracing = { version = "0.1.44", default-features = false, features = ["std"] }"#,
         ];
-        assert_eq!(Labs::named("bank").expect("a lab").dependencies(), expected);
+        assert_eq!(Labs::from_name("bank").expect("a lab").dependencies(), expected);
     }
 
     #[test]
     fn a_lab_has_a_name_and_all_of_them_have_one() {
-        assert_eq!(Labs::named("bank").expect("a lab").name(), "bank");
-        assert_eq!(Labs::named("all").expect("labs").each().count(), 5);
-        let wrong = Labs::named("rafd").expect_err("no lab").message;
+        assert_eq!(Labs::from_name("bank").expect("a lab").name(), "bank");
+        assert_eq!(Labs::from_name("all").expect("labs").iter().count(), 5);
+        let message = Labs::from_name("rafd").expect_err("no lab").message;
         assert_eq!(
-            wrong,
+            message,
             "no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, \
              weather, bank, mapreduce, all"
         );

@@ -1,4 +1,5 @@
-//! Follows imports from where a submission starts, to find the files that its tests run.
+//! Follows imports from a submission's entry point, to find the source files that are used when it
+//! is tested.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -8,74 +9,82 @@ use backend::work::File;
 
 use super::syntax::{Names, Syntax, words};
 
-/// Texts of files, by their paths in a submission.
-pub type Texts = BTreeMap<PathBuf, String>;
+/// The contents of a submission's text files, keyed by path.
+pub type TextFiles = BTreeMap<PathBuf, String>;
 
-/// The texts among `files`.
-pub fn texts(files: &BTreeMap<PathBuf, File>) -> Texts {
-    let plain = files.iter().filter(|(_, file)| !file.is_binary());
-    plain.map(|(path, file)| (path.clone(), file.text())).collect()
+/// Returns the contents of all `files` that are not binary.
+pub fn text_files(files: &BTreeMap<PathBuf, File>) -> TextFiles {
+    let non_binary = files.iter().filter(|(_, file)| !file.is_binary());
+    non_binary.map(|(path, file)| (path.clone(), file.text())).collect()
 }
 
-/// The `files` that `commands` name, those that these refer to, and so on.
-pub fn from_commands<'a>(files: &'a Texts, commands: &[&str]) -> BTreeSet<&'a Path> {
-    let mut search = Search::new(files);
+/// Returns the `files` that `commands` mention, and all files that these refer to directly or
+/// indirectly.
+pub fn from_commands<'a>(files: &'a TextFiles, commands: &[&str]) -> BTreeSet<&'a Path> {
+    let mut search = ImportSearch::new(files);
     for command in commands {
-        search.follow(Path::new(""), &in_script(command));
+        search.follow(Path::new(""), &names_in_script(command));
     }
     search.finish()
 }
 
-/// The file `first`, the `files` that it refers to, and so on.
-pub fn from_file<'a>(files: &'a Texts, first: &Path) -> BTreeSet<&'a Path> {
-    let mut search = Search::new(files);
-    search.open.extend(files.get_key_value(first).map(|(file, _)| &**file));
+/// Returns the file `first`, and all `files` that it refers to directly or indirectly.
+pub fn from_file<'a>(files: &'a TextFiles, first: &Path) -> BTreeSet<&'a Path> {
+    let mut search = ImportSearch::new(files);
+    search.pending.extend(files.get_key_value(first).map(|(file, _)| &**file));
     search.finish()
 }
 
-struct Search<'a> {
-    files: &'a Texts,
-    /// The files that were not reached yet, and the path by which each is referred to. The key is
-    /// the last part of that path.
-    left: BTreeMap<OsString, Vec<(PathBuf, &'a Path)>>,
-    /// The files that were reached, and whose references were not followed yet.
-    open: Vec<&'a Path>,
+struct ImportSearch<'a> {
+    files: &'a TextFiles,
+    /// The files that have not been reached yet, as pairs of import path and file path. The key is
+    /// the last component of the import path.
+    unreached: BTreeMap<OsString, Vec<(PathBuf, &'a Path)>>,
+    /// The files that have been reached, but whose imports have not been followed yet.
+    pending: Vec<&'a Path>,
 }
 
-impl<'a> Search<'a> {
-    fn new(files: &'a Texts) -> Self {
-        let mut left = BTreeMap::<_, Vec<_>>::new();
+impl<'a> ImportSearch<'a> {
+    fn new(files: &'a TextFiles) -> Self {
+        let mut unreached = BTreeMap::<_, Vec<_>>::new();
         for file in files.keys() {
-            let module = Syntax::of(file).map_or(file.clone(), |syntax| syntax.module(file));
-            // Only in Go does the top folder count without being named.
-            let is_joined = Syntax::of(file).is_some_and(Syntax::joins_folders);
-            let module = if module == Path::new("") && !is_joined { file.clone() } else { module };
+            let module =
+                Syntax::for_file(file).map_or(file.clone(), |syntax| syntax.import_path(file));
+            // An empty import path means that the file is always reached. This is only correct in
+            // Go, where the top-level folder is compiled without being imported.
+            let compiles_folder =
+                Syntax::for_file(file).is_some_and(Syntax::compiles_whole_folders);
+            let module =
+                if module == Path::new("") && !compiles_folder { file.clone() } else { module };
             let key = module.file_name().unwrap_or_default().to_owned();
-            left.entry(key).or_default().push((module, &**file));
+            unreached.entry(key).or_default().push((module, &**file));
         }
-        Self { files, left, open: Vec::new() }
+        Self { files, unreached, pending: Vec::new() }
     }
 
-    /// Reaches each file whose path from `folder`, or from one above it, consists of `names`.
+    /// Marks a file as reached if every component of its import path is in `names`. The import path
+    /// may be relative to `folder` or to any ancestor of `folder`.
     fn follow(&mut self, folder: &Path, names: &Names<'_>) {
         let is_named = |part: &OsStr| part.to_str().is_some_and(|part| names.contains(part));
-        let is_meant = |(module, _): &mut (PathBuf, &Path)| {
+        let is_imported = |(module, _): &mut (PathBuf, &Path)| {
             let mut paths = folder.ancestors().filter_map(|base| module.strip_prefix(base).ok());
             paths.any(|path| path.iter().all(is_named))
         };
         for name in names.iter().chain([&""]) {
-            if let Some(left) = self.left.get_mut(OsStr::new(name)) {
-                self.open.extend(left.extract_if(.., is_meant).map(|(_, file)| file));
+            if let Some(candidates) = self.unreached.get_mut(OsStr::new(name)) {
+                self.pending.extend(candidates.extract_if(.., is_imported).map(|(_, file)| file));
             }
         }
     }
 
     fn finish(mut self) -> BTreeSet<&'a Path> {
         let mut reached = BTreeSet::new();
-        while let Some(file) = self.open.pop() {
+        while let Some(file) = self.pending.pop() {
             let text = &self.files[file];
-            let mut names = Syntax::of(file).map_or_else(|| in_script(text), |it| it.imports(text));
-            // In Rust, the modules of `raft.rs` lie in the folder `raft`.
+            let mut names = Syntax::for_file(file)
+                .map_or_else(|| names_in_script(text), |syntax| syntax.imports(text));
+            // Add the file's own stem, because the submodules of a Rust file `raft.rs` are in the
+            // folder `raft`.
             names.extend(file.file_stem().and_then(OsStr::to_str));
             self.follow(file.parent().unwrap_or(Path::new("")), &names);
             reached.insert(file);
@@ -84,13 +93,14 @@ impl<'a> Search<'a> {
     }
 }
 
-/// The words of a command or a script, and the parts of its paths with and without their endings.
-fn in_script(text: &str) -> Names<'_> {
+/// Returns the names by which a command or script may refer to files. These are its words, and its
+/// path components with and without file extensions.
+fn names_in_script(text: &str) -> Names<'_> {
     let quoted = text.split(['"', '\'']);
     let parts = quoted
-        .flat_map(|it| it.split_whitespace().chain([it]))
-        .flat_map(|it| it.split(['/', '\\']));
-    let parts = parts.flat_map(|part| [part, part.rsplit_once('.').map_or(part, |it| it.0)]);
+        .flat_map(|segment| segment.split_whitespace().chain([segment]))
+        .flat_map(|word| word.split(['/', '\\']));
+    let parts = parts.flat_map(|part| [part, part.rsplit_once('.').map_or(part, |split| split.0)]);
     let mut names: Names<'_> = words(text).chain(parts).collect();
     if names.contains("make") {
         names.insert("Makefile");
@@ -102,12 +112,13 @@ fn in_script(text: &str) -> Names<'_> {
 mod tests {
     use super::*;
 
-    /// The `files` that `command` does not reach.
+    /// Returns the `files` that are not reachable from `command`.
     fn unreached(command: &str, files: &[(&str, &str)]) -> Vec<String> {
-        let files: Texts = files.iter().map(|(file, text)| (file.into(), (*text).into())).collect();
+        let files: TextFiles =
+            files.iter().map(|(file, text)| (file.into(), (*text).into())).collect();
         let reached = from_commands(&files, &[command]);
-        let left = files.keys().filter(|file| !reached.contains(file.as_path()));
-        left.map(|file| file.display().to_string()).collect()
+        let unused = files.keys().filter(|file| !reached.contains(file.as_path()));
+        unused.map(|file| file.display().to_string()).collect()
     }
 
     #[test]
@@ -123,8 +134,8 @@ mod tests {
             ("raft_final.py", ""),
             ("run.sh", "exec python3 \"$here/raft.py\""),
         ];
-        let left = ["old/raft.py", "raft copy.py", "raft_final.py"];
-        assert_eq!(unreached("sh run.sh", &python), left);
+        let unused = ["old/raft.py", "raft copy.py", "raft_final.py"];
+        assert_eq!(unreached("sh run.sh", &python), unused);
         let java = [
             ("src/Log.java", ""),
             ("src/Raft.java", "import lab.Node;\nclass Raft { Log log; } // not RaftFinal"),

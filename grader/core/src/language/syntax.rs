@@ -1,145 +1,161 @@
-//! The facts about a language's sources by which files are found, placed and known to be tested.
+//! Language-specific rules for reading source files. They are used to find a submission's files, to
+//! place them in a starter, and to check which files the tests use.
 //!
-//! They come from a glance at the text. No parser is needed, since each only decides whether a file
-//! is supplied or asked about.
+//! The rules are simple text heuristics. No parser is needed, because a result only decides whether
+//! a file is supplied or whether a question is asked about the file.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Words of a text.
+/// A set of words taken from a source file or a command.
 pub(crate) type Names<'a> = BTreeSet<&'a str>;
 
-/// The facts about one language.
+/// Heuristics for reading the source files of one programming language.
 #[derive(Debug)]
 pub struct Syntax {
-    /// The ending of its source files.
-    pub ending: &'static str,
-    /// The stems of files that stand for their folder; `None` if every file does.
-    indexes: Option<&'static [&'static str]>,
-    /// The parts of the paths by which a source refers to others.
-    imports: fn(&str) -> Names<'_>,
-    /// The beginnings of lines that declare a name which no other file of the folder may declare.
-    declarations: &'static [&'static str],
-    /// A source with none of these texts cannot talk to the grader.
-    marks: &'static [&'static str],
-    comments: Comments,
+    /// File extension of the language's source files, without the dot.
+    pub extension: &'static str,
+    /// Stems of the files that are imported by their folder's name, such as `mod` in Rust. `None`
+    /// if this applies to every file, as in Go.
+    index_stems: Option<&'static [&'static str]>,
+    /// Function that extracts the components of the import paths from a source file.
+    parse_imports: fn(&str) -> Names<'_>,
+    /// Prefixes of the lines that declare a name that must be unique within a folder.
+    declaration_prefixes: &'static [&'static str],
+    /// Strings that indicate that a source file may communicate with the grader. If the list is
+    /// empty, any file may do so.
+    server_markers: &'static [&'static str],
+    comments: CommentSyntax,
 }
 
-/// The marks of comments. A docstring of Python counts as a block.
+/// The comment delimiters of a language. A Python docstring is treated as a block comment.
 #[derive(Debug)]
-struct Comments {
+struct CommentSyntax {
     line: &'static str,
-    open: &'static str,
-    close: &'static str,
+    block_start: &'static str,
+    block_end: &'static str,
 }
 
-const AS_IN_C: Comments = Comments { line: "//", open: "/*", close: "*/" };
+const C_STYLE_COMMENTS: CommentSyntax =
+    CommentSyntax { line: "//", block_start: "/*", block_end: "*/" };
 
 pub(crate) static RUST: Syntax = Syntax {
-    ending: "rs",
-    indexes: Some(&["mod"]),
-    imports: modules,
-    declarations: &[],
-    marks: &[],
-    comments: AS_IN_C,
+    extension: "rs",
+    index_stems: Some(&["mod"]),
+    parse_imports: rust_imports,
+    declaration_prefixes: &[],
+    server_markers: &[],
+    comments: C_STYLE_COMMENTS,
 };
 
-static OTHERS: [Syntax; 3] = [
+static OTHER_LANGUAGES: [Syntax; 3] = [
     Syntax {
-        ending: "py",
-        indexes: Some(&["__init__", "__main__"]),
-        imports: python_imports,
-        declarations: &[],
-        marks: &["lab_server", "stdin", "input()"],
-        comments: Comments { line: "#", open: "\"\"\"", close: "\"\"\"" },
+        extension: "py",
+        index_stems: Some(&["__init__", "__main__"]),
+        parse_imports: python_imports,
+        declaration_prefixes: &[],
+        server_markers: &["lab_server", "stdin", "input()"],
+        comments: CommentSyntax { line: "#", block_start: "\"\"\"", block_end: "\"\"\"" },
     },
     Syntax {
-        ending: "go",
-        indexes: None,
-        imports: |text| text.split('"').skip(1).step_by(2).flat_map(|it| it.split('/')).collect(),
-        declarations: &["func ", "type "],
-        marks: &["/lab\"", "Stdin"],
-        comments: AS_IN_C,
+        extension: "go",
+        index_stems: None,
+        parse_imports: |text| {
+            text.split('"').skip(1).step_by(2).flat_map(|path| path.split('/')).collect()
+        },
+        declaration_prefixes: &["func ", "type "],
+        server_markers: &["/lab\"", "Stdin"],
+        comments: C_STYLE_COMMENTS,
     },
     Syntax {
-        ending: "java",
-        indexes: Some(&[]),
-        imports: |text| code(text).flat_map(words).collect(),
-        declarations: &["class ", "final class ", "interface ", "record ", "enum "],
-        marks: &["lab.", "System.in"],
-        comments: AS_IN_C,
+        extension: "java",
+        index_stems: Some(&[]),
+        parse_imports: |text| code_lines(text).flat_map(words).collect(),
+        declaration_prefixes: &["class ", "final class ", "interface ", "record ", "enum "],
+        server_markers: &["lab.", "System.in"],
+        comments: C_STYLE_COMMENTS,
     },
 ];
 
 impl Syntax {
-    /// The syntax of `file`, by its ending.
-    pub fn of(file: &Path) -> Option<&'static Self> {
-        let ending = file.extension()?;
-        OTHERS.iter().chain([&RUST]).find(|syntax| ending == syntax.ending)
+    /// Returns the syntax for `file`, based on its extension. Returns `None` for an unknown
+    /// extension.
+    pub fn for_file(file: &Path) -> Option<&'static Self> {
+        let extension = file.extension()?;
+        OTHER_LANGUAGES.iter().chain([&RUST]).find(|syntax| extension == syntax.extension)
     }
 
-    /// The path by which other sources refer to `file`.
-    pub fn module(&self, file: &Path) -> PathBuf {
+    /// Returns the path by which other source files import `file`.
+    pub fn import_path(&self, file: &Path) -> PathBuf {
         let stem = file.file_stem().unwrap_or_default();
         match file.parent() {
-            Some(folder) if self.indexes.is_none_or(|all| all.iter().any(|it| stem == *it)) => {
+            Some(folder)
+                if self
+                    .index_stems
+                    .is_none_or(|stems| stems.iter().any(|index| stem == *index)) =>
+            {
                 folder.to_owned()
             }
             _ => file.with_extension(""),
         }
     }
 
-    /// Whether all files of a folder are compiled together, whether they are referred to or not.
-    pub fn joins_folders(&self) -> bool {
-        self.indexes.is_none()
+    /// Returns `true` if all files in a folder are compiled together, even if nothing imports them.
+    pub fn compiles_whole_folders(&self) -> bool {
+        self.index_stems.is_none()
     }
 
-    /// The parts of the paths by which `text` refers to other sources.
+    /// Returns the components of the paths that the source `text` imports.
     pub fn imports<'a>(&self, text: &'a str) -> Names<'a> {
-        (self.imports)(text)
+        (self.parse_imports)(text)
     }
 
-    /// The first part of each path that `text` imports: the name of a library, or of own code.
-    pub fn libraries<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
-        let (is_go, is_java) = (self.ending == "go", self.ending == "java");
+    /// Returns the first component of each path that `text` imports. This is the name of a library
+    /// or of one of the submission's own modules.
+    pub fn import_roots<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> {
+        let (is_go, is_java) = (self.extension == "go", self.extension == "java");
         let head = text.lines().take_while(move |line| !is_go || !line.starts_with("func "));
         head.filter_map(move |line| {
             if is_go {
                 let (before, path) = line.trim_end().strip_suffix('"')?.split_once('"')?;
                 return path.split('/').next().filter(|_| !before.contains(['=', '/']));
             }
-            // Java needs no import for a class that is named in full.
+            // Also look for fully qualified class names, because Java needs no import for them.
             let mut names = line.split(|c: char| !c.is_alphanumeric() && c != '.');
-            let in_full = names.find(|it| it.starts_with("org.") || it.starts_with("com."));
-            if is_java && let Some(name) = in_full.filter(|it| it.matches('.').count() > 2) {
+            let qualified = names.find(|word| word.starts_with("org.") || word.starts_with("com."));
+            if is_java && let Some(name) = qualified.filter(|word| word.matches('.').count() > 2) {
                 return words(name).next();
             }
-            let from = line.strip_prefix("from ").filter(|rest| rest.contains(" import "));
-            let path = from.or(line.strip_prefix("import "))?.trim_start_matches("static ");
+            let from_clause = line.strip_prefix("from ").filter(|rest| rest.contains(" import "));
+            let path = from_clause.or(line.strip_prefix("import "))?.trim_start_matches("static ");
             words(path).next().filter(|_| !path.starts_with('.'))
         })
     }
 
-    /// The names that `text` declares at its top level; of a method in Go, the name alone.
-    pub fn declared<'a>(&self, text: &'a str) -> Names<'a> {
+    /// Returns the names that `text` declares at the top level. For a Go method, the name is
+    /// returned without the receiver.
+    pub fn declared_names<'a>(&self, text: &'a str) -> Names<'a> {
         let name = |line: &'a str| {
             let line = line.trim_start_matches("public ");
-            let rest = self.declarations.iter().find_map(|start| line.strip_prefix(start))?;
-            let method = rest.strip_prefix('(').and_then(|it| Some(it.split_once(')')?.1));
+            let rest =
+                self.declaration_prefixes.iter().find_map(|start| line.strip_prefix(start))?;
+            let method = rest.strip_prefix('(').and_then(|tail| Some(tail.split_once(')')?.1));
             words(method.unwrap_or(rest)).next().filter(|name| *name != "init")
         };
         text.lines().filter_map(name).collect()
     }
 
-    /// Whether `text` may be a server, or a part of one that uses our library.
-    pub fn may_speak(&self, text: &str) -> bool {
-        self.marks.is_empty() || self.marks.iter().any(|mark| text.contains(mark))
+    /// Returns `true` if the source `text` may be a server, or a part of a server that uses our
+    /// library.
+    pub fn may_be_server(&self, text: &str) -> bool {
+        self.server_markers.is_empty()
+            || self.server_markers.iter().any(|marker| text.contains(marker))
     }
 
-    /// The lines of `text` without blank ones, and without the comments that begin a line. A mark
-    /// further on in a line may be part of a string, so it stays.
+    /// Returns the lines of `text`, without blank lines and without comments that start a line. A
+    /// comment delimiter later in a line is kept, because it may be inside a string.
     pub fn without_comments<'a>(&self, text: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
-        let Comments { line: mark, open, close } = self.comments;
+        let CommentSyntax { line: mark, block_start: open, block_end: close } = self.comments;
         let mut rest = text;
         std::iter::from_fn(move || {
             while !rest.is_empty() {
@@ -159,44 +175,47 @@ impl Syntax {
     }
 }
 
-/// The names and numbers in `text`.
+/// Splits `text` into identifiers and numbers.
 pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
-/// The lines of `text` without comments, in a language that has C's.
-pub fn code(text: &str) -> impl Iterator<Item = &str> {
+/// Returns the lines of `text` without C-style comments.
+pub fn code_lines(text: &str) -> impl Iterator<Item = &str> {
     let lines = text.lines().map(|line| line.split("//").next().unwrap_or(line).trim_start());
     lines.filter(|line| !line.starts_with("/*") && !line.starts_with("* "))
 }
 
-/// The name in the `package` line of `text`.
-pub fn package(text: &str) -> Option<&str> {
+/// Returns the package name from the `package` line of `text`, if there is such a line.
+pub fn package_name(text: &str) -> Option<&str> {
     text.lines().find_map(|line| words(line.strip_prefix("package ")?).next())
 }
 
-/// The modules that `text` declares, and the parts of the paths of Rust files that it quotes.
-fn modules(text: &str) -> Names<'_> {
-    let declared = text.match_indices("mod ").filter_map(|(at, _)| words(&text[at..]).nth(1));
+/// Returns the modules that the Rust source `text` declares, and the components of any quoted paths
+/// to `.rs` files.
+fn rust_imports(text: &str) -> Names<'_> {
+    let declared =
+        text.match_indices("mod ").filter_map(|(offset, _)| words(&text[offset..]).nth(1));
     let paths = text.split('"').filter_map(|quoted| quoted.strip_suffix(".rs"));
     declared.chain(paths.flat_map(|path| path.split('/'))).collect()
 }
 
-/// The words of the statements that import a module, name its file or extend the search path.
+/// Returns the words of the Python statements in `text` that import a module, mention a `.py` file,
+/// or extend `sys.path`.
 fn python_imports(text: &str) -> Names<'_> {
-    let (mut names, mut goes_on) = (Names::new(), false);
+    let (mut names, mut continues) = (Names::new(), false);
     for line in text.lines() {
-        // Most lines have neither, and splitting them into words is slow.
-        if !goes_on && !line.contains("import") && !line.contains(".p") {
+        // Skip irrelevant lines early, because splitting every line into words is slow.
+        if !continues && !line.contains("import") && !line.contains(".p") {
             continue;
         }
         let line = line.split('#').next().unwrap_or(line).trim_end();
-        let imports = |word: &str| matches!(word, "import" | "import_module" | "__import__");
+        let is_import = |word: &str| matches!(word, "import" | "import_module" | "__import__");
         let has_path = ["sys.path", ".py'", ".py\""].iter().any(|part| line.contains(part));
-        if goes_on || has_path || words(line).any(imports) {
+        if continues || has_path || words(line).any(is_import) {
             names.extend(words(line));
-            let is_open = (goes_on || line.contains('(')) && !line.contains(')');
-            goes_on = line.ends_with('\\') || (is_open && line.ends_with([',', '(']));
+            let is_open = (continues || line.contains('(')) && !line.contains(')');
+            continues = line.ends_with('\\') || (is_open && line.ends_with([',', '(']));
         }
     }
     names
@@ -206,16 +225,19 @@ fn python_imports(text: &str) -> Names<'_> {
 mod tests {
     use super::*;
 
-    fn kept<'a>(file: &str, text: &'a str) -> Vec<&'a str> {
-        Syntax::of(file.as_ref()).unwrap().without_comments(text).collect()
+    fn remaining_lines<'a>(file: &str, text: &'a str) -> Vec<&'a str> {
+        Syntax::for_file(file.as_ref()).unwrap().without_comments(text).collect()
     }
 
     #[test]
     fn comments_go_and_all_code_stays() {
         let python = "\"\"\"One.\r\n\r\nTwo.\"\"\"\r\nif a:\r\n    # why\r\n    b = '#' \r\n";
-        assert_eq!(kept("raft.py", python), ["if a:", "    b = '#'"]);
+        assert_eq!(remaining_lines("raft.py", python), ["if a:", "    b = '#'"]);
         let java = "/**\n * One.\n */ a();\n\n  // why\rb(\"//\");\n * c;\n/* open\nd();";
-        assert_eq!(kept("Raft.java", java), [" a();", "b(\"//\");", " * c;", "/* open", "d();"]);
-        assert_eq!(kept("mod.rs", "//! One.\n#[test]\n"), ["#[test]"]);
+        assert_eq!(
+            remaining_lines("Raft.java", java),
+            [" a();", "b(\"//\");", " * c;", "/* open", "d();"]
+        );
+        assert_eq!(remaining_lines("mod.rs", "//! One.\n#[test]\n"), ["#[test]"]);
     }
 }

@@ -1,5 +1,5 @@
-//! The assignment of a result, and its owner: Classroom 50 needs them, and a report does not say
-//! them.
+//! Determines the assignment and the owner of a result. Classroom 50 requires this information, and
+//! a report does not contain it.
 
 use std::env;
 
@@ -8,18 +8,20 @@ use reports::classroom50::About;
 use crate::exit::{Result, Stop};
 use crate::settings::AssignmentSettings;
 
-/// Prefix of a submission's tag.
-const SUBMIT: &str = "submit/";
+/// Prefix of the git tag that marks a submission.
+const SUBMIT_TAG_PREFIX: &str = "submit/";
 
-/// The variable in which Classroom 50's runner has that tag.
-const TAG: &str = "SUBMISSION_TAG";
+/// The environment variable in which the Classroom 50 runner passes the submission's git tag.
+const TAG_VARIABLE: &str = "SUBMISSION_TAG";
 
-/// Finds them in our variables, those of Classroom 50's runner, the settings file, or what GitHub
-/// Actions says, in this order. Classroom 50 refuses empty values, so none is.
+/// Collects the assignment details for Classroom 50. Each value comes from the first of these
+/// sources that has it: a `CLASSROOM50_*` variable, a variable of the Classroom 50 runner, the
+/// settings file, or a variable of GitHub Actions. Empty values are ignored, because Classroom 50
+/// rejects them.
 ///
 /// # Errors
-/// When something is nowhere to be found, or the submission's tag has another prefix.
-pub(super) fn about(settings: &AssignmentSettings) -> Result<About> {
+/// Fails if a required value is missing, or if the submission's tag does not start with `submit/`.
+pub(super) fn resolve_details(settings: &AssignmentSettings) -> Result<About> {
     let AssignmentSettings {
         classroom,
         assignment,
@@ -30,40 +32,53 @@ pub(super) fn about(settings: &AssignmentSettings) -> Result<About> {
         release,
         review,
     } = settings.clone();
-    let tag = variable("GITHUB_REF_NAME").filter(|name| name.starts_with(SUBMIT));
-    let submission = known("submission", TAG, submission, tag)?;
-    if !submission.starts_with(SUBMIT) {
+    let tag = non_empty_env("GITHUB_REF_NAME").filter(|name| name.starts_with(SUBMIT_TAG_PREFIX));
+    let submission = resolve_value("submission", TAG_VARIABLE, submission, tag)?;
+    if !submission.starts_with(SUBMIT_TAG_PREFIX) {
         return Err(Stop::usage(format!(
-            "--classroom50: the submission's tag begins with `{SUBMIT}`, not `{submission}`"
+            "--classroom50: the submission's tag begins with `{SUBMIT_TAG_PREFIX}`, not \
+             `{submission}`"
         )));
     }
-    let commit = known("commit", "COMMIT_URL", commit, variable("GITHUB_SHA"))?;
+    let commit = resolve_value("commit", "COMMIT_URL", commit, non_empty_env("GITHUB_SHA"))?;
     let individual = Some("individual".to_owned());
     Ok(About {
-        classroom: known("classroom", "CLASSROOM", classroom, None)?,
-        assignment: known("assignment", "ASSIGNMENT", assignment, None)?,
-        assignment_type: known("assignment-type", "ASSIGNMENT_TYPE", assignment_type, individual)?,
-        owner: known("owner", "OWNER", owner, variable("GITHUB_REPOSITORY_OWNER"))?,
-        release: known("release", "RELEASE_URL", release, Some(submission.clone()))?,
-        review: known("review", "REVIEW_URL", review, Some(commit.clone()))?,
+        classroom: resolve_value("classroom", "CLASSROOM", classroom, None)?,
+        assignment: resolve_value("assignment", "ASSIGNMENT", assignment, None)?,
+        assignment_type: resolve_value(
+            "assignment-type",
+            "ASSIGNMENT_TYPE",
+            assignment_type,
+            individual,
+        )?,
+        owner: resolve_value("owner", "OWNER", owner, non_empty_env("GITHUB_REPOSITORY_OWNER"))?,
+        release: resolve_value("release", "RELEASE_URL", release, Some(submission.clone()))?,
+        review: resolve_value("review", "REVIEW_URL", review, Some(commit.clone()))?,
         commit,
         submission,
     })
 }
 
-fn variable(name: &str) -> Option<String> {
+fn non_empty_env(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-/// The value of `key`, which the runner has in the variable `of_runner`.
-fn known(key: &str, of_runner: &str, set: Option<String>, usual: Option<String>) -> Result<String> {
-    let ours = format!("CLASSROOM50_{}", key.to_uppercase().replace('-', "_"));
-    // Outside of the runner, a name such as `OWNER` may mean anything.
-    let of_runner = variable(TAG).and_then(|_| variable(of_runner));
-    let set = set.filter(|value| !value.is_empty());
-    variable(&ours).or(of_runner).or(set).or(usual).ok_or_else(|| {
+/// Returns the value for `key` from the first source that has one: the `CLASSROOM50_*` variable,
+/// the runner's variable `runner_var`, `setting`, or `default`.
+fn resolve_value(
+    key: &str,
+    runner_var: &str,
+    setting: Option<String>,
+    default: Option<String>,
+) -> Result<String> {
+    let our_var = format!("CLASSROOM50_{}", key.to_uppercase().replace('-', "_"));
+    // Read the runner's variable only inside the Classroom 50 runner. Elsewhere, a variable such as
+    // `OWNER` may have an unrelated meaning.
+    let runner_value = non_empty_env(TAG_VARIABLE).and_then(|_| non_empty_env(runner_var));
+    let setting = setting.filter(|value| !value.is_empty());
+    non_empty_env(&our_var).or(runner_value).or(setting).or(default).ok_or_else(|| {
         Stop::usage(format!(
-            "--classroom50 needs `{key}` in [assignment] of grader.toml, or the variable {ours}"
+            "--classroom50 needs `{key}` in [assignment] of grader.toml, or the variable {our_var}"
         ))
     })
 }

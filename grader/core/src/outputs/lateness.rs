@@ -1,5 +1,5 @@
-//! What `[late]` takes off a submission on Gradescope, whose `submission_metadata.json` says when
-//! it was handed in and when it was due.
+//! Applies the late penalty from the `[late]` settings to a submission on Gradescope. The
+//! submission time and the due date come from Gradescope's `submission_metadata.json`.
 
 use std::path::Path;
 
@@ -14,22 +14,23 @@ use crate::files::absolute;
 use crate::settings::LateSettings;
 use crate::terminal;
 
-/// The cost of a late submission.
+/// The penalty for a late submission.
 #[derive(Debug)]
-pub(super) struct Lateness {
-    /// The part of its points that is taken off, from 0 to 1.
-    off: f64,
-    /// Why, in one line.
-    why: String,
+pub(super) struct LatePenalty {
+    /// Fraction of the points that is deducted, from 0 to 1.
+    fraction: f64,
+    /// One-line explanation of the penalty.
+    reason: String,
 }
 
-impl Lateness {
-    /// The cost for the submission whose result goes to the file `results` (none for another
-    /// platform than Gradescope). Returns none if it is on time, or if that is unknown.
+impl LatePenalty {
+    /// Computes the late penalty for a submission. `results` is the path of Gradescope's results
+    /// file, or `None` on other platforms. Returns `None` if the submission is on time, or if its
+    /// lateness is unknown.
     ///
     /// # Errors
-    /// When `[late]` is set, and the metadata is damaged or nothing says when the work is due.
-    pub(super) fn find(results: Option<&Path>, settings: &LateSettings) -> Result<Option<Self>> {
+    /// Fails if `[late]` is set and either the metadata is invalid or no due date is known.
+    pub(super) fn compute(results: Option<&Path>, settings: &LateSettings) -> Result<Option<Self>> {
         if matches!(settings, LateSettings { due: None, days: None, penalty: None, .. }) {
             return Ok(None);
         }
@@ -41,32 +42,33 @@ impl Lateness {
             ));
             return Ok(None);
         };
-        let metadata = Metadata::read(&file).map_err(|why| {
+        let metadata = Metadata::read(&file).map_err(|error| {
             let remedy = "repair it, or take [late] out of grader.toml";
-            Stop::new(SETUP, format!("{} {why}; {remedy}", file.display()))
+            Stop::new(SETUP, format!("{} {error}; {remedy}", file.display()))
         })?;
         let zone = settings.time_zone.clone().map(|zone| zone.0);
         let is_local = zone.is_none() && settings.due.as_ref().is_some_and(Moment::is_local);
         let calendar =
             Calendar { zone: zone.unwrap_or_else(TimeZone::system), order: settings.date_order };
-        let mut set = settings.due(&calendar)?;
-        // The container's time zone is UTC, which the course hardly means.
+        let mut configured_due = settings.resolve_due(&calendar)?;
+        // Prefer Gradescope's due date if `due` has no time zone. `due` would be read in the
+        // container's time zone, UTC, which the course is unlikely to mean.
         if is_local && metadata.due().is_some() {
             terminal::warn(
                 "`due` in [late] has no time zone, so the assignment's due date on Gradescope \
                  counts; add one, as in \"2026-03-01T23:59-05:00\", or leave `due` out",
             );
-            set = None;
+            configured_due = None;
         }
-        let late = settings.rules(due_on_gradescope(&metadata, set.as_ref()))?;
+        let late = settings.rules(due_on_gradescope(&metadata, configured_due.as_ref()))?;
         let cost = late.map(|late| late.at(metadata.submitted())).unwrap_or_default();
-        Ok(cost.why.map(|why| Self { off: cost.off, why }))
+        Ok(cost.why.map(|why| Self { fraction: cost.off, reason: why }))
     }
 
-    /// Takes the cost off `marks`.
+    /// Deducts the penalty from the points in `marks`.
     pub(super) fn apply(&self, marks: &mut Marks) {
-        let left = Score { points: marks.score.points * (1.0 - self.off), ..marks.score };
-        let points = Some(left.rounded().points);
-        marks.adjusted = Some(Adjusted { points, why: self.why.clone() });
+        let remaining = Score { points: marks.score.points * (1.0 - self.fraction), ..marks.score };
+        let points = Some(remaining.rounded().points);
+        marks.adjusted = Some(Adjusted { points, why: self.reason.clone() });
     }
 }

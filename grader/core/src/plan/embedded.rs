@@ -1,8 +1,7 @@
-//! The toolkit that is embedded in this command.
+//! Unpacks the toolkit sources that are embedded in the `grader` executable.
 //!
-//! It is unpacked once for each version, to `grader/toolkit-VERSION-HASH` in the folder for a
-//! person's data, and built in the folder for what can be made again. Both may be deleted at any
-//! time.
+//! Each version is unpacked once, to `grader/toolkit-VERSION-HASH` in the user's XDG data
+//! directory, and is built in the XDG cache directory. Both folders may be deleted at any time.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read};
@@ -17,83 +16,88 @@ use super::toolkit::Toolkit;
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::write_if_changed;
 
-/// A workspace as a compressed archive; `build.rs` packs it.
-const ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/toolkit.tar.gz"));
+/// The toolkit's Cargo workspace as a gzip-compressed tar archive, created by `build.rs`.
+const TOOLKIT_ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/toolkit.tar.gz"));
 
-/// The toolkit, unpacked.
+/// Unpacks the embedded toolkit and returns it.
 ///
-/// Every file of it is looked at each time, so what was damaged, or only half there, is whole
-/// again.
-pub fn unpacked() -> Result<Toolkit> {
+/// Every call checks all files, so damaged or missing files are restored.
+pub fn ensure_unpacked() -> Result<Toolkit> {
     let folders = Xdg::new().map_err(|_| {
         let message = "no place for the toolkit: HOME is not set; name one with --toolkit DIR";
         Stop::new(SETUP, message)
     })?;
-    let name = name();
+    let name = folder_name();
     let root = folders.data_dir().join("grader").join(&name);
     unpack(&root).map_err(|error| {
         let root = root.display();
         let advice = "let this user write there, or name another folder with XDG_DATA_HOME";
         Stop::new(SETUP, format!("cannot unpack the toolkit to {root}: {error}; {advice}"))
     })?;
-    Ok(Toolkit::at(root, folders.cache_dir().join("grader").join(name)))
+    Ok(Toolkit::new(root, folders.cache_dir().join("grader").join(name)))
 }
 
-/// The name of its folders: another archive has another one.
-pub fn name() -> String {
-    format!("toolkit-{}-{:016x}", env!("CARGO_PKG_VERSION"), xxh3_64(ARCHIVE))
+/// Returns the folder name for the embedded toolkit. The name includes a hash, so it differs for
+/// each archive.
+pub fn folder_name() -> String {
+    format!("toolkit-{}-{:016x}", env!("CARGO_PKG_VERSION"), xxh3_64(TOOLKIT_ARCHIVE))
 }
 
-/// Makes `root` hold the files of the archive. Files that are right stay untouched, since cargo
-/// compares times; each of the others is replaced as a whole, so another command may do the same
-/// meanwhile.
+/// Writes the files of the embedded archive to `root`. Unchanged files are not touched, because
+/// cargo compares modification times. Other files are replaced atomically, so another `grader`
+/// process may unpack at the same time.
 fn unpack(root: &Path) -> io::Result<()> {
     for (path, contents) in files()? {
-        let place = root.join(&path);
-        if !holds(&place, &contents) {
-            std::fs::create_dir_all(place.parent().unwrap_or(root))?;
-            write_if_changed(&place, contents)?;
+        let target = root.join(&path);
+        if !has_contents(&target, &contents) {
+            std::fs::create_dir_all(target.parent().unwrap_or(root))?;
+            write_if_changed(&target, contents)?;
         }
     }
     Ok(())
 }
 
-/// Whether `root` has all files of the archive, unchanged.
-pub fn is_in(root: &Path) -> bool {
-    files().is_ok_and(|all| all.iter().all(|(path, contents)| holds(&root.join(path), contents)))
+/// Returns `true` if `root` contains all files of the embedded archive, unchanged.
+pub fn matches_folder(root: &Path) -> bool {
+    files().is_ok_and(|entries| {
+        entries.iter().all(|(path, contents)| has_contents(&root.join(path), contents))
+    })
 }
 
-/// Whether `file` has these `contents`. Cargo takes out of the lock file what is not packed.
-fn holds(file: &Path, contents: &[u8]) -> bool {
-    std::fs::read(file)
-        .is_ok_and(|there| there == contents || (file.ends_with(LOCK) && is_part(&there, contents)))
+/// Returns `true` if `file` has the given `contents`. `Cargo.lock` may list fewer packages, because
+/// cargo removes the packages that the embedded workspace does not use.
+fn has_contents(file: &Path, contents: &[u8]) -> bool {
+    std::fs::read(file).is_ok_and(|actual| {
+        actual == contents || (file.ends_with(LOCK_FILE) && is_lock_subset(&actual, contents))
+    })
 }
 
-/// Name of the file with the versions of all packages.
-const LOCK: &str = "Cargo.lock";
+/// Name of cargo's lock file.
+const LOCK_FILE: &str = "Cargo.lock";
 
-/// Whether all packages that the lock file `part` names are those of `whole`.
-fn is_part(part: &[u8], whole: &[u8]) -> bool {
-    match (locked(part), locked(whole)) {
+/// Returns `true` if every package in the lock file `part` is also in the lock file `whole`.
+fn is_lock_subset(part: &[u8], whole: &[u8]) -> bool {
+    match (locked_packages(part), locked_packages(whole)) {
         (Some(part), Some(whole)) => part.is_subset(&whole),
         _ => false,
     }
 }
 
-/// The packages of a lock file: name, version, checksum.
-fn locked(lock: &[u8]) -> Option<BTreeSet<[String; 3]>> {
+/// Parses a lock file and returns the name, version and checksum of each package.
+fn locked_packages(lock: &[u8]) -> Option<BTreeSet<[String; 3]>> {
     let lock: Table = std::str::from_utf8(lock).ok()?.parse().ok()?;
     let packages = lock.get("package")?.as_array()?.iter();
-    let of = |package: &Value| {
+    let package_id = |package: &Value| {
         let text = |key| package.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
         ["name", "version", "checksum"].map(text)
     };
-    Some(packages.map(of).collect())
+    Some(packages.map(package_id).collect())
 }
 
-/// The files of the archive, by their path within the workspace.
+/// Returns the files of the embedded archive, as pairs of the path in the workspace and the
+/// contents.
 pub fn files() -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
-    let mut archive = tar::Archive::new(GzDecoder::new(ARCHIVE));
+    let mut archive = tar::Archive::new(GzDecoder::new(TOOLKIT_ARCHIVE));
     let read = |entry: io::Result<tar::Entry<'_, _>>| {
         let mut entry = entry?;
         let mut contents = Vec::new();
@@ -114,14 +118,15 @@ mod pack;
 mod tests {
     use super::*;
 
-    fn unpacked() -> tempfile::TempDir {
+    fn unpack_to_temp_dir() -> tempfile::TempDir {
         let folder = tempfile::tempdir().expect("a folder");
         unpack(folder.path()).expect("unpacked");
         folder
     }
 
-    /// All that may be in it, so that what is new in the workspace stays here until it is named.
-    const EMBEDDED: [&str; 24] = [
+    /// The paths that the embedded archive may contain. A new part of the workspace must be added
+    /// to this list before it can be embedded.
+    const ALLOWED_PATHS: [&str; 24] = [
         "backends",
         "classroom",
         "docs",
@@ -150,16 +155,16 @@ mod tests {
 
     #[test]
     fn holds_no_solution_and_no_test() {
-        let all = files().expect("an archive");
-        let crates = all.iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
+        let entries = files().expect("an archive");
+        let crates = entries.iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
         let tests: Vec<PathBuf> = crates.map(|(path, _)| path.with_file_name("tests")).collect();
-        for (path, _) in &all {
+        for (path, _) in &entries {
             let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| path.starts_with(folder));
             let is_starter =
-                path.iter().nth(2).is_some_and(|it| it == "starter" || it == "lab.toml");
+                path.iter().nth(2).is_some_and(|part| part == "starter" || part == "lab.toml");
             let is_common = path.components().count() == 1;
             assert!(
-                is_common || is_starter || is_in(&EMBEDDED.map(PathBuf::from)),
+                is_common || is_starter || is_in(&ALLOWED_PATHS.map(PathBuf::from)),
                 "{}",
                 path.display()
             );
@@ -169,7 +174,7 @@ mod tests {
 
     #[test]
     fn links_of_its_pages_lead_somewhere() {
-        let folder = unpacked();
+        let folder = unpack_to_temp_dir();
         let link = regex_lite::Regex::new(r"\]\(([^)#:]+)[)#]").expect("an expression");
         let mut links = 0;
         for (page, text) in files().expect("an archive") {
@@ -177,9 +182,9 @@ mod tests {
                 continue;
             }
             let text = String::from_utf8(text).expect("a text");
-            for (_, [to]) in link.captures_iter(&text).map(|link| link.extract()) {
-                let place = folder.path().join(&page).with_file_name("").join(to);
-                assert!(place.exists(), "{} links to {to}", page.display());
+            for (_, [target]) in link.captures_iter(&text).map(|link| link.extract()) {
+                let path = folder.path().join(&page).with_file_name("").join(target);
+                assert!(path.exists(), "{} links to {target}", page.display());
                 links += 1;
             }
         }
@@ -188,27 +193,27 @@ mod tests {
 
     #[test]
     fn what_was_unpacked_packs_into_the_same() {
-        let folder = unpacked();
-        let again = pack::Pack::of(folder.path()).expect("packed");
-        assert!(again.sources.len() > 10, "{:?}", again.sources);
-        let paths: Vec<_> = again.files.keys().collect();
+        let folder = unpack_to_temp_dir();
+        let repacked = pack::Pack::from_workspace(folder.path()).expect("packed");
+        assert!(repacked.sources.len() > 10, "{:?}", repacked.sources);
+        let paths: Vec<_> = repacked.files.keys().collect();
         let files: Vec<_> = files().expect("an archive").into_iter().collect();
         assert_eq!(paths.len(), files.len(), "{paths:?}");
         for (path, contents) in files {
             let path = path.to_string_lossy();
-            assert!(again.files[&*path] == contents, "{path} differs");
+            assert!(repacked.files[&*path] == contents, "{path} differs");
         }
     }
 
     #[test]
     fn what_is_damaged_is_made_whole_and_nothing_else_is_touched() {
-        let folder = unpacked();
+        let folder = unpack_to_temp_dir();
         let damaged = folder.path().join("engine/harness/Cargo.toml");
         let untouched = folder.path().join("engine/harness/src/lib.rs");
-        let (whole, time) = (std::fs::read(&damaged).expect("a file"), modified(&untouched));
+        let (original, time) = (std::fs::read(&damaged).expect("a file"), modified(&untouched));
         std::fs::write(&damaged, "[package]").expect("written");
         unpack(folder.path()).expect("unpacked");
-        assert_eq!(std::fs::read(&damaged).expect("a file"), whole);
+        assert_eq!(std::fs::read(&damaged).expect("a file"), original);
         assert_eq!(modified(&untouched), time);
     }
 
@@ -216,9 +221,9 @@ mod tests {
     fn a_lock_file_may_be_shorter_but_not_another_one() {
         let lock = |version: &str| format!("[[package]]\nname = 'a'\nversion = '{version}'\n");
         let whole = lock("1") + &lock("2");
-        assert!(is_part(lock("2").as_bytes(), whole.as_bytes()));
-        assert!(!is_part(lock("3").as_bytes(), whole.as_bytes()));
-        assert!(!is_part(b"[[package", whole.as_bytes()));
+        assert!(is_lock_subset(lock("2").as_bytes(), whole.as_bytes()));
+        assert!(!is_lock_subset(lock("3").as_bytes(), whole.as_bytes()));
+        assert!(!is_lock_subset(b"[[package", whole.as_bytes()));
     }
 
     fn modified(file: &Path) -> std::time::SystemTime {

@@ -1,4 +1,4 @@
-//! `--rerun-failed`: the tests that did not pass last time.
+//! Implements `--rerun-failed`, which selects the tests that did not pass in the latest session.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
@@ -9,20 +9,25 @@ use reports::units::{count, plural};
 use reports::{TestVerdict, replay};
 
 use super::submission::Source;
-use super::{Base, TestPlan};
+use super::{BaseConfig, TestPlan};
 use crate::cli::values::{Count, Seed};
 use crate::cli::{self, Command, TestArgs};
 use crate::exit::{Result, Stop};
 use crate::terminal;
 
-/// The plan of `args`, for the tests that did not pass in the latest session of `source`. Their
-/// runs are the same ones again, unless the flags say another number or another seed.
+/// Returns a plan for the tests that did not pass in the latest session of `source`. The plan
+/// repeats the same runs, unless the flags specify a different count or seed.
 ///
 /// # Errors
-/// When no session of the submission is kept, or its report cannot be read.
-pub(super) fn select(mut args: TestArgs, source: &Source, base: &Base) -> Result<TestPlan> {
+/// Fails if the history has no session of this submission, or if the session's report cannot be
+/// read.
+pub(super) fn plan_rerun(
+    mut args: TestArgs,
+    source: &Source,
+    base: &BaseConfig,
+) -> Result<TestPlan> {
     let store = base.history()?;
-    let reference = base.toolkit().ok().and_then(|toolkit| toolkit.reference());
+    let reference = base.toolkit().ok().and_then(|toolkit| toolkit.reference_folder());
     let path = Some(source.path()).filter(|path| reference.as_deref() != Some(*path));
     let latest = store.entries().into_iter().find(|entry| entry.path.as_deref() == path);
     let Some(latest) = latest else {
@@ -31,39 +36,44 @@ pub(super) fn select(mut args: TestArgs, source: &Source, base: &Base) -> Result
             "no session of {path} is kept in {store}; run its tests once without --rerun-failed"
         )));
     };
-    let report = store.report(&latest)?;
+    let report = store.read_report(&latest)?;
     let passed = [TestVerdict::Pass, TestVerdict::NotImplemented];
-    let meant = || report.tests().filter(|test| !passed.contains(&test.verdict));
-    let only: BTreeSet<String> = meant().map(|test| test.id.clone()).collect();
-    if only.is_empty() {
+    let not_passed = || report.tests().filter(|test| !passed.contains(&test.verdict));
+    let rerun_ids: BTreeSet<String> = not_passed().map(|test| test.id.clone()).collect();
+    if rerun_ids.is_empty() {
         terminal::warn(&format!("no test failed in session {}, so all are run", latest.id));
         return TestPlan::new(args, &base.settings);
     }
-    let open = meant().filter(|test| test.failed == 0).count() as u64;
-    if open > 0 {
-        let (failed, open) = (plural(only.len() as u64 - open, "test"), count(open));
-        terminal::tell(&format!("{failed} failed, and {open} were undetermined: all are run\n"));
+    let undetermined = not_passed().filter(|test| test.failed == 0).count() as u64;
+    if undetermined > 0 {
+        let (failed, undetermined) =
+            (plural(rerun_ids.len() as u64 - undetermined, "test"), count(undetermined));
+        terminal::tell(&format!(
+            "{failed} failed, and {undetermined} were undetermined: all are run\n"
+        ));
     }
     args.batch.seed = args.batch.seed.or(Some(Seed(report.seed.0)));
     args.world.clock = args.world.clock.or(Some(report.clock));
     args.world.policy = args.world.policy.or(report.policy);
     let isolation = report.sandbox.as_ref().and_then(|sandbox| sandbox.isolation);
-    // `none` is not taken over: this call may give points.
-    let isolated =
-        isolation.filter(|it| *it == Isolation::Full && report.tests().any(|it| it.planned > 1));
-    args.world.isolation.isolation = args.world.isolation.isolation.or(isolated);
+    // Inherit only full isolation from the earlier session. `none` is not inherited, because this
+    // session may award points.
+    let inherited = isolation
+        .filter(|mode| *mode == Isolation::Full && report.tests().any(|test| test.planned > 1));
+    args.world.isolation.isolation = args.world.isolation.isolation.or(inherited);
     let planned = report.tests().map(|test| test.planned).max().and_then(NonZeroU64::new);
     args.count = args.count.or(planned.map(Count));
     let mut plan = TestPlan::new(args, &base.settings)?;
-    for test in report.tests().filter(|test| only.contains(&test.id)) {
-        plan.world.limits.limit_again(&test.id, limits(test).unwrap_or_default());
+    for test in report.tests().filter(|test| rerun_ids.contains(&test.id)) {
+        plan.world.limits.set_earlier_limits(&test.id, earlier_limits(test).unwrap_or_default());
     }
-    plan.selection.only = Some(only);
+    plan.selection.only_ids = Some(rerun_ids);
     Ok(plan)
 }
 
-/// The limits that stood in place of the test's own: the line that repeats a failure has them.
-fn limits(test: &TestReport) -> Option<Limits> {
+/// Returns the limits that overrode the defaults of `test` in the earlier session. They are parsed
+/// from the replay command of the test's first failure.
+fn earlier_limits(test: &TestReport) -> Option<Limits> {
     let words = replay::words(&test.failures.first()?.replay)?;
     match cli::parse(words).ok()?.command {
         Command::Replay(args) => Some(args.world.limits()),

@@ -1,4 +1,4 @@
-//! Decides whether the servers of a command's runs have processes of their own.
+//! Decides whether each server of a run gets a separate process.
 
 use protocol::Isolation;
 
@@ -7,27 +7,28 @@ use crate::cli::SubmissionArgs;
 use crate::exit::{Result, Stop};
 use crate::settings::Settings;
 
-/// The isolation that was `asked` for. `auto` is `full` unless the code `is_own` and the result is
-/// for nobody else.
-pub(crate) fn resolve(asked: Isolation, is_own: bool) -> Isolation {
-    match asked {
-        Isolation::Auto if !is_own || protocol::is_ci() => Isolation::Full,
-        asked => asked,
+/// Resolves the `requested` isolation mode. `auto` becomes `full` in CI, and also unless
+/// `is_own_code` is set, which means that users test their own code only for themselves.
+pub(crate) fn resolve(requested: Isolation, is_own_code: bool) -> Isolation {
+    match requested {
+        Isolation::Auto if !is_own_code || protocol::is_ci() => Isolation::Full,
+        requested => requested,
     }
 }
 
-/// Whether `source` is the reference, or the package in the current folder.
-pub fn is_own(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
+/// Returns `true` if `source` is the reference solution, or the package in the working directory.
+pub fn is_own_code(source: &Source, args: &SubmissionArgs, settings: &Settings) -> bool {
     let is_named = args.submission.is_some() || settings.submission.is_some();
     source.package().is_some() && (args.reference || !is_named)
 }
 
-/// Refuses one process for servers that a command starts.
-pub fn check(isolation: Isolation, source: &Source) -> Result<()> {
+/// Rejects `--isolation none` for servers that are started by a command, because these always run
+/// in separate processes.
+pub fn validate(isolation: Isolation, source: &Source) -> Result<()> {
     if isolation == Isolation::None && source.servers().is_some() {
-        let why = "servers that a command starts always have processes of their own; leave out \
+        let message = "servers that a command starts always have processes of their own; leave out \
                    --isolation none";
-        return Err(Stop::usage(why));
+        return Err(Stop::usage(message));
     }
     Ok(())
 }

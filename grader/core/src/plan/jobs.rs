@@ -1,5 +1,6 @@
-//! How many runs at a time: as many as the machine has room for ([`runner::shares`]), or as many as
-//! were asked for. One that keeps the machine busy on the real clock runs alone in either case.
+//! Determines how many runs execute in parallel. This is the number given with `--jobs`, or as many
+//! as the machine can handle ([`runner::shares`]). In both cases, a real-clock run that needs the
+//! whole machine runs alone.
 
 use runner::memory;
 use runner::shares::{self, Load};
@@ -7,58 +8,62 @@ use runner::shares::{self, Load};
 use crate::cli::values::Count;
 use crate::exit::{Result, Stop};
 
-/// Most runs at a time: each has a thread and a few pipes here.
-const JOBS_MAX: u64 = 256;
+/// Maximum number of parallel runs. Each run needs a thread and a few pipes in this process.
+const MAX_JOBS: u64 = 256;
 
-/// How many runs at a time, in shares of the machine.
+/// The limit on parallel runs. The machine's capacity is divided into shares, and each run takes
+/// some of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Jobs {
-    /// This many, whatever each of them needs.
-    Given(usize),
-    /// As many as this number of cores has room for.
+    /// A fixed number of parallel runs, regardless of how much CPU each run needs.
+    Fixed(usize),
+    /// As many parallel runs as fit on this number of CPU cores.
     Cores(usize),
 }
 
 impl Jobs {
-    /// The number that was asked for, or else as many as the machine has room for.
-    pub fn new(given: Option<Count>) -> Result<Self> {
-        match given.map(Count::get) {
-            Some(jobs) if jobs > JOBS_MAX => {
-                Err(Stop::usage(format!("--jobs {jobs} is too many: {JOBS_MAX} at most")))
+    /// Uses the `requested` number of jobs, or by default as many as the machine can handle. Fails
+    /// if more than `MAX_JOBS` are requested.
+    pub fn new(requested: Option<Count>) -> Result<Self> {
+        match requested.map(Count::get) {
+            Some(jobs) if jobs > MAX_JOBS => {
+                Err(Stop::usage(format!("--jobs {jobs} is too many: {MAX_JOBS} at most")))
             }
-            Some(jobs) => Ok(Self::Given(jobs as usize)),
+            Some(jobs) => Ok(Self::Fixed(jobs as usize)),
             None => {
-                let room = memory::room_for_cores().min(crate::machine::room_for_jobs());
-                Ok(Self::Cores(shares::cores().min(room)))
+                let max_cores = memory::room_for_cores().min(crate::machine::room_for_jobs());
+                Ok(Self::Cores(shares::cores().min(max_cores)))
             }
         }
     }
 
-    /// The shares that there are.
-    pub fn shares(self) -> usize {
+    /// Returns the total number of shares that parallel runs can divide among themselves.
+    pub fn total_shares(self) -> usize {
         match self {
-            Self::Given(jobs) => jobs,
+            Self::Fixed(jobs) => jobs,
             Self::Cores(cores) => cores * shares::PER_CORE,
         }
     }
 
-    /// The shares that a run takes.
-    pub fn share(self, load: Load) -> usize {
+    /// Returns the number of shares that one run with the given `load` takes.
+    pub fn shares_per_run(self, load: Load) -> usize {
         match (self, load) {
-            (Self::Given(_), Load::Core | Load::Light | Load::Slight) => 1,
-            _ => load.share(self.shares()),
+            (Self::Fixed(_), Load::Core | Load::Light | Load::Slight) => 1,
+            _ => load.share(self.total_shares()),
         }
     }
 
-    /// Most runs at a time when each of them is one of `loads`; at least 1.
-    pub(crate) fn at_most(self, loads: impl IntoIterator<Item = Load>) -> usize {
-        let most = loads.into_iter().map(|load| self.shares() / self.share(load)).max();
-        most.unwrap_or(1).max(1)
+    /// Returns the maximum number of parallel runs if each run has one of the given `loads`. The
+    /// result is at least 1.
+    pub(crate) fn max_parallel(self, loads: impl IntoIterator<Item = Load>) -> usize {
+        let max =
+            loads.into_iter().map(|load| self.total_shares() / self.shares_per_run(load)).max();
+        max.unwrap_or(1).max(1)
     }
 
-    /// Runs at a time on the simulated clock.
-    pub fn simulated(self) -> usize {
-        self.at_most([Load::Core])
+    /// Returns the number of runs that can execute in parallel on the simulated clock.
+    pub fn max_parallel_simulated(self) -> usize {
+        self.max_parallel([Load::Core])
     }
 }
 
@@ -69,17 +74,17 @@ mod tests {
     #[test]
     fn what_sleeps_shares_a_core_and_what_is_busy_runs_alone() {
         let jobs = Jobs::Cores(2);
-        assert_eq!(jobs.at_most([Load::Core]), 2);
-        assert_eq!(jobs.at_most([Load::Core, Load::Light]), 8);
-        assert_eq!(jobs.at_most([Load::Slight]), 16);
-        assert_eq!(jobs.at_most([Load::Alone]), 1);
+        assert_eq!(jobs.max_parallel([Load::Core]), 2);
+        assert_eq!(jobs.max_parallel([Load::Core, Load::Light]), 8);
+        assert_eq!(jobs.max_parallel([Load::Slight]), 16);
+        assert_eq!(jobs.max_parallel([Load::Alone]), 1);
     }
 
     #[test]
     fn what_is_given_holds_for_all_but_what_runs_alone() {
-        let jobs = Jobs::Given(5);
-        assert_eq!(jobs.at_most([Load::Core]), 5);
-        assert_eq!(jobs.at_most([Load::Light]), 5);
-        assert_eq!(jobs.at_most([Load::Alone]), 1);
+        let jobs = Jobs::Fixed(5);
+        assert_eq!(jobs.max_parallel([Load::Core]), 5);
+        assert_eq!(jobs.max_parallel([Load::Light]), 5);
+        assert_eq!(jobs.max_parallel([Load::Alone]), 1);
     }
 }

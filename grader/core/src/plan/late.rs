@@ -1,4 +1,4 @@
-//! The table `[late]` of the settings file, resolved.
+//! Resolves the `[late]` table of the settings file into a due date and penalty rules.
 
 use handin::lateness::Late;
 use handin::time::{Calendar, Meaning};
@@ -8,13 +8,14 @@ use crate::exit::{Result, Stop};
 use crate::settings::LateSettings;
 
 impl LateSettings {
-    /// The time that `due` means.
-    pub fn due(&self, calendar: &Calendar) -> Result<Option<Zoned>> {
+    /// Resolves the `due` setting to a point in time, using `calendar`. Returns `None` if `due` is
+    /// not set.
+    pub fn resolve_due(&self, calendar: &Calendar) -> Result<Option<Zoned>> {
         let due = self.due.as_ref().map(|due| calendar.resolve(due, Meaning::Due)).transpose();
-        due.map_err(|why| Stop::usage(format!("`due` below [late] in grader.toml: {why}")))
+        due.map_err(|error| Stop::usage(format!("`due` below [late] in grader.toml: {error}")))
     }
 
-    /// The rules for work that is `due` then; none where nothing is due.
+    /// Returns the late-penalty rules for the deadline `due`, or `None` if there is no deadline.
     pub fn rules(&self, due: Option<Zoned>) -> Result<Option<Late>> {
         Ok(Late::new(due, self.days, self.penalty.map(|percent| percent.0))?)
     }

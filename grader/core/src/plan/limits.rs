@@ -1,4 +1,4 @@
-//! The limits that hold for a test.
+//! Resolves the time, RPC and other limits that apply to each test.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,80 +11,86 @@ use crate::exit::{Result, Stop};
 use crate::settings::{Settings, SuiteSettings};
 use crate::suggest::hint;
 
-/// Limits from the flags and from the settings file, and budgets from the file.
+/// The test limits from the flags and the settings file, and the suites' time budgets from the
+/// settings file.
 #[derive(Clone, Debug, Default)]
 pub struct LimitRules {
     flags: Limits,
-    all: Limits,
+    all_tests: Limits,
     suites: BTreeMap<String, SuiteSettings>,
     tests: BTreeMap<String, Limits>,
-    /// Limits of an earlier session, for tests that are run again.
-    earlier: BTreeMap<String, Limits>,
-    /// Seconds for one iteration of a suite, or of suites that are timed together.
+    /// The limits that each test had in an earlier session, for `--rerun-failed`.
+    earlier_limits: BTreeMap<String, Limits>,
+    /// Time limit for one iteration of a suite, or of a group of suites that are timed together.
     suite_time: Option<Seconds>,
-    /// The settings file, where there is one.
+    /// Path of the settings file, for error messages. Empty if there is no settings file.
     file: PathBuf,
 }
 
 impl fmt::Display for LimitRules {
-    /// Writes the limits that are set, as they are in the settings file.
+    /// Writes the limits that are set, in the notation of the settings file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut all = vec![("flags".to_owned(), self.flags), ("[limits]".to_owned(), self.all)];
+        let mut scopes =
+            vec![("flags".to_owned(), self.flags), ("[limits]".to_owned(), self.all_tests)];
         let suites = self.suites.iter();
-        all.extend(suites.map(|(id, suite)| (format!("[suites.{id}]"), suite.limits())));
-        all.extend(self.tests.iter().map(|(id, limits)| (format!("[tests.{id:?}]"), *limits)));
-        let mut told = Vec::new();
-        for (whose, Limits { time_s, rpcs, bytes, busy }) in all {
-            let time = time_s.map(|time_s| format!("{whose} time-limit = {time_s}"));
+        scopes.extend(suites.map(|(id, suite)| (format!("[suites.{id}]"), suite.limits())));
+        scopes.extend(self.tests.iter().map(|(id, limits)| (format!("[tests.{id:?}]"), *limits)));
+        let mut parts = Vec::new();
+        for (scope, Limits { time_s, rpcs, bytes, busy }) in scopes {
+            let time = time_s.map(|time_s| format!("{scope} time-limit = {time_s}"));
             let others = [("rpc", rpcs), ("byte", bytes), ("busy", busy)];
-            let others = others.map(|(of, limit)| Some(format!("{whose} {of}-limit = {}", limit?)));
-            told.extend(time.into_iter().chain(others.into_iter().flatten()));
+            let others =
+                others.map(|(kind, limit)| Some(format!("{scope} {kind}-limit = {}", limit?)));
+            parts.extend(time.into_iter().chain(others.into_iter().flatten()));
         }
         let budgets = self.suites.iter().filter_map(|(id, suite)| Some((id, suite.budget?)));
-        told.extend(budgets.map(|(id, budget)| format!("[suites.{id}] budget = {}", budget.0)));
-        told.extend(self.suite_time.map(|time| format!("suite-time-limit = {}", time.0)));
-        f.write_str(&told.join(", "))
+        parts.extend(budgets.map(|(id, budget)| format!("[suites.{id}] budget = {}", budget.0)));
+        parts.extend(self.suite_time.map(|time| format!("suite-time-limit = {}", time.0)));
+        f.write_str(&parts.join(", "))
     }
 }
 
 impl LimitRules {
-    /// `flags`, and what the settings file says.
+    /// Combines the limits in `flags` with the limits in the settings file.
     pub fn new(flags: Limits, settings: &Settings) -> Self {
-        let tests = settings.tests.iter().map(|(id, limits)| (id.clone(), limits.of_run()));
+        let tests = settings.tests.iter().map(|(id, limits)| (id.clone(), limits.run_limits()));
         Self {
             flags,
-            all: settings.limits.into(),
+            all_tests: settings.limits.into(),
             suites: settings.suites.clone(),
             tests: tests.collect(),
-            earlier: BTreeMap::new(),
+            earlier_limits: BTreeMap::new(),
             suite_time: None,
             file: settings.file.as_ref().map(|file| file.path.clone()).unwrap_or_default(),
         }
     }
 
-    /// Limits the test with this full id as in an earlier session, whatever the settings file says.
-    pub(crate) fn limit_again(&mut self, test: &str, limits: Limits) {
-        self.earlier.insert(test.to_owned(), limits);
+    /// Applies the `limits` of an earlier session to the test with the full ID `test`. These limits
+    /// override the settings file.
+    pub(crate) fn set_earlier_limits(&mut self, test: &str, limits: Limits) {
+        self.earlier_limits.insert(test.to_owned(), limits);
     }
 
-    /// Limits one iteration of a suite, or of suites that are timed together, to this time; none
-    /// leaves it to the course.
-    pub fn limit_suites(&mut self, time: Option<Seconds>) {
+    /// Sets the time limit for one iteration of a suite, or of suites that are timed together.
+    /// `None` keeps the course's own limit.
+    pub fn set_suite_time_limit(&mut self, time: Option<Seconds>) {
         self.suite_time = time;
     }
 
-    /// The limits that replace the test's own: the flag, else what the file says of the test, of
-    /// its suite, of all tests.
+    /// Returns the limits that override the defaults of `test`. The order of precedence is: flags,
+    /// an earlier session, and then the settings for the test, for its suite and for all tests.
     pub fn overrides(&self, test: &str) -> Limits {
         let suite = test.split_once('/').map_or(test, |(suite, _)| suite);
-        let of_suite = self.suites.get(suite).map_or_else(Limits::default, SuiteSettings::limits);
-        let of_test = self.tests.get(test).copied().unwrap_or_default();
-        let earlier = self.earlier.get(test).copied().unwrap_or_default();
-        self.flags.or(earlier).or(of_test).or(of_suite).or(self.all)
+        let suite_limits =
+            self.suites.get(suite).map_or_else(Limits::default, SuiteSettings::limits);
+        let test_limits = self.tests.get(test).copied().unwrap_or_default();
+        let earlier = self.earlier_limits.get(test).copied().unwrap_or_default();
+        self.flags.or(earlier).or(test_limits).or(suite_limits).or(self.all_tests)
     }
 
-    /// `suite` with the limits and the budget that are in force. They are those of tests that run.
-    pub fn in_force(&self, suite: SuiteInfo) -> SuiteInfo {
+    /// Returns `suite` with the effective limits and budget applied. A suite whose tests do not run
+    /// the submission is returned unchanged.
+    pub fn apply_to_suite(&self, suite: SuiteInfo) -> SuiteInfo {
         if suite.kind != SuiteKind::Runs {
             return suite;
         }
@@ -106,8 +112,8 @@ impl LimitRules {
         }
     }
 
-    /// Refuses names in the settings file that the catalogue does not have, and those of what has
-    /// no limits: a limit must not silently be none.
+    /// Returns an error if the settings file configures a suite or test that is not in `catalogue`,
+    /// or that cannot have limits. Otherwise, such a limit would be ignored silently.
     pub fn check(&self, catalogue: &Catalogue) -> Result<()> {
         for suite in catalogue.suites.iter().filter(|suite| suite.kind != SuiteKind::Runs) {
             let tests = suite.tests.iter().map(|test| ("tests", &test.id));
@@ -134,12 +140,13 @@ impl LimitRules {
         &self,
         table: &str,
         names: impl IntoIterator<Item = &'a String>,
-        known: &[&str],
+        known_names: &[&str],
     ) -> Result<()> {
-        let Some(name) = names.into_iter().find(|name| !known.contains(&name.as_str())) else {
+        let Some(name) = names.into_iter().find(|name| !known_names.contains(&name.as_str()))
+        else {
             return Ok(());
         };
-        let (file, hint) = (self.file.display(), hint(name, known.iter().copied()));
+        let (file, hint) = (self.file.display(), hint(name, known_names.iter().copied()));
         Err(Stop::usage(format!(
             "{file} has [{table}.\"{name}\"], but none of the {table} has that name{hint}"
         )))
@@ -159,7 +166,7 @@ mod tests {
         let suite = SuiteSettings { rpc_limit: Some(2), byte_limit: Some(2), ..Default::default() };
         let rules = LimitRules {
             flags: limits(Some(4.0), None, None),
-            all: limits(Some(1.0), Some(1), Some(1)),
+            all_tests: limits(Some(1.0), Some(1), Some(1)),
             suites: [("part2".to_owned(), suite)].into(),
             tests: [("part2/x".to_owned(), limits(Some(3.0), Some(3), None))].into(),
             ..LimitRules::default()
@@ -188,13 +195,16 @@ mod tests {
         };
         let raft = Together { name: "a course's Raft".to_owned(), limit_s: 600.0 };
         let mut rules = LimitRules::default();
-        assert_eq!(rules.in_force(suite("a", None)).together, None);
-        assert_eq!(rules.in_force(suite("a", Some(raft.clone()))).together, Some(raft.clone()));
-        rules.limit_suites(Some(Seconds(5.0)));
+        assert_eq!(rules.apply_to_suite(suite("a", None)).together, None);
+        assert_eq!(
+            rules.apply_to_suite(suite("a", Some(raft.clone()))).together,
+            Some(raft.clone())
+        );
+        rules.set_suite_time_limit(Some(Seconds(5.0)));
         let alone = Together { name: "a".to_owned(), limit_s: 5.0 };
-        assert_eq!(rules.in_force(suite("a", None)).together, Some(alone));
+        assert_eq!(rules.apply_to_suite(suite("a", None)).together, Some(alone));
         let tighter = Together { limit_s: 5.0, ..raft.clone() };
-        assert_eq!(rules.in_force(suite("a", Some(raft))).together, Some(tighter));
+        assert_eq!(rules.apply_to_suite(suite("a", Some(raft))).together, Some(tighter));
     }
     #[test]
     fn they_are_told_as_they_are_set() {
@@ -202,8 +212,8 @@ mod tests {
         assert_eq!(rules.to_string(), "");
         rules.flags.time_s = Some(3.0);
         rules.tests.insert("a/b".to_owned(), Limits { rpcs: Some(9), ..Limits::default() });
-        rules.limit_suites(Some(Seconds(5.0)));
-        let told = "flags time-limit = 3, [tests.\"a/b\"] rpc-limit = 9, suite-time-limit = 5";
-        assert_eq!(rules.to_string(), told);
+        rules.set_suite_time_limit(Some(Seconds(5.0)));
+        let expected = "flags time-limit = 3, [tests.\"a/b\"] rpc-limit = 9, suite-time-limit = 5";
+        assert_eq!(rules.to_string(), expected);
     }
 }

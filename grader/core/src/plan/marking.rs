@@ -1,4 +1,4 @@
-//! How points are given, and which results students do not see.
+//! Defines how points are awarded, and which test results are hidden from students.
 
 use std::collections::BTreeMap;
 
@@ -13,39 +13,50 @@ use crate::exit::{Result, Stop};
 use crate::settings::{Settings, TestOutput};
 use crate::suggest::hint;
 
-/// The rules of the settings file for points and for results that students do not see.
+/// The rules from the settings file for awarding points and for hiding test results from students.
 #[derive(Clone, Debug, Default)]
-pub struct Marking {
-    /// How points are given.
+pub struct ScoringRules {
+    /// The scheme for awarding points to suites and tests.
     pub scheme: Scheme,
-    /// Whether the course sets how points are given.
-    pub is_set: bool,
-    /// Tests that students do not see.
-    pub hidden: Patterns,
-    /// Tests that students see when nobody can submit any more.
-    after_due_date: Patterns,
-    /// Tests that students see when grades are published.
-    after_published: Patterns,
-    /// Format of the text about a test, for Gradescope.
+    /// Whether the settings file sets any key in its `[points]` table.
+    pub has_point_settings: bool,
+    /// Patterns for the tests whose results students never see.
+    pub hidden: TestPatterns,
+    /// Patterns for the tests whose results students see only after uploads have closed.
+    after_due_date: TestPatterns,
+    /// Patterns for the tests whose results students see only after the grades are published.
+    after_published: TestPatterns,
+    /// Format of each test's output on Gradescope.
     pub output: Output,
-    /// Whether Gradescope compares submissions.
-    pub(crate) leaderboard: bool,
+    /// Whether submissions are ranked on Gradescope's leaderboard.
+    pub(crate) has_leaderboard: bool,
 }
 
-impl Marking {
-    /// All that points are given by, in a form that outlasts any renaming in the code.
+impl ScoringRules {
+    /// Returns all settings that affect points as a JSON value. The value contains no Rust field
+    /// names, so renaming a field does not change it.
     pub fn points_key(&self) -> serde_json::Value {
         let Scheme { flaky, unobserved, suites, tests } = &self.scheme;
         serde_json::json!([flaky, *unobserved == Unobserved::Withhold, suites, tests])
     }
 
-    /// Reads the rules.
+    /// Reads the rules for points and hidden tests from `settings`.
     pub fn new(settings: &Settings) -> Result<Self> {
         let scheme = Scheme {
             flaky: settings.points.flaky.unwrap_or_default(),
             unobserved: settings.points.unobserved.unwrap_or_default(),
-            suites: settings.points.suites.iter().map(|(id, of)| (id.clone(), of.0)).collect(),
-            tests: settings.points.tests.iter().map(|(id, of)| (id.clone(), of.0)).collect(),
+            suites: settings
+                .points
+                .suites
+                .iter()
+                .map(|(id, points)| (id.clone(), points.0))
+                .collect(),
+            tests: settings
+                .points
+                .tests
+                .iter()
+                .map(|(id, points)| (id.clone(), points.0))
+                .collect(),
         };
         let results = &settings.results;
         let points = &settings.points;
@@ -55,52 +66,55 @@ impl Marking {
             || !points.tests.is_empty();
         Ok(Self {
             scheme,
-            is_set,
-            hidden: Patterns::new("hidden", &settings.hidden)?,
-            after_due_date: Patterns::new("after-due-date", &results.after_due_date)?,
-            after_published: Patterns::new("after-published", &results.after_published)?,
+            has_point_settings: is_set,
+            hidden: TestPatterns::new("hidden", &settings.hidden)?,
+            after_due_date: TestPatterns::new("after-due-date", &results.after_due_date)?,
+            after_published: TestPatterns::new("after-published", &results.after_published)?,
             output: match results.output {
                 None | Some(TestOutput::Text) => Output::Text,
                 Some(TestOutput::Ansi) => Output::Ansi,
                 Some(TestOutput::Md) => Output::Markdown,
             },
-            leaderboard: results.leaderboard,
+            has_leaderboard: results.leaderboard,
         })
     }
 
-    /// Refuses `count` runs of each test where the course asks for more that pass: points that
-    /// count are not given for fewer. A student's quick run need not have so many.
-    pub fn check_count(&self, count: u64) -> Result<()> {
+    /// Returns an error if the course requires more passing runs of a test than the `count` runs
+    /// that are planned.
+    ///
+    /// Call this only if points are awarded. A student's quick run may have fewer runs.
+    pub fn check_run_count(&self, count: u64) -> Result<()> {
         match self.scheme.flaky {
-            Flaky::AtLeast(runs) if runs > count => Err(Stop::usage(format!(
-                "`flaky = \"at-least {runs}\"` can never be reached with {}; raise --count",
+            Flaky::AtLeast(min_passes) if min_passes > count => Err(Stop::usage(format!(
+                "`flaky = \"at-least {min_passes}\"` can never be reached with {}; raise --count",
                 plural(count, "run")
             ))),
             _ => Ok(()),
         }
     }
 
-    /// When students see the test with this full id. For a test that is named more than once, the
-    /// latest time counts.
+    /// Returns when students may see the result of the test with the full ID `id`. If several
+    /// settings match the test, the most restrictive setting applies.
     pub(crate) fn visibility(&self, id: &str) -> Visibility {
-        let later = [
+        let restrictions = [
             (&self.hidden, Visibility::Hidden),
             (&self.after_published, Visibility::AfterPublished),
             (&self.after_due_date, Visibility::AfterDueDate),
         ];
-        let found = later.into_iter().find(|(tests, _)| tests.is_match(id));
-        found.map_or(Visibility::Visible, |(_, visibility)| visibility)
+        let restriction = restrictions.into_iter().find(|(patterns, _)| patterns.is_match(id));
+        restriction.map_or(Visibility::Visible, |(_, visibility)| visibility)
     }
 
-    /// Refuses names and patterns in the settings file that match nothing in the catalogue: points
-    /// that are silently not given, and tests that are silently shown, are worse than an error.
+    /// Returns an error if a suite ID, test ID or pattern in the settings file matches nothing in
+    /// the catalogue. Without this check, a typo could silently withhold points or reveal a hidden
+    /// test.
     pub fn check(&self, catalogue: &Catalogue) -> Result<()> {
         let suites: Vec<&str> = catalogue.suites.iter().map(|suite| suite.id.as_str()).collect();
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let tests: Vec<&str> = tests.map(|test| test.id.as_str()).collect();
-        known("suite", "points.suites", &self.scheme.suites, &suites)?;
-        known("test", "points.tests", &self.scheme.tests, &tests)?;
-        match self.unmatched(&tests) {
+        check_ids_exist("suite", "points.suites", &self.scheme.suites, &suites)?;
+        check_ids_exist("test", "points.tests", &self.scheme.tests, &tests)?;
+        match self.first_unmatched_pattern(&tests) {
             None => Ok(()),
             Some((key, pattern)) => Err(Stop::usage(format!(
                 "`{key}` in grader.toml: no test matches {pattern:?}; `grader list` names them"
@@ -108,15 +122,21 @@ impl Marking {
         }
     }
 
-    /// The first name under `points` that is none of these `suites` and `tests`, and its table.
-    pub fn unknown(&self, suites: &[&str], tests: &[&str]) -> Option<(&'static str, &str)> {
-        let Scheme { suites: of_suites, tests: of_tests, .. } = &self.scheme;
-        let suite = stranger(of_suites, suites).map(|id| ("points.suites", id));
-        suite.or_else(|| Some(("points.tests", stranger(of_tests, tests)?)))
+    /// Returns the first ID in the `[points]` settings that is not in `suites` or `tests`, as
+    /// (table name, ID).
+    pub fn first_unknown_id(
+        &self,
+        suites: &[&str],
+        tests: &[&str],
+    ) -> Option<(&'static str, &str)> {
+        let Scheme { suites: suite_points, tests: test_points, .. } = &self.scheme;
+        let suite = find_unknown_id(suite_points, suites).map(|id| ("points.suites", id));
+        suite.or_else(|| Some(("points.tests", find_unknown_id(test_points, tests)?)))
     }
 
-    /// The first pattern that none of these `tests` matches, and its key.
-    pub fn unmatched(&self, tests: &[&str]) -> Option<(&'static str, &str)> {
+    /// Returns the first pattern for hidden tests that matches none of `tests`, as (settings key,
+    /// pattern).
+    pub fn first_unmatched_pattern(&self, tests: &[&str]) -> Option<(&'static str, &str)> {
         let patterns = [
             ("hidden", &self.hidden),
             ("after-due-date", &self.after_due_date),
@@ -129,49 +149,56 @@ impl Marking {
     }
 }
 
-/// Regular expressions for the full ids of tests.
+/// Regular expressions that are matched against full test IDs.
 #[derive(Clone, Debug, Default)]
-pub struct Patterns(pub(super) Vec<Regex>);
+pub struct TestPatterns(pub(super) Vec<Regex>);
 
-impl Patterns {
-    /// Reads those under `key` of the settings file.
+impl TestPatterns {
+    /// Compiles `patterns`. `key` is their key in the settings file, for the error message.
     fn new(key: &str, patterns: &[String]) -> Result<Self> {
-        let read = patterns.iter().map(|pattern| Regex::new(pattern)).collect::<Result<_, _>>();
-        read.map(Self).map_err(|error| {
+        let compiled = patterns.iter().map(|pattern| Regex::new(pattern)).collect::<Result<_, _>>();
+        compiled.map(Self).map_err(|error| {
             Stop::usage(format!("`{key}` in grader.toml is not a regular expression: {error}"))
         })
     }
 
-    /// Reads those of the tests that students never see, or only later.
+    /// Returns the patterns of all tests that are hidden from students, either permanently or until
+    /// a later time.
     pub(super) fn ever_hidden(settings: &Settings) -> Result<Self> {
-        let Marking { hidden, after_due_date, after_published, .. } = Marking::new(settings)?;
+        let ScoringRules { hidden, after_due_date, after_published, .. } =
+            ScoringRules::new(settings)?;
         Ok(Self([hidden.0, after_due_date.0, after_published.0].concat()))
     }
 
-    /// Whether there is none.
+    /// Returns whether there are no patterns.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// As they were written.
-    pub fn texts(&self) -> Vec<&str> {
+    /// Returns the patterns as they are written in the settings file.
+    pub fn as_strings(&self) -> Vec<&str> {
         self.0.iter().map(Regex::as_str).collect()
     }
 
-    /// Whether one of them matches the test `id`.
+    /// Returns whether any pattern matches the full test ID `id`.
     pub fn is_match(&self, id: &str) -> bool {
         self.0.iter().any(|pattern| pattern.is_match(id))
     }
 }
 
-/// Refuses points for what is not `known`.
-fn known(what: &str, table: &str, points: &BTreeMap<String, f64>, known: &[&str]) -> Result<()> {
-    let Some(id) = stranger(points, known) else { return Ok(()) };
-    let hint = hint(id, known.iter().copied());
-    Err(Stop::usage(format!("[{table}] in grader.toml: there is no {what} `{id}`{hint}")))
+/// Returns an error if `points` contains an ID that is not in `known_ids`.
+fn check_ids_exist(
+    item_kind: &str,
+    table: &str,
+    points: &BTreeMap<String, f64>,
+    known_ids: &[&str],
+) -> Result<()> {
+    let Some(id) = find_unknown_id(points, known_ids) else { return Ok(()) };
+    let hint = hint(id, known_ids.iter().copied());
+    Err(Stop::usage(format!("[{table}] in grader.toml: there is no {item_kind} `{id}`{hint}")))
 }
 
-/// The first of those that get `points` that is not `known`.
-fn stranger<'a>(points: &'a BTreeMap<String, f64>, known: &[&str]) -> Option<&'a str> {
-    points.keys().map(String::as_str).find(|id| !known.contains(id))
+/// Returns the first ID in `points` that is not in `known_ids`.
+fn find_unknown_id<'a>(points: &'a BTreeMap<String, f64>, known_ids: &[&str]) -> Option<&'a str> {
+    points.keys().map(String::as_str).find(|id| !known_ids.contains(id))
 }

@@ -1,4 +1,4 @@
-//! The plan of a command: raw flags, environment and settings file, resolved in one place.
+//! Resolves the flags, the environment variables and the settings file into the plan of a command.
 
 pub mod command;
 pub mod embedded;
@@ -24,63 +24,65 @@ use go_labs::build::GoBuilder;
 use go_labs::date::StartDate;
 use reports::Shard;
 
-use crate::cli::values::{Count, Extent, Seed};
+use crate::cli::values::{Count, ExploreLimit, Seed};
 use crate::cli::{GlobalArgs, RunArgs, SubmissionArgs, TestArgs};
 use crate::exit::{Result, SETUP, Stop, UNCONFINED};
 use crate::files::{absolute, current_folder};
-use crate::history::Store;
+use crate::history::HistoryStore;
 use crate::lab;
-use crate::settings::{Settings, Unnamed};
+use crate::settings::{DiscoveredFiles, Settings};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Detail, ProgressMode};
-use command::Servers;
+use command::ServerSpec;
 use jobs::Jobs;
-use marking::Marking;
+use marking::ScoringRules;
 use select::Selection;
 use submission::{GoPackage, Source};
 use toolkit::Toolkit;
-use world::World;
+use world::RunEnvironment;
 
-/// The settings that every command needs before it builds.
+/// The configuration that every command needs before it builds anything.
 #[derive(Debug)]
-pub struct Base {
-    /// The settings file.
+pub struct BaseConfig {
+    /// The contents of the settings file.
     pub settings: Settings,
     /// The sandbox for the submission's processes.
     pub sandbox: Sandbox,
-    /// How progress is shown while runs are made.
+    /// How progress is displayed while tests run.
     pub progress: ProgressMode,
-    /// How much of a report is shown.
+    /// The level of detail of printed reports.
     pub detail: Detail,
-    /// The day on which the simulated clock of a lab in Go begins.
-    pub date: StartDate,
-    /// Whether a package in Rust is built for a debugger.
+    /// The date at which the simulated clock starts for a lab in Go.
+    pub start_date: StartDate,
+    /// Whether a Rust package is built for use with a debugger.
     pub for_debugger: bool,
-    /// The tests that students do not see, or not yet.
-    pub hidden: marking::Patterns,
-    /// The current folder when the command began.
-    folder: PathBuf,
-    /// The toolkit, if it was named.
-    named_toolkit: Option<PathBuf>,
-    /// The toolkit, once it is found: to check the embedded one means to read all its files.
+    /// Patterns for the tests that are hidden from students, permanently or for a time.
+    pub hidden: marking::TestPatterns,
+    /// The working directory at the time the command started.
+    working_dir: PathBuf,
+    /// The toolkit folder from `--toolkit` or the settings file, if one was specified.
+    toolkit_override: Option<PathBuf>,
+    /// The toolkit, which is located on first use and cached. Verifying the embedded toolkit
+    /// requires reading all its files.
     toolkit: OnceLock<Result<Toolkit>>,
-    /// The folder of the history, if it was named.
-    named_history: Option<PathBuf>,
+    /// The history folder from `--history` or the settings file, if one was specified.
+    history_override: Option<PathBuf>,
 }
 
-impl Base {
-    /// Reads the settings file that the flags mean, and finds out how far the machine can confine.
-    /// `unnamed` says which files count where none is named.
-    pub fn new(args: &GlobalArgs, unnamed: Unnamed) -> Result<Self> {
+impl BaseConfig {
+    /// Reads the settings file and detects which sandbox protections the machine supports.
+    /// `discovered` selects which automatically found settings files are used if `--config` is not
+    /// given.
+    pub fn new(args: &GlobalArgs, discovered: DiscoveredFiles) -> Result<Self> {
         let folder = current_folder()?;
         let settings =
-            Settings::find(args.config.as_deref(), args.profile.as_deref(), &folder, unnamed)?;
+            Settings::find(args.config.as_deref(), args.profile.as_deref(), &folder, discovered)?;
         lab::register(&settings.build.labs)?;
         settings.build.scenarios().try_for_each(|(_, scenario)| lab::check_roles(scenario))?;
-        let named_toolkit = args.toolkit.clone().or_else(|| settings.toolkit.clone());
+        let toolkit_override = args.toolkit.clone().or_else(|| settings.toolkit.clone());
         let sandbox = Sandbox::new(args.sandbox.or(settings.sandbox).unwrap_or_default().into())
             .map_err(|missing| Stop::new(UNCONFINED, missing.to_string()))?;
-        let named_history = args.history.clone().or_else(|| settings.history.folder.clone());
+        let history_override = args.history.clone().or_else(|| settings.history.folder.clone());
         let detail = args.detail();
         let progress = match detail {
             Detail::Failures => ProgressMode::None,
@@ -89,124 +91,129 @@ impl Base {
         if progress == ProgressMode::None {
             terminal::be_quiet();
         }
-        let date = StartDate::default();
+        let start_date = StartDate::default();
         Ok(Self {
-            hidden: marking::Patterns::ever_hidden(&settings)?,
+            hidden: marking::TestPatterns::ever_hidden(&settings)?,
             settings,
             sandbox,
             progress,
             detail,
-            date,
+            start_date,
             for_debugger: false,
-            folder,
-            named_toolkit,
+            working_dir: folder,
+            toolkit_override,
             toolkit: OnceLock::new(),
-            named_history,
+            history_override,
         })
     }
 
-    /// The toolkit's folder, absolute, if it was named.
-    pub(crate) fn named_toolkit(&self) -> Option<PathBuf> {
-        self.named_toolkit.as_deref().map(absolute)
+    /// Returns the absolute path of the toolkit folder, if the user specified one.
+    pub(crate) fn toolkit_override(&self) -> Option<PathBuf> {
+        self.toolkit_override.as_deref().map(absolute)
     }
 
-    /// The toolkit.
+    /// Returns the toolkit, and locates it on the first call.
     pub fn toolkit(&self) -> Result<Toolkit> {
-        self.toolkit.get_or_init(|| Toolkit::find(self.named_toolkit.as_deref())).clone()
+        self.toolkit.get_or_init(|| Toolkit::find(self.toolkit_override.as_deref())).clone()
     }
 
-    /// The toolkit that a package is linked to.
+    /// Returns the toolkit that a student's package should link to.
     pub fn toolkit_to_link(&self) -> Result<Toolkit> {
-        Toolkit::to_link(self.named_toolkit.as_deref())
+        Toolkit::find_for_linking(self.toolkit_override.as_deref())
     }
 
-    /// Creates the builder of labs in Go; see [`GoBuilder::new`].
-    pub fn go<'a>(
+    /// Creates the builder for labs in Go. See [`GoBuilder::new`].
+    pub fn go_builder<'a>(
         &self,
         race: bool,
         interrupt: &'a Interrupt,
-        shows: bool,
+        show_progress: bool,
     ) -> Result<GoBuilder<'a>> {
         let base = go_labs::settings::Base {
             settings: self.settings.go.clone(),
             allow_unsafe: self.settings.build.allow_unsafe,
             sandbox: self.sandbox.clone(),
-            target: self.toolkit()?.target().join("grader"),
-            date: self.date,
+            target: self.toolkit()?.target_dir().join("grader"),
+            date: self.start_date,
         };
-        Ok(GoBuilder::new(base, race, interrupt, shows)?.hiding(self.hidden.0.clone()))
+        Ok(GoBuilder::new(base, race, interrupt, show_progress)?.hiding(self.hidden.0.clone()))
     }
 
-    /// The store of past sessions.
-    pub fn history(&self) -> Result<Store> {
-        Store::new(self.named_history.clone(), self.settings.history.keep())
+    /// Returns the store of past sessions.
+    pub fn history(&self) -> Result<HistoryStore> {
+        HistoryStore::new(self.history_override.clone(), self.settings.history.retention())
     }
 
-    /// Whether a later command finds the same history without `--history`.
-    pub fn has_usual_history(&self) -> bool {
+    /// Returns `true` if a later command would use the same history folder without the `--history`
+    /// flag.
+    pub fn uses_default_history(&self) -> bool {
         let variable = std::env::var_os("GRADER_HISTORY").map(PathBuf::from);
-        self.named_history == variable.or_else(|| self.settings.history.folder.clone())
+        self.history_override == variable.or_else(|| self.settings.history.folder.clone())
     }
 
-    /// The submission, where it needs no unpacking.
-    pub fn source(&self, args: &SubmissionArgs) -> Result<Source> {
-        let source = self.named_source(args)?;
-        let races = args.go.race.unwrap_or(false);
-        if let Some(package) = source.go() {
-            return Ok(GoPackage { race: races, ..package.clone() }.into());
+    /// Finds the submission that `args` select. This function does not unpack archives.
+    pub fn find_source(&self, args: &SubmissionArgs) -> Result<Source> {
+        let source = self.locate_source(args)?;
+        let detect_races = args.go.race.unwrap_or(false);
+        if let Some(package) = source.go_package() {
+            return Ok(GoPackage { race: detect_races, ..package.clone() }.into());
         }
-        match [(races, "--race"), (args.go.tests.is_some(), "--tests")].iter().find(|(is, _)| *is) {
+        match [(detect_races, "--race"), (args.go.tests.is_some(), "--tests")]
+            .iter()
+            .find(|(is_set, _)| *is_set)
+        {
             None => Ok(source),
             Some((_, flag)) => Err(Stop::usage(format!("{flag} is only for labs in Go"))),
         }
     }
 
-    fn named_source(&self, args: &SubmissionArgs) -> Result<Source> {
+    fn locate_source(&self, args: &SubmissionArgs) -> Result<Source> {
         if let Some(file) = &args.harness {
-            return Source::harness(file);
+            return Source::from_harness(file);
         }
-        let given = match (args.reference, &self.settings.proof.reference) {
+        let given_path = match (args.reference, &self.settings.proof.reference) {
             (true, None) => return Source::reference(&self.toolkit()?),
-            (true, named) => named.as_deref(),
+            (true, reference) => reference.as_deref(),
             (false, _) => args.submission.as_deref().or(self.settings.submission.as_deref()),
         };
         let folder = current_folder()?;
-        let place = folder.join(given.unwrap_or(Path::new("")));
+        let path = folder.join(given_path.unwrap_or(Path::new("")));
         if let Some(text) = args.node.as_deref().or(self.settings.node.as_deref()) {
-            return Servers::typed(text, &place, &self.sandbox).map(Source::Command);
+            return ServerSpec::from_command(text, &path, &self.sandbox).map(Source::Command);
         }
         let rust_only = self.settings.build.rust_only;
-        let is_rust = place.join("Cargo.toml").exists();
+        let is_rust = path.join("Cargo.toml").exists();
         let tests = args.go.tests.as_deref().or(self.settings.go.tests.as_deref());
-        let servers = Servers::own(&place).filter(|_| !rust_only || !is_rust);
-        // The settings may be for a lab in Go, and this something else.
-        let is_other = is_rust || (args.go.tests.is_none() && servers.is_some());
+        let servers = ServerSpec::from_manifest(&path).filter(|_| !rust_only || !is_rust);
+        // The settings may configure a Go lab even though this submission is not one. In that case,
+        // an error from reading it as a Go lab is ignored.
+        let is_not_go_lab = is_rust || (args.go.tests.is_none() && servers.is_some());
         let lab = tests
-            .filter(|_| place.is_dir())
-            .map(|tests| Source::handed_in(&place, tests, &self.settings.go));
-        let source = if let Some(lab) = lab.filter(|lab| lab.is_ok() || !is_other) {
+            .filter(|_| path.is_dir())
+            .map(|tests| Source::find_go_upload(&path, tests, &self.settings.go));
+        let source = if let Some(lab) = lab.filter(|lab| lab.is_ok() || !is_not_go_lab) {
             lab?
         } else if let Some(servers) = servers {
             servers.map(Source::Command).map_err(Stop::no_package)?
         } else {
-            Source::find(given, &folder, &self.toolkit()?)?
+            Source::find(given_path, &folder, &self.toolkit()?)?
         };
         if rust_only && source.package().is_none() {
-            let place = source.path().display();
+            let path = source.path().display();
             return Err(Stop::no_package(format!(
-                "the submission in {place} is not in Rust, but the settings say `rust-only`"
+                "the submission in {path} is not in Rust, but the settings say `rust-only`"
             )));
         }
         Ok(source)
     }
 
-    /// Adds the tests that the author of `source` keeps in it. Only a command that runs a person's
-    /// own code and gives no points may call this.
+    /// Adds the tests that the submission `source` defines in its own settings file. Only call this
+    /// from a command that runs the user's own code and awards no points.
     pub fn add_own_tests(&mut self, source: &Source) -> Result<()> {
-        for (id, test) in self.settings.own_tests(source.path())? {
+        for (id, test) in self.settings.author_tests(source.path())? {
             test.scenario.iter().try_for_each(lab::check_roles)?;
-            let in_force = self.settings.build.changes.entry(id.clone()).or_insert(test.clone());
-            if in_force.scenario != test.scenario {
+            let effective = self.settings.build.changes.entry(id.clone()).or_insert(test.clone());
+            if effective.scenario != test.scenario {
                 let id = id.escape_debug();
                 terminal::warn(&format!(
                     "your own test `{id}` is left out: the course uses that name"
@@ -216,11 +223,11 @@ impl Base {
         Ok(())
     }
 
-    /// Says why the tests that the author of `source` keeps do not run, if `selection` names one.
+    /// Prints why the submission's own tests are not run, if `selection` refers to one of them.
     pub fn hint_at_own_tests(&self, source: &Source, selection: &Selection) {
-        let own = self.settings.own_tests(source.path()).unwrap_or_default();
+        let own_tests = self.settings.author_tests(source.path()).unwrap_or_default();
         let mut names = selection.names.iter().chain(&selection.suites);
-        if names.any(|name| own.keys().any(|id| id.starts_with(name))) {
+        if names.any(|name| own_tests.keys().any(|id| id.starts_with(name))) {
             terminal::tell(
                 "note: a submission's own tests run only in its folder, without points and outside \
                  of CI; elsewhere, name its grader.toml with --config if you trust it\n",
@@ -228,141 +235,163 @@ impl Base {
         }
     }
 
-    /// Adds the test `id` for a replay, if the author of `source` keeps it. No fault in that file
-    /// stops the replay of another test.
+    /// Adds the test `id` for a replay, if the submission `source` defines it in its own settings
+    /// file. Errors in that file are ignored, so that they cannot prevent the replay of another
+    /// test.
     pub fn add_own_test(&mut self, source: &Source, id: &str) {
-        let test = self.settings.own_tests(source.path()).ok().and_then(|mut all| all.remove(id));
+        let test =
+            self.settings.author_tests(source.path()).ok().and_then(|mut tests| tests.remove(id));
         if let Some(test) = test {
             self.settings.build.changes.entry(id.to_owned()).or_insert(test);
         }
     }
 
-    /// Whether a person has typed the command inside of `source`. A module in Go may lie in `src`.
-    pub fn is_in(&self, source: &Source) -> bool {
-        let package = crate::package::around(source.path());
+    /// Returns `true` if the command was started inside the package of `source`, and not in CI. A
+    /// Go module in the `src` subfolder of the working directory also counts.
+    pub fn is_started_inside(&self, source: &Source) -> bool {
+        let package = crate::package::enclosing_submission(source.path());
         !protocol::is_ci()
-            && package.is_some_and(|package| self.folder.join("src").starts_with(package))
+            && package.is_some_and(|package| self.working_dir.join("src").starts_with(package))
     }
 
-    /// Tells a student of the course's tests in the current folder, if no settings add any.
+    /// Prints a hint if the working directory contains a course's settings file that is not in use.
     pub fn hint_at_course(&self) {
-        const FILE: &str = reports::replay::COURSE_SETTINGS;
-        let is_chosen = self.settings.file.as_ref().is_some_and(|file| file.is_named);
-        if !is_chosen && !self.settings.build.has_course() && self.folder.join(FILE).is_file() {
+        const COURSE_FILE: &str = reports::replay::COURSE_SETTINGS;
+        let is_explicit = self.settings.file.as_ref().is_some_and(|file| file.is_explicit);
+        if !is_explicit
+            && !self.settings.build.has_course_definitions()
+            && self.working_dir.join(COURSE_FILE).is_file()
+        {
             terminal::tell(&format!(
-                "note: for your course's own tests and limits, add --config {FILE}\n"
+                "note: for your course's own tests and limits, add --config {COURSE_FILE}\n"
             ));
         }
     }
 
-    /// Warns where somebody may believe that settings beside the submission count, and they do not.
-    pub fn hint_at_settings(&self, source: &Source) {
+    /// Warns if there is a settings file next to the submission that is not used, because the user
+    /// may expect that file to apply.
+    pub fn warn_about_unused_settings(&self, source: &Source) {
         let Some(package) = source.package() else { return };
-        let Some(beside) = Settings::nearest(&package.path) else { return };
+        let Some(nearby_file) = Settings::nearest_file(&package.path) else { return };
         let in_use = self.settings.file.as_ref();
         let in_use = in_use.and_then(|file| file.path.canonicalize().ok());
-        if beside.canonicalize().ok() != in_use && package.path != self.folder {
-            let beside = beside.display();
+        if nearby_file.canonicalize().ok() != in_use && package.path != self.working_dir {
+            let nearby_file = nearby_file.display();
             terminal::warn(&format!(
-                "{beside} is not used: settings are looked up from the current folder; \
+                "{nearby_file} is not used: settings are looked up from the current folder; \
                  to use it, name it with --config"
             ));
         }
     }
 }
 
-/// The plan of `grader run`.
+/// The resolved options of `grader run`.
 #[derive(Debug)]
-pub struct Plan {
-    /// Source of the program that makes the runs.
+pub struct RunPlan {
+    /// The submission from which the test program is built.
     pub source: Source,
-    /// The tests to run, how often and how.
+    /// The tests to run, and the options for running them.
     pub tests: TestPlan,
-    /// How points are given.
-    pub marking: Marking,
-    /// File for the runs of a shard, where not all are made here.
-    pub part: Option<PathBuf>,
-    /// Folder for the logs of failing runs, if one was named.
+    /// The rules for awarding points.
+    pub scoring: ScoringRules,
+    /// The file to which a shard writes its results. `None` if the session is not sharded.
+    pub part_file: Option<PathBuf>,
+    /// Folder for the logs of failed runs, if the user specified one.
     pub logs: Option<PathBuf>,
-    /// Wall time for all but the build of the toolkit; none for as long as it takes.
+    /// Wall-clock time limit for the session, not counting the build of the toolkit. `None` means
+    /// no limit.
     pub session_time: Option<Duration>,
-    /// Whether the session is kept in the history.
-    pub is_kept: bool,
-    /// Whether all is built, and nothing run.
+    /// Whether the session is saved in the history.
+    pub saves_history: bool,
+    /// Whether to stop after building, without running any test (`--no-run`).
     pub no_run: bool,
-    /// Whether frequent failures are tried on the real clock.
-    pub confirms: bool,
-    /// Remarks on how the submission was put together from what was handed in.
+    /// Whether frequent failures of a Go lab are confirmed by running the test again on the real
+    /// clock.
+    pub confirms_failures: bool,
+    /// Notes on how the submission was assembled from the uploaded files.
     pub notes: Vec<String>,
 }
 
-/// The tests to run, how often and how.
+/// The tests to run, and the options for running them.
 #[derive(Clone, Debug)]
 pub struct TestPlan {
     /// The selected tests.
     pub selection: Selection,
-    /// Runs of each test.
+    /// Number of times to run each test.
     pub count: u64,
-    /// How long is explored where that is meant; none for the usual time.
-    pub explore: Option<Extent>,
-    /// Whether the first failure ends everything.
+    /// The time or run limit of the exploration test, if that test is selected. `None` means the
+    /// default duration.
+    pub explore: Option<ExploreLimit>,
+    /// Whether the session stops at the first failure.
     pub fail_fast: bool,
-    /// Runs at a time.
+    /// Number of runs to execute in parallel.
     pub jobs: Jobs,
-    /// Base seed.
+    /// Base seed, from which the seed of each run is derived.
     pub seed: u64,
-    /// The part of the runs that is made here.
+    /// The shard that selects which runs this process executes.
     pub shard: Shard,
-    /// The world in which tests run.
-    pub world: World,
+    /// The conditions under which the tests run, such as the clock, the isolation and the limits.
+    pub world: RunEnvironment,
 }
 
-impl Plan {
-    /// Resolves the flags.
-    pub fn new(mut args: RunArgs, source: Source, base: &Base, gives_points: bool) -> Result<Self> {
+impl RunPlan {
+    /// Resolves the flags of `grader run` and the settings into a plan.
+    pub fn new(
+        mut args: RunArgs,
+        source: Source,
+        base: &BaseConfig,
+        gives_points: bool,
+    ) -> Result<Self> {
         let settings = &base.settings;
-        let is_own = isolation::is_own(&source, &args.submission, settings);
+        let is_own_code = isolation::is_own_code(&source, &args.submission, settings);
         args.tests.names = args.names;
         let no_run = args.tests.no_run;
-        let shard = args.shard.with_seed(args.tests.batch.seed.or(settings.seed))?;
+        let shard = args.shard.validated_shard(args.tests.batch.seed.or(settings.seed))?;
         let mut tests = if args.rerun_failed {
-            failed::select(args.tests, &source, base)?
+            failed::plan_rerun(args.tests, &source, base)?
         } else {
             TestPlan::new(args.tests, settings)?
         };
         tests.shard = shard.unwrap_or(Shard::ALL);
-        tests.selection.whole_labs = gives_points;
-        let marking = Marking::new(settings)?;
-        // With one run of each test, all are first runs.
-        let has_more = tests.count > 1 || tests.explore.is_some();
-        if is_own && has_more && !gives_points && !marking.is_set && shard.is_none() {
-            tests.world.trust();
+        tests.selection.selects_whole_labs = gives_points;
+        let scoring = ScoringRules::new(settings)?;
+        // The first run of each test is always isolated, so trusting the code only matters if there
+        // are further runs.
+        let has_more_runs = tests.count > 1 || tests.explore.is_some();
+        if is_own_code
+            && has_more_runs
+            && !gives_points
+            && !scoring.has_point_settings
+            && shard.is_none()
+        {
+            tests.world.mark_trusted();
         }
-        isolation::check(tests.world.isolation, &source)?;
-        let part = |shard: Shard| {
-            let usual = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
-            absolute(&args.part.unwrap_or_else(usual))
+        isolation::validate(tests.world.isolation, &source)?;
+        let part_file = |shard: Shard| {
+            let default_name = || format!("part-{}-of-{}.jsonl", shard.number(), shard.of()).into();
+            absolute(&args.part.unwrap_or_else(default_name))
         };
         Ok(Self {
             source,
-            marking,
+            scoring,
             tests,
-            part: shard.map(part),
+            part_file: shard.map(part_file),
             logs: args.logs.or_else(|| settings.logs.clone()),
             session_time: args.session_time.or(settings.session_time).map(|time| time.0),
-            is_kept: !args.no_history.unwrap_or(settings.history.off),
+            saves_history: !args.no_history.unwrap_or(settings.history.off),
             no_run,
             notes: Vec::new(),
-            confirms: args.confirm || gives_points,
+            confirms_failures: args.confirm || gives_points,
         })
     }
 }
 
 impl TestPlan {
-    /// Resolves the flags.
+    /// Resolves the test flags and the settings into a plan. A flag overrides the corresponding
+    /// setting.
     pub fn new(args: TestArgs, settings: &Settings) -> Result<Self> {
-        let mut world = World::new(&args.world, settings);
-        world.limits.limit_suites(args.suite_time_limit.or(settings.suite_time_limit));
+        let mut world = RunEnvironment::new(&args.world, settings);
+        world.limits.set_suite_time_limit(args.suite_time_limit.or(settings.suite_time_limit));
         let (mut suites, mut test) = (args.suites, args.test);
         if args.names.is_empty() {
             suites = if suites.is_empty() { settings.suite.clone() } else { suites };
@@ -371,7 +400,11 @@ impl TestPlan {
         let explore = args.explore.or(settings.explore);
         let selection = Selection::new(suites, test.as_deref())?;
         Ok(Self {
-            selection: Selection { names: args.names, explores: explore.is_some(), ..selection },
+            selection: Selection {
+                names: args.names,
+                includes_exploration: explore.is_some(),
+                ..selection
+            },
             explore,
             count: args.count.or(settings.count).unwrap_or(Count::ONE).get(),
             fail_fast: !args.no_fail_fast && args.fail_fast.or(settings.fail_fast).unwrap_or(false),
@@ -382,20 +415,22 @@ impl TestPlan {
         })
     }
 
-    /// Refuses to grade a part only: after the first failure, nothing would be known of the rest.
-    pub fn check_whole(&self) -> Result<()> {
+    /// Returns an error if fail-fast is enabled. Points need the results of all tests, but
+    /// fail-fast skips the tests after the first failure.
+    pub fn reject_fail_fast(&self) -> Result<()> {
         if self.fail_fast {
-            let why = "points are given for all tests; leave out --failfast, or `fail-fast` in \
+            let message = "points are given for all tests; leave out --failfast, or `fail-fast` in \
                        grader.toml";
-            return Err(Stop::usage(why));
+            return Err(Stop::usage(message));
         }
         Ok(())
     }
 }
 
-/// The base seed: the one given, or a fresh one of at most ten digits, which people copy.
-pub fn base_seed(given: Option<Seed>) -> Result<u64> {
-    match given {
+/// Returns the specified base seed, or generates a random one. A generated seed has at most ten
+/// digits, so that it is easy to copy.
+pub fn base_seed(specified: Option<Seed>) -> Result<u64> {
+    match specified {
         Some(Seed(seed)) => Ok(seed),
         None => runner::secret::seed()
             .map(|seed| seed >> 32)

@@ -1,4 +1,5 @@
-//! Finds submissions in what somebody handed in: a package, or a folder with one somewhere below.
+//! Finds the submissions in an upload. The upload is either a package, or a folder that contains a
+//! package at some depth.
 
 use std::path::{Path, PathBuf};
 
@@ -10,131 +11,143 @@ pub use handin::folders::{below, folders};
 
 use protocol::{cut, harmless};
 
-use super::command::Servers;
+use super::command::ServerSpec;
 use super::submission::Source;
 use super::toolkit;
-use crate::package::{self, NoPackage, Package, SERVERS};
+use crate::package::{self, NODE_MANIFEST, NoPackage, Package};
 
 const MANIFEST: &str = "Cargo.toml";
 
-/// Said of a lab in Go where only Rust is expected.
-const IN_GO: &str = "it is in Go; name the folder with the course's tests with --tests DIR";
+/// Error message for a lab in Go that is found when only Rust is expected.
+const GO_LAB_MESSAGE: &str =
+    "it is in Go; name the folder with the course's tests with --tests DIR";
 
-/// Said of files in Python or Java that make no package.
-const IN_OTHER: &str = "there is no Cargo.toml or node.toml, and no edited file with a name from \
-                        the starter, such as raft.py or Raft.java; hand in the whole folder";
+/// Error message for Python or Java files that do not form a package.
+const LOOSE_FILES_MESSAGE: &str = "there is no Cargo.toml or node.toml, and no edited file with a \
+                        name from the starter, such as raft.py or Raft.java; hand in the whole \
+                        folder";
 
-/// The submission in a folder that was named lies at most so many folders down.
-const DEPTH: usize = 5;
+/// Maximum folder depth at which a submission is searched for in the folder that the user
+/// specified.
+const MAX_SEARCH_DEPTH: usize = 5;
 
-/// The submissions in `folder` and at most `depth` folders down, or else one entry that says why
-/// there is none. Links are followed as long as they stay in `root`.
-pub fn all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
-    let mut search = Search { root, depth, looked_into: 0, found: Vec::new() };
-    search.look_into(folder, 1);
+/// Returns the Rust submissions in `folder`, searching at most `depth` folder levels. If there is
+/// no submission, returns one entry that gives the reason. Symlinks may not lead out of `root`.
+pub fn find_all(folder: &Path, root: &Path, depth: usize) -> Vec<Found<Package>> {
+    let mut search = PackageSearch { root, depth, visited_folders: 0, found: Vec::new() };
+    search.visit_folder(folder, 1);
     let mut found = search.found;
-    // Of somebody who handed in more than submissions, only the submissions count.
-    if found.iter().any(|one| one.package.is_ok()) {
-        found.retain(|one| one.package.is_ok());
+    // If the upload contains a submission, drop the error entries for its other folders.
+    if found.iter().any(|entry| entry.package.is_ok()) {
+        found.retain(|entry| entry.package.is_ok());
     } else {
         found.truncate(1);
     }
     if found.is_empty() {
         let is_go = below(folder, depth).iter().any(|folder| handed_in::is_package(folder));
-        let is_other =
-            |file: &PathBuf| file.extension().is_some_and(|it| it == "py" || it == "java");
+        let is_python_or_java = |file: &PathBuf| {
+            file.extension().is_some_and(|extension| extension == "py" || extension == "java")
+        };
         let files = files_below(folder);
         let has_rust = files.iter().any(|file| file.extension() == Some("rs".as_ref()));
-        let why = match () {
-            () if is_go => IN_GO,
-            () if !has_rust && files.iter().any(is_other) => IN_OTHER,
+        let reason = match () {
+            () if is_go => GO_LAB_MESSAGE,
+            () if !has_rust && files.iter().any(is_python_or_java) => LOOSE_FILES_MESSAGE,
             () if !has_rust => "it has no code in Rust, Go, Python or Java",
             () => "there is no Cargo.toml",
         };
-        found.push(Found::nothing(folder, why));
+        found.push(Found::nothing(folder, reason));
     }
     found
 }
 
-/// Finds packages in Rust.
-pub struct InRust;
+/// Finds submissions that are Rust packages.
+pub struct RustFinder;
 
-impl Find<Source> for InRust {
+impl Find<Source> for RustFinder {
     fn is_submission(&self, folder: &Path) -> bool {
         folder.join(MANIFEST).is_file() && Package::read(folder).is_ok()
     }
 
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        all(folder, root, depth).into_iter().map(|one| one.map(Source::Package)).collect()
+        find_all(folder, root, depth).into_iter().map(|entry| entry.map(Source::Package)).collect()
     }
 }
 
-/// Finds submissions that say how their servers are started.
-pub struct InAnyLanguage;
+/// Finds submissions in any language that have a `node.toml`, which specifies how to start their
+/// servers.
+pub struct CommandFinder;
 
-impl Find<Source> for InAnyLanguage {
+impl Find<Source> for CommandFinder {
     fn is_submission(&self, folder: &Path) -> bool {
-        Servers::own(folder).is_some()
+        ServerSpec::from_manifest(folder).is_some()
     }
 
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        let is_inside =
-            |place: &PathBuf| place.canonicalize().is_ok_and(|real| real.starts_with(root));
-        // The toolkit's templates say how servers are started, too.
-        let is_own = |place: &PathBuf| {
-            let mut above = place.ancestors().skip(1).take_while(|up| up.starts_with(folder));
-            place.join(SERVERS).symlink_metadata().is_ok() && !above.any(toolkit::is_copy)
+        let is_inside = |candidate: &PathBuf| {
+            candidate.canonicalize().is_ok_and(|real_path| real_path.starts_with(root))
         };
-        let found = below(folder, depth).into_iter().filter(is_own).filter(is_inside);
+        // Skip copies of the toolkit, because its templates also contain a `node.toml`.
+        let is_student_folder = |candidate: &PathBuf| {
+            let mut ancestors =
+                candidate.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(folder));
+            candidate.join(NODE_MANIFEST).symlink_metadata().is_ok()
+                && !ancestors.any(toolkit::is_toolkit_copy)
+        };
+        let found = below(folder, depth).into_iter().filter(is_student_folder).filter(is_inside);
         let found = found.filter_map(|path| {
-            let package = Servers::own(&path)?.map(Source::Command);
+            let package = ServerSpec::from_manifest(&path)?.map(Source::Command);
             Some(Found { path, package: package.map_err(NoPackage::from) })
         });
         found.collect()
     }
 }
 
-/// The submission in `folder` or below it, if there is exactly one. Links are followed as long as
-/// they stay in `root`.
-pub fn one(folder: &Path, root: &Path) -> Found<Package> {
-    only(folder, all(folder, root, DEPTH))
+/// Returns the single submission in or below `folder`, or an error entry if there is not exactly
+/// one. Symlinks may not lead out of `root`.
+pub fn find_single(folder: &Path, root: &Path) -> Found<Package> {
+    require_single(folder, find_all(folder, root, MAX_SEARCH_DEPTH))
 }
 
-/// The submission that was `found` in `folder`, if there is exactly one.
-pub fn only<P>(folder: &Path, mut found: Vec<Found<P>>) -> Found<P> {
+/// Returns the only entry of `found`, the result of a search in `folder`. If there is not exactly
+/// one entry, returns an error entry that lists their paths.
+pub fn require_single<P>(folder: &Path, mut found: Vec<Found<P>>) -> Found<P> {
     if found.len() == 1 {
         return found.remove(0);
     }
-    let name =
-        |one: &Found<P>| one.path.strip_prefix(folder).unwrap_or(&one.path).display().to_string();
-    let names: Vec<String> = found.iter().map(name).collect();
+    let relative_path = |entry: &Found<P>| {
+        entry.path.strip_prefix(folder).unwrap_or(&entry.path).display().to_string()
+    };
+    let names: Vec<String> = found.iter().map(relative_path).collect();
     let names = cut(&harmless::line(&cut(&names.join(", "))));
     Found::nothing(folder, &format!("expected one, but there are {}: {names}", found.len()))
 }
 
-struct Search<'a> {
+struct PackageSearch<'a> {
     root: &'a Path,
     depth: usize,
-    looked_into: usize,
+    visited_folders: usize,
     found: Vec<Found<Package>>,
 }
 
-impl Search<'_> {
-    /// Adds what is found in `folder` and below.
-    fn look_into(&mut self, folder: &Path, depth: usize) {
-        self.looked_into += 1;
+impl PackageSearch<'_> {
+    /// Searches `folder` and its subfolders for packages, and appends the results to `self.found`.
+    fn visit_folder(&mut self, folder: &Path, depth: usize) {
+        self.visited_folders += 1;
         let is_link = folder.symlink_metadata().is_ok_and(|entry| entry.is_symlink());
         if is_link || folder.join(MANIFEST).symlink_metadata().is_ok() {
-            let package = self.package_at(folder);
+            let package = self.read_package(folder);
             let is_submission = package.is_ok();
-            // Its crates use the contracts, too, and a clone has solutions.
+            // A copy of the toolkit must not be searched. Its crates use the contracts like a
+            // submission does, and a clone contains the reference solutions.
             let is_toolkit = !is_submission && !is_link && toolkit::is_toolkit(folder);
             self.found.push(if is_toolkit {
                 Found::nothing(folder, "it is a copy of the toolkit, not a submission")
             } else {
                 Found { path: folder.to_owned(), package }
             });
-            // Whoever spoiled the Cargo.toml is told so. What lies below is something else.
+            // Also stop at an unreadable Cargo.toml, so that the student sees that error. A package
+            // in a subfolder is not the intended submission.
             if is_submission || is_link || is_toolkit || package::may_be_submission(folder) {
                 return;
             }
@@ -143,10 +156,10 @@ impl Search<'_> {
             return;
         }
         match folders(folder) {
-            Ok(below) => {
-                for folder in below {
-                    if self.looked_into < MAX_FOLDERS {
-                        self.look_into(&folder, depth + 1);
+            Ok(subfolders) => {
+                for folder in subfolders {
+                    if self.visited_folders < MAX_FOLDERS {
+                        self.visit_folder(&folder, depth + 1);
                     }
                 }
             }
@@ -154,11 +167,11 @@ impl Search<'_> {
         }
     }
 
-    /// The package in `folder`; a link may lead there, but not out of the root.
-    fn package_at(&self, folder: &Path) -> Result<Package, NoPackage> {
-        if folder.canonicalize().is_ok_and(|real| !real.starts_with(self.root)) {
-            let why = "is a symbolic link out of the folder of the submissions";
-            return Err(NoPackage(why.to_owned()));
+    /// Reads the package in `folder`. Returns an error if a symlink leads out of the search root.
+    fn read_package(&self, folder: &Path) -> Result<Package, NoPackage> {
+        if folder.canonicalize().is_ok_and(|real_path| !real_path.starts_with(self.root)) {
+            let reason = "is a symbolic link out of the folder of the submissions";
+            return Err(NoPackage(reason.to_owned()));
         }
         Ok(Package::read(folder)?)
     }
@@ -172,8 +185,9 @@ mod tests {
 
     const SUBMISSION: &str = "[package]\nname = 'raft'\n[dependencies]\ncontracts = '1'\n";
 
-    /// The packages in a folder with these files: paths, or why there is none.
-    fn found(files: &[(&str, &str)]) -> Vec<Result<String, String>> {
+    /// Creates `files` in a temporary folder and searches it. Returns the relative path of each
+    /// package, or the reason why there is no package.
+    fn search_files(files: &[(&str, &str)]) -> Vec<Result<String, String>> {
         let folder = tempfile::tempdir().expect("a folder");
         let root = folder.path().canonicalize().expect("a folder");
         for (file, text) in files {
@@ -181,11 +195,14 @@ mod tests {
             fs::create_dir_all(path.parent().expect("a folder")).expect("made");
             fs::write(path, text).expect("written");
         }
-        let short = |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
-        let plain = |NoPackage(why)| why.replace(&format!("{}", root.display()), "ROOT");
-        all(&root, &root, DEPTH)
+        let relative_path =
+            |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
+        let mask_root = |NoPackage(reason)| reason.replace(&format!("{}", root.display()), "ROOT");
+        find_all(&root, &root, MAX_SEARCH_DEPTH)
             .into_iter()
-            .map(|one| one.package.map(|package| short(&package.path)).map_err(plain))
+            .map(|entry| {
+                entry.package.map(|package| relative_path(&package.path)).map_err(mask_root)
+            })
             .collect()
     }
 
@@ -193,22 +210,28 @@ mod tests {
     fn a_submission_is_found_wherever_it_lies() {
         let workspace = ("Cargo.toml", "[workspace]\nmembers = ['raft', 'tool']\n");
         let tool = ("tool/Cargo.toml", "[package]\nname = 'tool'\n");
-        assert_eq!(found(&[("Cargo.toml", SUBMISSION), tool]), [Ok(String::new())]);
-        assert_eq!(found(&[("a/b/Cargo.toml", SUBMISSION), tool]), [Ok("a/b".into())]);
-        assert_eq!(found(&[workspace, ("raft/Cargo.toml", SUBMISSION), tool]), [Ok("raft".into())]);
-        let none = "no submission in ROOT: it has no code in Rust, Go, Python or Java";
-        assert_eq!(found(&[("notes.txt", "")]), [Err(none.into())]);
-        let in_go = format!("no submission in ROOT: {IN_GO}");
-        assert_eq!(found(&[("lab/raft/raft.go", "package raft")]), [Err(in_go)]);
+        assert_eq!(search_files(&[("Cargo.toml", SUBMISSION), tool]), [Ok(String::new())]);
+        assert_eq!(search_files(&[("a/b/Cargo.toml", SUBMISSION), tool]), [Ok("a/b".into())]);
+        assert_eq!(
+            search_files(&[workspace, ("raft/Cargo.toml", SUBMISSION), tool]),
+            [Ok("raft".into())]
+        );
+        let no_code_message = "no submission in ROOT: it has no code in Rust, Go, Python or Java";
+        assert_eq!(search_files(&[("notes.txt", "")]), [Err(no_code_message.into())]);
+        let go_message = format!("no submission in ROOT: {GO_LAB_MESSAGE}");
+        assert_eq!(search_files(&[("lab/raft/raft.go", "package raft")]), [Err(go_message)]);
     }
 
     #[test]
     fn a_spoiled_manifest_is_named_whatever_lies_below() {
-        let spoiled = [("Cargo.toml", "[package\n"), ("old/Cargo.toml", SUBMISSION)];
-        let found = found(&spoiled);
+        let broken_upload = [("Cargo.toml", "[package\n"), ("old/Cargo.toml", SUBMISSION)];
+        let found = search_files(&broken_upload);
         assert_eq!(found.len(), 1, "{found:?}");
-        let why = found[0].as_ref().expect_err("spoiled");
-        assert!(why.starts_with("no submission in ROOT: its Cargo.toml is not valid"), "{why}");
+        let reason = found[0].as_ref().expect_err("spoiled");
+        assert!(
+            reason.starts_with("no submission in ROOT: its Cargo.toml is not valid"),
+            "{reason}"
+        );
     }
 
     #[test]
@@ -221,10 +244,10 @@ mod tests {
             ("toolkit/contracts/Cargo.toml", "[package]\nname = 'contracts'\n"),
             ("toolkit/raft/Cargo.toml", SUBMISSION),
         ];
-        let why = "no submission in ROOT/toolkit: it is a copy of the toolkit, not a submission";
-        assert_eq!(found(&copy), [Err(why.into())]);
-        let mine = [&copy[..], &[("mine/Cargo.toml", SUBMISSION)]].concat();
-        assert_eq!(found(&mine), [Ok("mine".into())]);
+        let reason = "no submission in ROOT/toolkit: it is a copy of the toolkit, not a submission";
+        assert_eq!(search_files(&copy), [Err(reason.into())]);
+        let with_submission = [&copy[..], &[("mine/Cargo.toml", SUBMISSION)]].concat();
+        assert_eq!(search_files(&with_submission), [Ok("mine".into())]);
     }
 
     #[test]
@@ -235,7 +258,7 @@ mod tests {
             fs::create_dir(root.join(name)).expect("made");
             fs::write(root.join(name).join(MANIFEST), SUBMISSION).expect("written");
         }
-        let NoPackage(why) = one(&root, &root).package.expect_err("two");
-        assert!(why.ends_with(": expected one, but there are 2: a, b"), "{why}");
+        let NoPackage(reason) = find_single(&root, &root).package.expect_err("two");
+        assert!(reason.ends_with(": expected one, but there are 2: a, b"), "{reason}");
     }
 }

@@ -1,16 +1,17 @@
-//! The seed of each run.
+//! Derives the seed of each run from the base seed of the session.
 
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The seed of run number `run` (the first is 0) of the test with the full id `test`: the XXH3-64
-/// hash, with seed 0, of the base seed (8 bytes, little-endian), `run` (8 bytes, little-endian) and
-/// `test` (UTF-8).
+/// Returns the seed for run number `run` (counted from 0) of the test with the full ID `test`.
 ///
-/// This never changes, so a base seed means the same runs in every version, and the seed of a run
-/// depends neither on the number of runs nor on which other tests are selected.
-pub fn of_run(base: u64, test: &str, run: u64) -> u64 {
+/// The result is the XXH3-64 hash, with hash seed 0, of the base seed (8 bytes, little-endian),
+/// `run` (8 bytes, little-endian) and `test` (UTF-8).
+///
+/// This formula must never change, so that a base seed produces the same runs in every version. The
+/// result does not depend on the number of runs or on which other tests are selected.
+pub fn run_seed(base_seed: u64, test: &str, run: u64) -> u64 {
     let mut bytes = Vec::with_capacity(16 + test.len());
-    bytes.extend(base.to_le_bytes());
+    bytes.extend(base_seed.to_le_bytes());
     bytes.extend(run.to_le_bytes());
     bytes.extend(test.as_bytes());
     xxh3_64(&bytes)
@@ -24,11 +25,11 @@ mod tests {
 
     #[test]
     fn never_changes() {
-        // As computed by the reference implementation of XXH3.
+        // The expected values come from the reference implementation of XXH3.
         let seeds = [
-            of_run(0, "", 0),
-            of_run(42, "part2/consensus-no-failure", 0),
-            of_run(u64::MAX, "labrpc/basic", 1_000_000_000),
+            run_seed(0, "", 0),
+            run_seed(42, "part2/consensus-no-failure", 0),
+            run_seed(u64::MAX, "labrpc/basic", 1_000_000_000),
         ];
         assert_eq!(seeds, [0xd0a6_6a65_c752_8968, 0x7b40_ca51_2686_e342, 0x8cbe_bbc8_747f_9d04]);
     }
@@ -36,7 +37,7 @@ mod tests {
     #[test]
     fn depends_on_base_test_and_run() {
         let seeds = (0..10).flat_map(|base| {
-            (0..10).flat_map(move |run| ["a/b", "a/c"].map(|test| of_run(base, test, run)))
+            (0..10).flat_map(move |run| ["a/b", "a/c"].map(|test| run_seed(base, test, run)))
         });
         assert_eq!(seeds.collect::<BTreeSet<_>>().len(), 200);
     }

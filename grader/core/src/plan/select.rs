@@ -1,4 +1,4 @@
-//! Selects the tests of the catalogue that are meant.
+//! Selects the tests in the catalogue that match the user's request.
 
 use std::collections::BTreeSet;
 
@@ -11,191 +11,221 @@ use crate::lab::{Lab, Labs};
 use crate::suggest::hint;
 use crate::terminal;
 
-/// The tests that the person asked for.
+/// The criteria by which the user selected tests.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
-    /// Ids of suites, and parts of the names of tests; empty for all.
+    /// Suite IDs, lab names or substrings of test names. An empty list does not restrict the
+    /// selection.
     pub names: Vec<String>,
-    /// Ids of suites; empty for all that the submission implements.
+    /// IDs of the selected suites. An empty list selects all suites that the submission implements.
     pub suites: Vec<String>,
-    /// Pattern that a test's id or its name in its course must match.
-    pub test: Option<Regex>,
-    /// Full ids of the only tests that are meant; none for all.
-    pub only: Option<BTreeSet<String>>,
-    /// Whether to explore, whatever else is selected.
-    pub explores: bool,
-    /// Whether the name of a lab means all its suites, and not only those that the submission
-    /// implements: where points are given, all can have the same.
-    pub whole_labs: bool,
+    /// Regular expression that must match a test's ID, or the name that the test has in its
+    /// original course.
+    pub test_pattern: Option<Regex>,
+    /// Full test IDs to which the selection is restricted. `None` means no restriction.
+    pub only_ids: Option<BTreeSet<String>>,
+    /// Whether to run the exploration suites, regardless of the other criteria.
+    pub includes_exploration: bool,
+    /// Whether a lab name selects all required suites of the lab, even if the submission does not
+    /// implement them. This is set when points are awarded, so that all submissions have the same
+    /// maximum score.
+    pub selects_whole_labs: bool,
 }
 
 impl Selection {
-    /// Reads the flags `--suite` and `--test`.
+    /// Creates a selection from the values of the flags `--suite` and `--test`.
     pub fn new(suites: Vec<String>, test: Option<&str>) -> Result<Self> {
         let test = test.map(Regex::new).transpose().map_err(|error| {
             let pattern = test.unwrap_or_default();
             Stop::usage(format!("--test {pattern:?} is not a regular expression: {error}"))
         })?;
-        Ok(Self { suites, test, ..Self::default() })
+        Ok(Self { suites, test_pattern: test, ..Self::default() })
     }
 
-    /// Whether suites or tests were asked for by name, so that it is a failure if the submission
-    /// does not have them.
-    pub fn is_named(&self) -> bool {
+    /// Returns whether the user requested suites or tests by name. If so, a submission that does
+    /// not implement them fails.
+    pub fn has_explicit_names(&self) -> bool {
         !self.suites.is_empty() || !self.names.is_empty()
     }
 
-    /// Whether anything was asked for, in whatever way.
-    pub fn is_limited(&self) -> bool {
-        self.is_named() || self.test.is_some() || self.only.is_some()
+    /// Returns whether the selection is restricted by names, by a pattern or by a list of test IDs.
+    pub fn is_restricted(&self) -> bool {
+        self.has_explicit_names() || self.test_pattern.is_some() || self.only_ids.is_some()
     }
 
-    /// Whether tests of `suite` may be meant. Sources are read, scenarios explored, and the toolkit
-    /// itself is tested only where somebody asks for it.
-    fn takes_suite(&self, suite: &SuiteInfo) -> bool {
-        let is_usual = suite.kind == SuiteKind::Runs && !is_of_toolkit(suite);
+    /// Returns whether tests of `suite` can be selected. Source checks, explorations and the
+    /// toolkit's own tests are selected only on request.
+    fn allows_suite(&self, suite: &SuiteInfo) -> bool {
+        let is_default = suite.kind == SuiteKind::Runs && !is_toolkit_suite(suite);
         match self.suites.as_slice() {
             _ if self.must_explore(suite) => true,
-            // A course's pattern for its own tests in Go must not start an exploration.
+            // Start this exploration only if it is requested by name, so that a course's pattern
+            // for its own Go tests does not start it by accident.
             [] if suite.kind == SuiteKind::Explores && suite.needs.is_none() => {
                 let names = self.names.iter().map(String::as_str);
-                let mut names = names.chain(self.test.as_ref().map(Regex::as_str));
-                names.any(|name| has(name, &suite.id) || has(name, "any-scenario"))
+                let mut names = names.chain(self.test_pattern.as_ref().map(Regex::as_str));
+                names.any(|name| {
+                    contains_ignore_case(name, &suite.id)
+                        || contains_ignore_case(name, "any-scenario")
+                })
             }
-            [] => is_usual || self.test.is_some() || !self.names.is_empty(),
-            named => named.iter().any(|name| is_suite(suite, name)),
+            [] => is_default || self.test_pattern.is_some() || !self.names.is_empty(),
+            suite_names => suite_names.iter().any(|name| is_suite_id(suite, name)),
         }
     }
 
     fn must_explore(&self, suite: &SuiteInfo) -> bool {
-        self.explores && suite.kind == SuiteKind::Explores
+        self.includes_exploration && suite.kind == SuiteKind::Explores
     }
 
-    /// Whether `test` is meant, whatever its suite.
-    fn takes(&self, test: &TestInfo) -> bool {
-        self.only.as_ref().is_none_or(|only| only.contains(&test.id))
+    /// Returns whether `test` passes the `only_ids` and `test_pattern` filters. Does not check the
+    /// test's suite.
+    fn allows_test(&self, test: &TestInfo) -> bool {
+        self.only_ids.as_ref().is_none_or(|only_ids| only_ids.contains(&test.id))
             && self
-                .test
+                .test_pattern
                 .as_ref()
                 .is_none_or(|regex| regex.is_match(&test.id) || regex.is_match(&test.course_name))
     }
 
-    /// Whether one of the names means `test` of `suite`. The id of a suite means that suite alone,
-    /// and the name of a lab all its suites, although the names of other tests may contain it.
-    fn names(&self, catalogue: &Catalogue, suite: &SuiteInfo, test: &TestInfo) -> bool {
-        let means =
-            |name: &String| match catalogue.suites.iter().find(|suite| is_suite(suite, name)) {
-                Some(named) => named.id == suite.id,
-                None => lab_means(catalogue, name, suite, self.whole_labs).unwrap_or_else(|| {
-                    has_word(test, name) && (suite.implemented || !self.narrows(catalogue, name))
-                }),
+    /// Returns whether `self.names` is empty or contains a name that selects `test` of `suite`.
+    ///
+    /// A suite ID selects only that suite, and a lab name selects only the suites of that lab, even
+    /// if the names of other tests contain the same string.
+    fn matches_names(&self, catalogue: &Catalogue, suite: &SuiteInfo, test: &TestInfo) -> bool {
+        let selects_test =
+            |name: &String| match catalogue.suites.iter().find(|suite| is_suite_id(suite, name)) {
+                Some(named_suite) => named_suite.id == suite.id,
+                None => lab_name_selects(catalogue, name, suite, self.selects_whole_labs)
+                    .unwrap_or_else(|| {
+                        test_name_contains(test, name)
+                            && (suite.implemented
+                                || !self.selects_only_implemented(catalogue, name))
+                    }),
             };
-        self.names.is_empty() || self.names.iter().any(means)
+        self.names.is_empty() || self.names.iter().any(selects_test)
     }
 
-    /// Whether `word` means only tests that the submission implements: it does if it matches one.
-    /// Where points are given it never does, so that every submission has the same maximum.
-    fn narrows(&self, catalogue: &Catalogue, word: &str) -> bool {
-        let is_own = |suite: &&SuiteInfo| {
-            suite.implemented && !is_of_toolkit(suite) && self.takes_suite(suite)
+    /// Returns whether `word` should select only tests that the submission implements. This is the
+    /// case if `word` matches at least one implemented test. Always returns `false` when points are
+    /// awarded, so that all submissions have the same maximum score.
+    fn selects_only_implemented(&self, catalogue: &Catalogue, word: &str) -> bool {
+        let is_implemented = |suite: &&SuiteInfo| {
+            suite.implemented && !is_toolkit_suite(suite) && self.allows_suite(suite)
         };
-        let mut tests = catalogue.suites.iter().filter(is_own).flat_map(|suite| &suite.tests);
-        !self.whole_labs && tests.any(|test| has_word(test, word) && self.takes(test))
+        let mut tests =
+            catalogue.suites.iter().filter(is_implemented).flat_map(|suite| &suite.tests);
+        !self.selects_whole_labs
+            && tests.any(|test| test_name_contains(test, word) && self.allows_test(test))
     }
 
-    /// The selected suites of `catalogue`, in its order, and in each the selected tests.
+    /// Returns the selected suites in catalogue order, each with only its selected tests. Returns
+    /// an error if a name is unknown or no test is selected.
     pub fn apply(&self, catalogue: &Catalogue) -> Result<Vec<SuiteInfo>> {
-        let meant = self.with_ids(catalogue)?;
-        meant.check_suites(catalogue)?;
-        meant.check_names(catalogue)?;
-        meant.check_only(catalogue)?;
-        let suites = meant.select(catalogue);
-        if suites.is_empty() { Err(meant.nothing(catalogue)) } else { Ok(suites) }
+        let expanded = self.expand_short_names(catalogue)?;
+        expanded.check_suites(catalogue)?;
+        expanded.check_names(catalogue)?;
+        expanded.check_rerun_ids(catalogue)?;
+        let suites = expanded.select(catalogue);
+        if suites.is_empty() { Err(expanded.no_tests_error(catalogue)) } else { Ok(suites) }
     }
 
-    /// Whether no lab needs to be built besides those of `catalogue`: it has tests for each name,
-    /// or nothing names another lab. So a mistyped name costs no build.
-    pub fn is_within(&self, catalogue: &Catalogue) -> bool {
-        let is_known = self.check_suites(catalogue).and_then(|()| self.check_names(catalogue));
-        let names = self.names.iter().chain(&self.suites).chain(self.only.iter().flatten());
-        let mut names = names.map(String::as_str).chain(self.test.as_ref().map(Regex::as_str));
-        (is_known.is_ok() && !self.select(catalogue).is_empty())
-            || (self.is_limited() && !names.any(|name| names_unbuilt_lab(name, catalogue)))
+    /// Returns whether the labs in `catalogue` are enough, so that no other lab needs to be built.
+    ///
+    /// They are enough if the catalogue has tests for every requested name, or if no requested name
+    /// refers to another lab. A mistyped name therefore does not trigger a build.
+    pub fn is_covered_by(&self, catalogue: &Catalogue) -> bool {
+        let name_check = self.check_suites(catalogue).and_then(|()| self.check_names(catalogue));
+        let names = self.names.iter().chain(&self.suites).chain(self.only_ids.iter().flatten());
+        let mut names =
+            names.map(String::as_str).chain(self.test_pattern.as_ref().map(Regex::as_str));
+        (name_check.is_ok() && !self.select(catalogue).is_empty())
+            || (self.is_restricted() && !names.any(|name| mentions_unbuilt_lab(name, catalogue)))
     }
 
-    /// Refuses names that `catalogue` does not know, whatever a submission implements.
+    /// Returns an error if a requested name or pattern matches nothing in `catalogue`. Ignores
+    /// which suites the submission implements.
     pub fn check(&self, catalogue: &Catalogue) -> Result<()> {
         self.check_suites(catalogue)?;
         self.check_names(catalogue)?;
         let mut tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
-        let is_in_vain = self.only.is_none() && !tests.any(|test| self.takes(test));
-        if is_in_vain { Err(self.nothing(catalogue)) } else { Ok(()) }
+        let matches_nothing = self.only_ids.is_none() && !tests.any(|test| self.allows_test(test));
+        if matches_nothing { Err(self.no_tests_error(catalogue)) } else { Ok(()) }
     }
 
-    /// Warns if two names are the halves of a suite's, as in `grader run part 2`.
+    /// Prints a warning if two consecutive names together form a suite ID, as in
+    /// `grader run part 2`.
     pub fn warn_of_split_name(&self, catalogue: &Catalogue) {
         for [first, second] in self.names.array_windows() {
-            let whole = format!("{first}{second}");
-            if catalogue.suites.iter().any(|suite| is_suite(suite, &whole)) {
+            let joined_name = format!("{first}{second}");
+            if catalogue.suites.iter().any(|suite| is_suite_id(suite, &joined_name)) {
                 crate::terminal::warn(&format!(
                     "this runs all tests with `{first}` or `{second}` in their names; for one \
-                     suite, type `{whole}`"
+                     suite, type `{joined_name}`"
                 ));
             }
         }
     }
 
-    /// The selection of one suite or test, by its name.
-    pub fn of(name: &str) -> Self {
+    /// Creates a selection for the suite or test called `name`.
+    pub fn from_name(name: &str) -> Self {
         Self { names: vec![name.to_owned()], ..Self::default() }
     }
 
-    /// The names of our labs that have all selected tests. `None` if only a catalogue can tell, as
-    /// for a word or a pattern.
+    /// Returns the names of the built-in labs that contain the selected tests. Returns `None` if
+    /// the answer needs a catalogue, for example when tests are selected by a substring or a
+    /// pattern.
     pub fn labs(&self) -> Option<Vec<&'static str>> {
-        let lab = |name: &String| {
+        let lab_for_name = |name: &String| {
             let suite = name.split('/').next()?.to_ascii_lowercase();
-            let has = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);
-            Labs::built_in().each().find(has).map(|lab| lab.name)
+            let is_match = |lab: &&Lab| lab.name == suite || lab.starter.suites.contains(&suite);
+            Labs::built_in().iter().find(is_match).map(|lab| lab.name)
         };
         let names = if self.suites.is_empty() { &self.names } else { &self.suites };
-        (!names.is_empty() && !self.explores).then(|| names.iter().map(lab).collect())?
+        (!names.is_empty() && !self.includes_exploration)
+            .then(|| names.iter().map(lab_for_name).collect())?
     }
 
-    /// The ids of the selected suites. What is wrong with the selection shows when it is applied.
-    pub fn ids(&self, catalogue: &Catalogue) -> Vec<String> {
-        let suites = self.with_ids(catalogue).map(|meant| meant.select(catalogue));
+    /// Returns the IDs of the selected suites. Errors in the selection are ignored here, because
+    /// `apply` reports them.
+    pub fn suite_ids(&self, catalogue: &Catalogue) -> Vec<String> {
+        let suites = self.expand_short_names(catalogue).map(|expanded| expanded.select(catalogue));
         suites.unwrap_or_default().into_iter().map(|suite| suite.id).collect()
     }
 
-    /// The selection with the ids of suites in place of the names that a whole course in Go has for
-    /// them: `raft1` for all suites of that lab, and `3a` for `raft1-3a`.
-    fn with_ids(&self, catalogue: &Catalogue) -> Result<Self> {
-        let parts: Vec<_> = catalogue.suites.iter().filter_map(go_parts).collect();
+    /// Returns a copy of the selection in which short names are replaced by suite IDs.
+    ///
+    /// Short names exist in a Go course with several labs. For example, `raft1` means all suites of
+    /// that lab, and `3a` means `raft1-3a`.
+    fn expand_short_names(&self, catalogue: &Catalogue) -> Result<Self> {
+        let parts: Vec<_> = catalogue.suites.iter().filter_map(split_go_suite_id).collect();
         if parts.iter().all(|(lab, ..)| *lab == parts[0].0) {
             return Ok(self.clone());
         }
-        let ids = |name: &String, of_lab: bool| {
-            let is_meant =
-                |lab: &str, own: &str| name.eq_ignore_ascii_case(if of_lab { lab } else { own });
-            let meant = parts.iter().filter(|(lab, own, _)| is_meant(lab, own));
-            Some(meant.map(|(.., id)| (*id).to_owned()).collect::<Vec<_>>())
-                .filter(|it| !it.is_empty())
+        let matching_ids = |name: &String, is_lab_name: bool| {
+            let is_match = |lab: &str, short_name: &str| {
+                name.eq_ignore_ascii_case(if is_lab_name { lab } else { short_name })
+            };
+            let matches = parts.iter().filter(|(lab, short_name, _)| is_match(lab, short_name));
+            Some(matches.map(|(.., id)| (*id).to_owned()).collect::<Vec<_>>())
+                .filter(|ids| !ids.is_empty())
         };
         let mut suites = Vec::new();
         for name in &self.suites {
-            match (ids(name, true), ids(name, false)) {
+            match (matching_ids(name, true), matching_ids(name, false)) {
                 (None, Some(ids)) if ids.len() > 1 => {
                     let ids = ids.join(", ");
                     return Err(Stop::usage(format!("several labs have a suite `{name}`: {ids}")));
                 }
-                (of_lab, own) => {
-                    suites.extend(of_lab.or(own).unwrap_or_else(|| vec![name.clone()]));
+                (lab_ids, suite_ids) => {
+                    suites.extend(lab_ids.or(suite_ids).unwrap_or_else(|| vec![name.clone()]));
                 }
             }
         }
-        let names =
-            self.names.iter().flat_map(|it| ids(it, true).unwrap_or_else(|| vec![it.clone()]));
+        let names = self
+            .names
+            .iter()
+            .flat_map(|name| matching_ids(name, true).unwrap_or_else(|| vec![name.clone()]));
         Ok(Self { suites, names: names.collect(), ..self.clone() })
     }
 
@@ -203,16 +233,23 @@ impl Selection {
         catalogue
             .suites
             .iter()
-            .filter(|suite| self.takes_suite(suite))
-            .filter(|suite| !self.whole_labs || self.is_limited() || !is_unasked(catalogue, suite))
-            .filter(|suite| self.whole_labs || self.is_limited() || !is_unrelated(catalogue, suite))
+            .filter(|suite| self.allows_suite(suite))
+            .filter(|suite| {
+                !self.selects_whole_labs
+                    || self.is_restricted()
+                    || !is_unattempted(catalogue, suite)
+            })
+            .filter(|suite| {
+                self.selects_whole_labs || self.is_restricted() || !is_unrelated(catalogue, suite)
+            })
             .map(|suite| SuiteInfo {
                 tests: suite
                     .tests
                     .iter()
                     .filter(|test| {
                         self.must_explore(suite)
-                            || (self.names(catalogue, suite, test) && self.takes(test))
+                            || (self.matches_names(catalogue, suite, test)
+                                && self.allows_test(test))
                     })
                     .cloned()
                     .collect(),
@@ -222,29 +259,29 @@ impl Selection {
             .collect()
     }
 
-    /// Refuses names of suites that do not exist.
+    /// Returns an error if `self.suites` contains a suite that does not exist.
     fn check_suites(&self, catalogue: &Catalogue) -> Result<()> {
-        let known: Vec<&str> = catalogue.suites.iter().map(|suite| suite.id.as_str()).collect();
-        let is_known = |name: &str| catalogue.suites.iter().any(|suite| is_suite(suite, name));
-        match self.suites.iter().find(|wanted| !is_known(wanted)) {
+        let known_ids: Vec<&str> = catalogue.suites.iter().map(|suite| suite.id.as_str()).collect();
+        let is_known = |name: &str| catalogue.suites.iter().any(|suite| is_suite_id(suite, name));
+        match self.suites.iter().find(|name| !is_known(name)) {
             None => Ok(()),
             Some(unknown) => Err(Stop::usage(format!(
                 "there is no suite `{unknown}`{}; the suites are {}",
-                hint(unknown, known.iter().copied()),
-                known.join(", ")
+                hint(unknown, known_ids.iter().copied()),
+                known_ids.join(", ")
             ))),
         }
     }
 
-    /// Refuses names that mean neither a suite nor a test.
+    /// Returns an error if `self.names` contains a name that matches no lab, suite or test.
     fn check_names(&self, catalogue: &Catalogue) -> Result<()> {
         let suites = catalogue.suites.iter().map(|suite| suite.id.as_str());
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let tests = tests.flat_map(|test| [test.id.as_str(), test.course_name.as_str()]);
-        let known: Vec<&str> = suites.chain(tests).collect();
+        let known_names: Vec<&str> = suites.chain(tests).collect();
         let is_known = |name: &&String| {
-            known.iter().any(|known| has(known, name))
-                || catalogue.suites.iter().any(|suite| is_of_lab(suite, name))
+            known_names.iter().any(|known_name| contains_ignore_case(known_name, name))
+                || catalogue.suites.iter().any(|suite| belongs_to_lab(suite, name))
         };
         match self.names.iter().find(|name| !is_known(name)) {
             None => Ok(()),
@@ -259,37 +296,38 @@ impl Selection {
                 NO_TESTS,
                 format!(
                     "no suite or test has `{unknown}` in its name{}; `grader list` shows all",
-                    hint(unknown, known.iter().copied())
+                    hint(unknown, known_names.iter().copied())
                 ),
             )),
         }
     }
 
-    /// Names the tests that failed last time and are there no more; refuses to run nothing.
-    fn check_only(&self, catalogue: &Catalogue) -> Result<()> {
-        let Some(only) = &self.only else { return Ok(()) };
+    /// Prints a warning if tests that failed last time (`--rerun-failed`) are missing from
+    /// `catalogue`. Returns an error if all of these tests are missing.
+    fn check_rerun_ids(&self, catalogue: &Catalogue) -> Result<()> {
+        let Some(only_ids) = &self.only_ids else { return Ok(()) };
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
-        let known: BTreeSet<&str> = tests.map(|test| test.id.as_str()).collect();
-        let gone = only.iter().map(String::as_str).filter(|id| !known.contains(id));
-        let gone: Vec<&str> = gone.collect();
-        let Some(names) = remarks::listed(&gone) else { return Ok(()) };
-        let why = format!("failed last time, and no test is called so any more: {names}");
-        if gone.len() == only.len() {
-            return Err(Stop::new(NO_TESTS, format!("{why}; run without --rerun-failed")));
+        let known_ids: BTreeSet<&str> = tests.map(|test| test.id.as_str()).collect();
+        let missing_ids = only_ids.iter().map(String::as_str).filter(|id| !known_ids.contains(id));
+        let missing_ids: Vec<&str> = missing_ids.collect();
+        let Some(names) = remarks::listed(&missing_ids) else { return Ok(()) };
+        let message = format!("failed last time, and no test is called so any more: {names}");
+        if missing_ids.len() == only_ids.len() {
+            return Err(Stop::new(NO_TESTS, format!("{message}; run without --rerun-failed")));
         }
-        terminal::warn(&why);
+        terminal::warn(&message);
         Ok(())
     }
 
-    /// Says that no test matches, and what would.
-    fn nothing(&self, catalogue: &Catalogue) -> Stop {
-        let inside = catalogue
+    /// Builds the error for a selection that matches no test, with a hint on how to select tests.
+    fn no_tests_error(&self, catalogue: &Catalogue) -> Stop {
+        let allowed_suites = catalogue
             .suites
             .iter()
-            .filter(|suite| self.suites.is_empty() || self.takes_suite(suite));
-        let tests: Vec<&TestInfo> = inside.flat_map(|suite| &suite.tests).collect();
-        let Some(regex) = &self.test else {
-            let nothing = match (self.names.as_slice(), self.only.is_some()) {
+            .filter(|suite| self.suites.is_empty() || self.allows_suite(suite));
+        let tests: Vec<&TestInfo> = allowed_suites.flat_map(|suite| &suite.tests).collect();
+        let Some(regex) = &self.test_pattern else {
+            let message = match (self.names.as_slice(), self.only_ids.is_some()) {
                 _ if catalogue.suites.is_empty() => "the harness has no tests".to_owned(),
                 ([], _) => {
                     "none of these tests failed last time; run without --rerun-failed".to_owned()
@@ -305,86 +343,106 @@ impl Selection {
                     names.join("` or `")
                 ),
             };
-            return Stop::new(NO_TESTS, nothing);
+            return Stop::new(NO_TESTS, message);
         };
         let names = tests.iter().flat_map(|test| [test.id.as_str(), test.course_name.as_str()]);
         let ids: Vec<&str> = tests.iter().map(|test| test.id.as_str()).collect();
         Stop::new(
             NO_TESTS,
-            format!("no test matches `{regex}`{}; {}", hint(regex.as_str(), names), listed(&ids)),
+            format!(
+                "no test matches `{regex}`{}; {}",
+                hint(regex.as_str(), names),
+                available_tests_hint(&ids)
+            ),
         )
     }
 }
 
-/// The lab, the suite's own name and its id, where the id begins with the name of its Go package:
-/// `raft1`, `3a` and `raft1-3a`.
-fn go_parts(suite: &SuiteInfo) -> Option<(&str, &str, &str)> {
-    suite.course.match_indices('/').find_map(|(at, _)| {
-        let lab = suite.course[at + 1..].replace('/', "-");
+/// Splits a suite ID that starts with the name of its Go package into (lab, short suite name, full
+/// ID), for example (`raft1`, `3a`, `raft1-3a`). Returns `None` for other suite IDs.
+fn split_go_suite_id(suite: &SuiteInfo) -> Option<(&str, &str, &str)> {
+    suite.course.match_indices('/').find_map(|(slash_index, _)| {
+        let lab = suite.course[slash_index + 1..].replace('/', "-");
         let rest = suite.id.strip_prefix(&lab)?;
-        let own = if rest.is_empty() { rest } else { rest.strip_prefix('-')? };
-        Some((&suite.id[..lab.len()], own, &*suite.id))
+        let short_name = if rest.is_empty() { rest } else { rest.strip_prefix('-')? };
+        Some((&suite.id[..lab.len()], short_name, &*suite.id))
     })
 }
 
-/// Whether `name` is the id of `suite`, in capitals or not: many courses write `2A`.
-fn is_suite(suite: &SuiteInfo, name: &str) -> bool {
+/// Returns whether `name` is the ID of `suite`. Case is ignored, because many courses write `2A`.
+fn is_suite_id(suite: &SuiteInfo, name: &str) -> bool {
     suite.id.eq_ignore_ascii_case(name)
 }
 
-/// Whether `suite` is meant by the name of a lab: the suites that the submission implements, or all
-/// if it implements none, or the `whole` lab is meant. `None` where it is the name of no lab.
+/// Returns whether the lab name `name` selects `suite`, or `None` if `name` is not the name of a
+/// lab.
 ///
-/// The whole lab has no optional suite, so that every submission has the same maximum.
-fn lab_means(catalogue: &Catalogue, name: &str, suite: &SuiteInfo, whole: bool) -> Option<bool> {
-    let of_lab = || catalogue.suites.iter().filter(|suite| is_of_lab(suite, name));
-    of_lab().next()?;
-    if is_optional(suite) && (whole || !suite.implemented) {
+/// A lab name selects the lab's suites that the submission implements. If the submission implements
+/// none of them, or if `whole_lab` is set, the name selects all of the lab's required suites.
+///
+/// With `whole_lab`, optional suites are never selected, so that all submissions have the same
+/// maximum score.
+fn lab_name_selects(
+    catalogue: &Catalogue,
+    name: &str,
+    suite: &SuiteInfo,
+    whole_lab: bool,
+) -> Option<bool> {
+    let lab_suites = || catalogue.suites.iter().filter(|suite| belongs_to_lab(suite, name));
+    lab_suites().next()?;
+    if is_optional(suite) && (whole_lab || !suite.implemented) {
         return Some(false);
     }
-    let is_implemented = of_lab().any(|suite| suite.implemented);
-    Some(is_of_lab(suite, name) && (whole || suite.implemented == is_implemented))
+    let is_implemented = lab_suites().any(|suite| suite.implemented);
+    Some(belongs_to_lab(suite, name) && (whole_lab || suite.implemented == is_implemented))
 }
 
-/// Whether a solution of its lab is complete without `suite`.
+/// Returns whether `suite` is optional, which means that a solution to the lab is complete without
+/// it.
 pub fn is_optional(suite: &SuiteInfo) -> bool {
-    Labs::all().each().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
+    Labs::all().iter().flat_map(|lab| &lab.optional).any(|kind| suite.tests_kind(kind))
 }
 
-/// Whether the submission lacks an optional `suite`, or implements nothing of the suite's lab and
-/// does implement another.
-fn is_unasked(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
+/// Returns whether the submission does not attempt `suite`. An optional suite is not attempted if
+/// it is not implemented. A required suite is not attempted if the submission implements nothing of
+/// the suite's lab, but does implement another lab.
+fn is_unattempted(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
     if is_optional(suite) {
         return !suite.implemented;
     }
-    let is_there = |lab: &Lab| lab.is_implemented(catalogue);
-    let mut own = Labs::all().each().filter(|lab| lab.has(suite)).peekable();
-    own.peek().is_some() && !own.any(is_there) && Labs::all().each().any(is_there)
+    let is_implemented = |lab: &Lab| lab.is_implemented(catalogue);
+    let mut suite_labs = Labs::all().iter().filter(|lab| lab.has_suite(suite)).peekable();
+    suite_labs.peek().is_some()
+        && !suite_labs.any(is_implemented)
+        && Labs::all().iter().any(is_implemented)
 }
 
-/// Whether the course has labs of its own, and `suite` is of one of ours that they do not build on
-/// and that the submission does not implement.
+/// Returns whether `suite` is unrelated to a course that defines its own labs. That is the case if
+/// the suite belongs to a built-in lab that the course's labs do not build on and that the
+/// submission does not implement.
 fn is_unrelated(catalogue: &Catalogue, suite: &SuiteInfo) -> bool {
-    Labs::of_course().is_some_and(|own| !own.with_bases().any(|lab| lab.has(suite)))
-        && Labs::built_in().each().any(|lab| lab.has(suite) && !lab.is_implemented(catalogue))
+    Labs::course_labs()
+        .is_some_and(|course_labs| !course_labs.with_bases().any(|lab| lab.has_suite(suite)))
+        && Labs::built_in().iter().any(|lab| lab.has_suite(suite) && !lab.is_implemented(catalogue))
 }
 
-/// The names of the labs to which `suites` belong.
-pub fn labs_of(suites: &[SuiteInfo]) -> Vec<&'static str> {
-    let labs = Labs::all().each().filter(|lab| suites.iter().any(|suite| lab.has(suite)));
+/// Returns the names of the labs that `suites` belong to.
+pub fn lab_names(suites: &[SuiteInfo]) -> Vec<&'static str> {
+    let labs = Labs::all().iter().filter(|lab| suites.iter().any(|suite| lab.has_suite(suite)));
     labs.map(|lab| lab.name).collect()
 }
 
-/// Whether `name` is that of the lab to which `suite` belongs.
-fn is_of_lab(suite: &SuiteInfo, name: &str) -> bool {
-    Labs::all().each().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has(suite))
+/// Returns whether `suite` belongs to the lab called `name`. Case is ignored.
+fn belongs_to_lab(suite: &SuiteInfo, name: &str) -> bool {
+    Labs::all().iter().any(|lab| lab.name.eq_ignore_ascii_case(name) && lab.has_suite(suite))
 }
 
-/// Whether a word of `text` is the name of a lab that `catalogue` lacks, or of one of its suites.
-pub fn names_unbuilt_lab(text: &str, catalogue: &Catalogue) -> bool {
-    let is_built = |lab: &&Lab| catalogue.suites.iter().any(|suite| lab.has(suite));
+/// Returns whether a word in `text` refers to a built-in lab that is missing from `catalogue`,
+/// either by the lab's name or by one of its suite IDs.
+pub fn mentions_unbuilt_lab(text: &str, catalogue: &Catalogue) -> bool {
+    let is_built = |lab: &&Lab| catalogue.suites.iter().any(|suite| lab.has_suite(suite));
     let names = Labs::built_in()
-        .each()
+        .iter()
         .filter(|lab| !is_built(lab))
         .flat_map(|lab| lab.starter.suites.iter().map(String::as_str).chain([lab.name]));
     let mut names = names.filter(|name| !catalogue.suites.iter().any(|suite| suite.id == *name));
@@ -392,31 +450,33 @@ pub fn names_unbuilt_lab(text: &str, catalogue: &Catalogue) -> bool {
     names.any(|name| words().any(|word| word.eq_ignore_ascii_case(name)))
 }
 
-/// Whether `suite` tests the toolkit. A course in Go may have a package of the same name.
-fn is_of_toolkit(suite: &SuiteInfo) -> bool {
-    suite.id == OF_TOOLKIT && go_parts(suite).is_none()
+/// Returns whether `suite` tests the toolkit itself. The suite ID alone is not enough to decide,
+/// because a Go course may have a package with the same name.
+fn is_toolkit_suite(suite: &SuiteInfo) -> bool {
+    suite.id == TOOLKIT_SUITE_ID && split_go_suite_id(suite).is_none()
 }
 
-/// Whether `word` stands in the id of `test`, or in its name in the course.
-fn has_word(test: &TestInfo, word: &str) -> bool {
-    has(&test.id, word) || has(&test.course_name, word)
+/// Returns whether `word` occurs in the ID of `test`, or in the name that the test has in its
+/// original course.
+fn test_name_contains(test: &TestInfo, word: &str) -> bool {
+    contains_ignore_case(&test.id, word) || contains_ignore_case(&test.course_name, word)
 }
 
-/// Whether `part` stands in `name`, in capitals or not.
-fn has(name: &str, part: &str) -> bool {
+/// Returns whether `name` contains `part`, ignoring ASCII case.
+fn contains_ignore_case(name: &str, part: &str) -> bool {
     name.to_ascii_lowercase().contains(&part.to_ascii_lowercase())
 }
 
-/// The suite that tests the toolkit and not a submission.
-const OF_TOOLKIT: &str = "labrpc";
+/// ID of the suite that tests the toolkit itself instead of a submission.
+const TOOLKIT_SUITE_ID: &str = "labrpc";
 
-/// At most this many names are listed in an error.
-const LISTED: usize = 12;
+/// Maximum number of test IDs that an error message lists.
+const MAX_LISTED_TESTS: usize = 12;
 
-fn listed(ids: &[&str]) -> String {
+fn available_tests_hint(ids: &[&str]) -> String {
     match ids.len() {
-        0..=LISTED => format!("the tests are {}", ids.join(", ")),
-        many => format!("`grader list` shows the {many} tests"),
+        0..=MAX_LISTED_TESTS => format!("the tests are {}", ids.join(", ")),
+        count => format!("`grader list` shows the {count} tests"),
     }
 }
 
@@ -426,10 +486,14 @@ mod tests {
 
     #[test]
     fn suites_name_their_labs_and_words_do_not() {
-        assert_eq!(Selection::of("Part2/rpc").labs(), Some(vec!["raft"]));
-        let two = Selection::new(vec!["4b".into(), "bank".into()], Some("a")).expect("valid");
-        assert_eq!(two.labs(), Some(vec!["raft", "bank"]));
-        assert_eq!([Selection::of("leader").labs(), Selection::default().labs()], [None, None]);
+        assert_eq!(Selection::from_name("Part2/rpc").labs(), Some(vec!["raft"]));
+        let two_suites =
+            Selection::new(vec!["4b".into(), "bank".into()], Some("a")).expect("valid");
+        assert_eq!(two_suites.labs(), Some(vec!["raft", "bank"]));
+        assert_eq!(
+            [Selection::from_name("leader").labs(), Selection::default().labs()],
+            [None, None]
+        );
     }
 
     #[test]
@@ -450,7 +514,7 @@ mod tests {
             let by_suite = Selection::new(vec![name.into()], None).expect("valid");
             let by_pattern = Selection::new(Vec::new(), Some(name)).expect("valid");
             for selection in [by_name, by_suite, by_pattern] {
-                assert_eq!(!selection.is_within(&catalogue), builds, "{selection:?}");
+                assert_eq!(!selection.is_covered_by(&catalogue), builds, "{selection:?}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Finds the package that is the submission.
+//! Locates the submission and determines its kind.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -14,30 +14,32 @@ use reports::{remarks, replay};
 use crate::exit::{Result, Stop};
 use crate::lab::Labs;
 use crate::package::Package;
-use crate::plan::command::Servers;
+use crate::plan::command::ServerSpec;
 use crate::plan::search;
 use crate::plan::toolkit::{self, Toolkit};
 use crate::settings::GoSettings;
 
-/// Source of the program that makes the runs.
+/// The submission or prebuilt harness from which the test program is obtained.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// A package, to be built.
+    /// A Rust package that must be built.
     Package(Package),
-    /// A Go package, to be built with its tests.
+    /// A Go package that must be built together with its tests.
     Go(GoPackage),
-    /// A command whose processes are servers, in any language.
-    Command(Servers),
-    /// A harness executable that exists.
+    /// A command that starts the submission's servers, which may be written in any language.
+    Command(ServerSpec),
+    /// A harness executable that is already built.
     Harness(Executable),
 }
 
-/// The file of a harness that was built elsewhere, absolute.
+/// Absolute path of a harness executable that was built elsewhere.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Executable(pub PathBuf);
 
-/// Evaluates `$body` with `$it` as the submission in `$source`. This is the only match on all
-/// kinds: `build::backends` says what each of them does.
+/// Evaluates `$body` with `$it` bound to the value inside the `Source` variant `$source`.
+///
+/// This macro is the only place that matches on all kinds of submission. `build::backends`
+/// implements the behaviour of each kind.
 macro_rules! dispatch {
     ($source:expr, $it:ident => $body:expr) => {
         match $source {
@@ -54,7 +56,7 @@ impl Deref for Source {
     type Target = dyn Buildable;
 
     fn deref(&self) -> &Self::Target {
-        dispatch!(self, it => it)
+        dispatch!(self, submission => submission)
     }
 }
 
@@ -65,51 +67,58 @@ impl From<GoPackage> for Source {
 }
 
 impl Source {
-    /// The package that `given` names, or else the package in `folder`. The root of a clone or of
-    /// a lab stands for its reference. Anywhere else nobody asked for that: a student in the wrong
-    /// folder would be told that everything passes.
-    pub fn find(given: Option<&Path>, folder: &Path, toolkit: &Toolkit) -> Result<Self> {
-        let place = folder.join(given.unwrap_or(Path::new("")));
-        let own = Labs::all().each().filter_map(|lab| lab.folder.as_deref());
-        if let Some(lab) = own.filter(|_| given.is_none()).find(|lab| *lab == folder) {
+    /// Finds the submission at `explicit_path`, or in `folder` if no path is given.
+    ///
+    /// In the root folder of a toolkit clone or of a lab, the default is the reference solution.
+    /// Other folders never fall back to the reference, because a student in the wrong folder would
+    /// then see all tests pass.
+    pub fn find(explicit_path: Option<&Path>, folder: &Path, toolkit: &Toolkit) -> Result<Self> {
+        let target_path = folder.join(explicit_path.unwrap_or(Path::new("")));
+        let lab_folders = Labs::all().iter().filter_map(|lab| lab.folder.as_deref());
+        if let Some(lab) =
+            lab_folders.filter(|_| explicit_path.is_none()).find(|lab| *lab == folder)
+        {
             return Package::read(&lab.join("reference")).map(Self::Package).map_err(Stop::usage);
         }
-        if let Some(labs) = GoPackage::find(&place) {
+        if let Some(labs) = GoPackage::find(&target_path) {
             return Ok(labs.into());
         }
-        let below = || among_go_packages(&given.map_or(folder.to_owned(), |it| folder.join(it)));
-        let package = match (given, toolkit.reference()) {
+        let go_hint = || {
+            suggest_go_packages(&explicit_path.map_or(folder.to_owned(), |path| folder.join(path)))
+        };
+        let package = match (explicit_path, toolkit.reference_folder()) {
             (Some(path), _) if !folder.join(path).exists() => {
                 return Err(Stop::usage(format!(
                     "there is no folder {}; to choose a suite, type `grader run SUITE`",
                     folder.join(path).display()
                 )));
             }
-            (Some(path), _) => {
-                named(&folder.join(path)).map_err(|why| below().map_or(why, Error::msg))
-            }
-            (None, Some(reference)) if toolkit.is_at(folder) => Package::read(&reference),
+            (Some(path), _) => read_package_at(&folder.join(path))
+                .map_err(|error| go_hint().map_or(error, Error::msg)),
+            (None, Some(reference)) if toolkit.is_root(folder) => Package::read(&reference),
             _ if !folder.join("Cargo.toml").exists() => {
-                return Err(below().map_or_else(|| nothing_in(folder), Stop::no_package));
+                return Err(go_hint().map_or_else(|| no_submission_error(folder), Stop::no_package));
             }
             _ => Package::read(folder),
         };
         package.map(Self::Package).map_err(Stop::no_package)
     }
 
-    /// The reference solution of the course's own lab, or else those of the toolkit.
+    /// Returns the reference solution of the course's own lab. If the course defines no lab,
+    /// returns the toolkit's reference solutions.
     pub fn reference(toolkit: &Toolkit) -> Result<Self> {
-        let own = Labs::all().each().filter_map(|lab| Some(lab.folder.as_ref()?.join("reference")));
-        match &own.collect::<Vec<_>>()[..] {
+        let references =
+            Labs::all().iter().filter_map(|lab| Some(lab.folder.as_ref()?.join("reference")));
+        match &references.collect::<Vec<_>>()[..] {
             [] => {}
-            [one] => return Package::read(one).map(Self::Package).map_err(Stop::usage),
+            [reference] => return Package::read(reference).map(Self::Package).map_err(Stop::usage),
             [first, ..] => {
                 let first = first.display();
-                let why = format!("the course has several labs; name a reference: -S {first}");
-                return Err(Stop::usage(why));
+                let message = format!("the course has several labs; name a reference: -S {first}");
+                return Err(Stop::usage(message));
             }
         }
-        let Some(reference) = toolkit.reference() else {
+        let Some(reference) = toolkit.reference_folder() else {
             return Err(Stop::usage(format!(
                 "no reference solutions in the toolkit at {}: only a clone of it has them; name it \
                  with --toolkit DIR",
@@ -119,87 +128,104 @@ impl Source {
         Package::read(&reference).map(Self::Package).map_err(Stop::usage)
     }
 
-    /// The executable at `path`.
-    pub fn harness(path: &Path) -> Result<Self> {
+    /// Creates a source from the prebuilt harness executable at `path`.
+    pub fn from_harness(path: &Path) -> Result<Self> {
         match path.canonicalize() {
             Ok(file) if file.is_file() => Ok(Self::Harness(Executable(file))),
             _ => Err(Stop::usage(format!("no harness executable at {}", path.display()))),
         }
     }
 
-    /// The one Go package in `folder` or below that the course's files in `tests` are for.
-    pub fn handed_in(folder: &Path, tests: &Path, settings: &GoSettings) -> Result<Self> {
+    /// Finds the single Go package in or below `folder` that matches the course's test files in
+    /// `tests`.
+    pub fn find_go_upload(folder: &Path, tests: &Path, settings: &GoSettings) -> Result<Self> {
         let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
         let course = Course::read(tests, settings, Some(&folder))?;
-        let mut package =
-            search::only(&folder, handed_in::all(&folder, &folder, &course, handed_in::DEPTH))
-                .package
-                .map_err(Stop::no_package)?;
+        let mut package = search::require_single(
+            &folder,
+            handed_in::all(&folder, &folder, &course, handed_in::DEPTH),
+        )
+        .package
+        .map_err(Stop::no_package)?;
         if package.folder == folder && package.labs.is_empty() {
-            // Whoever names the package in its place has the rest of the lab around it.
-            let is_place = course.is_place(&folder, Path::new("/"));
-            package.root = is_place.then(|| course.root_of(&folder, Path::new("/"))).flatten();
+            // If the user points directly at the package inside a lab's folder tree, the rest of
+            // the lab is in the surrounding folders.
+            let is_inside_lab = course.is_place(&folder, Path::new("/"));
+            package.root = is_inside_lab.then(|| course.root_of(&folder, Path::new("/"))).flatten();
         }
         Ok(Self::Go(package))
     }
 
-    /// The package in Rust, if it is one.
+    /// Returns the Rust package, or `None` for other kinds of submission.
     pub fn package(&self) -> Option<&Package> {
         if let Self::Package(package) = self { Some(package) } else { None }
     }
 
-    /// The servers that a command starts, if it has them.
-    pub fn servers(&self) -> Option<&Servers> {
+    /// Returns the description of the servers that a command starts, or `None` for other kinds of
+    /// submission.
+    pub fn servers(&self) -> Option<&ServerSpec> {
         if let Self::Command(servers) = self { Some(servers) } else { None }
     }
 
-    /// The lab in Go, if it is one.
-    pub fn go(&self) -> Option<&GoPackage> {
+    /// Returns the Go package, or `None` for other kinds of submission.
+    pub fn go_package(&self) -> Option<&GoPackage> {
         if let Self::Go(package) = self { Some(package) } else { None }
     }
 }
 
-/// Whether `folder` has nothing that may be meant as a submission.
-pub fn is_absent(folder: &Path) -> bool {
+/// Returns whether `folder` has no `Cargo.toml`, no `node.toml` and no Go packages.
+pub fn has_no_submission(folder: &Path) -> bool {
     !folder.join("Cargo.toml").exists()
-        && Servers::own(folder).is_none()
-        && among_go_packages(folder).is_none()
+        && ServerSpec::from_manifest(folder).is_none()
+        && suggest_go_packages(folder).is_none()
 }
 
-/// Folders below the one that was named, and in it, where a Go package may be.
-const GO_DEPTH: usize = 8;
+/// Maximum folder depth at which Go packages are searched for, including the starting folder.
+const MAX_GO_SEARCH_DEPTH: usize = 8;
 
-/// Says which package can be named in place of `folder`, if there are Go packages below it: those
-/// with tests, or where a course keeps them elsewhere, all.
-fn among_go_packages(folder: &Path) -> Option<String> {
-    let with = |ending: &str| -> Vec<String> {
-        let has_any = |folder: &PathBuf| {
+/// Returns an error message that lists the Go packages below `folder`, so that the user can choose
+/// one. Returns `None` if there are no Go packages.
+///
+/// The message lists the packages that have tests. If no package has tests, because the course
+/// stores them elsewhere, it lists all packages.
+fn suggest_go_packages(folder: &Path) -> Option<String> {
+    let packages_with = |suffix: &str| -> Vec<String> {
+        let has_matching_file = |folder: &PathBuf| {
             walk::entries(folder)
-                .any(|file| !file.is_hidden() && file.name().to_string_lossy().ends_with(ending))
+                .any(|file| !file.is_hidden() && file.name().to_string_lossy().ends_with(suffix))
         };
-        // A package in Rust has a link to the toolkit.
-        let is_own = |found: &PathBuf| {
-            !found.ancestors().take_while(|above| *above != folder).any(toolkit::is_toolkit)
+        // Skip folders inside the toolkit, because a Rust package contains a symlink to the
+        // toolkit.
+        let is_outside_toolkit = |candidate: &PathBuf| {
+            !candidate
+                .ancestors()
+                .take_while(|ancestor| *ancestor != folder)
+                .any(toolkit::is_toolkit)
         };
-        let found = search::below(folder, GO_DEPTH).into_iter().filter(has_any).filter(is_own);
+        let found = search::below(folder, MAX_GO_SEARCH_DEPTH)
+            .into_iter()
+            .filter(has_matching_file)
+            .filter(is_outside_toolkit);
         found.map(|folder| replay::line(["-S".into(), folder.into_os_string()])).collect()
     };
-    let packages = Some(with(TEST)).filter(|some| !some.is_empty()).unwrap_or_else(|| with(".go"));
-    let listed = remarks::listed(&packages.iter().map(String::as_str).collect::<Vec<_>>())?;
+    let packages = Some(packages_with(TEST))
+        .filter(|tested| !tested.is_empty())
+        .unwrap_or_else(|| packages_with(".go"));
+    let package_list = remarks::listed(&packages.iter().map(String::as_str).collect::<Vec<_>>())?;
     let folder = folder.display();
-    Some(format!("{folder} has no Go files itself; name one of the packages in it: {listed}"))
+    Some(format!("{folder} has no Go files itself; name one of the packages in it: {package_list}"))
 }
 
-/// The package that `path` names: its folder, its `Cargo.toml`, or a folder with one submission
-/// below, as a workspace or an unpacked archive is.
-fn named(path: &Path) -> anyhow::Result<Package> {
+/// Reads the Rust package at `path`. The path may be the package's folder, its `Cargo.toml`, or a
+/// folder that contains exactly one submission, such as a workspace or an unpacked archive.
+fn read_package_at(path: &Path) -> anyhow::Result<Package> {
     match path.canonicalize() {
-        Ok(folder) if folder.is_dir() => Ok(search::one(&folder, &folder).package?),
+        Ok(folder) if folder.is_dir() => Ok(search::find_single(&folder, &folder).package?),
         _ => Package::read(path),
     }
 }
 
-fn nothing_in(folder: &Path) -> Stop {
+fn no_submission_error(folder: &Path) -> Stop {
     Stop::no_package(format!(
         "no submission in {}: it has no Cargo.toml, no node.toml and no Go files; go to the \
          package's folder or name it with -S DIR; `grader new raft my-raft` makes one",

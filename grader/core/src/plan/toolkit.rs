@@ -1,4 +1,5 @@
-//! Where the toolkit is: in the workspace that this command was built in, or inside this command.
+//! Locates the toolkit. It is either the workspace in which `grader` was built, or a copy that is
+//! embedded in the `grader` executable.
 
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
@@ -10,26 +11,32 @@ use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::Lab;
 
-/// The toolkit's folder.
+/// The location of the toolkit's source code and of its build output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Toolkit {
     root: PathBuf,
-    /// Where cargo builds unless it is told otherwise.
-    target: PathBuf,
-    /// Whether it is the one inside this command.
+    /// Cargo's target directory, unless `CARGO_TARGET_DIR` overrides it.
+    default_target_dir: PathBuf,
+    /// Whether this toolkit is the copy that is embedded in the `grader` executable.
     pub(crate) is_embedded: bool,
 }
 
 impl Toolkit {
-    /// The toolkit at `given`. Without that, the workspace that this command was built in, as long
-    /// as it still stands there; an installed command brings its own.
-    pub fn find(given: Option<&Path>) -> Result<Self> {
-        match given.map(Path::to_owned).or_else(workspace_around).or_else(bundle_around) {
-            None => Ok(Self { is_embedded: true, ..embedded::unpacked()? }),
+    /// Returns the toolkit at `explicit_root`.
+    ///
+    /// Without that path, uses the workspace in which `grader` was built, if the executable or the
+    /// current directory is inside that workspace. An installed `grader` uses its embedded toolkit.
+    pub fn find(explicit_root: Option<&Path>) -> Result<Self> {
+        match explicit_root
+            .map(Path::to_owned)
+            .or_else(enclosing_workspace)
+            .or_else(enclosing_bundle)
+        {
+            None => Ok(Self { is_embedded: true, ..embedded::ensure_unpacked()? }),
             Some(root) => match root.canonicalize() {
-                Ok(found) if is_toolkit(&found) => {
-                    let target = found.join("target");
-                    Ok(Self::at(found, target))
+                Ok(real_root) if is_toolkit(&real_root) => {
+                    let target = real_root.join("target");
+                    Ok(Self::new(real_root, target))
                 }
                 _ => Err(Stop::new(
                     SETUP,
@@ -43,118 +50,131 @@ impl Toolkit {
         }
     }
 
-    /// The toolkit that a package is linked to: the one at `given`, or else the one inside this
-    /// command. A workspace also holds the reference solutions, which nobody should find behind a
-    /// link in a new package.
-    pub(crate) fn to_link(given: Option<&Path>) -> Result<Self> {
-        if given.is_some() {
-            return Self::find(given);
+    /// Returns the toolkit that a new package gets a symlink to. This is the toolkit at
+    /// `explicit_root`, or by default the embedded toolkit.
+    ///
+    /// The default is not the workspace, because the symlink would expose the reference solutions.
+    pub(crate) fn find_for_linking(explicit_root: Option<&Path>) -> Result<Self> {
+        if explicit_root.is_some() {
+            return Self::find(explicit_root);
         }
-        let toolkit = embedded::unpacked()?;
+        let toolkit = embedded::ensure_unpacked()?;
         if let Ok(command) = std::env::current_exe() {
-            // For the crate `labtest`, which looks in `PATH` without it.
+            // Record the path of this executable for the crate `labtest`, which otherwise searches
+            // `PATH` for `grader`.
             let file = toolkit.root.join("grader.path");
             let _ = files::write_if_changed(&file, command.as_os_str().as_encoded_bytes());
         }
         Ok(toolkit)
     }
 
-    /// The toolkit in `root`, which builds in `target`.
-    pub fn at(root: PathBuf, target: PathBuf) -> Self {
-        Self { root, target, is_embedded: false }
+    /// Creates a toolkit with its sources in `root` and its cargo target directory in `target`.
+    pub fn new(root: PathBuf, target: PathBuf) -> Self {
+        Self { root, default_target_dir: target, is_embedded: false }
     }
 
-    /// The toolkit's folder, absolute.
+    /// Returns the absolute path of the toolkit's folder.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// The folder of one of its packages, where its `Cargo.toml` has it.
-    pub fn package(&self, name: &str) -> PathBuf {
-        package(&self.root, name)
+    /// Returns the folder of the toolkit's package `name`, as specified in the workspace's
+    /// `Cargo.toml`.
+    pub fn package_folder(&self, name: &str) -> PathBuf {
+        package_folder(&self.root, name)
     }
 
-    /// Whether `folder` is the toolkit's own.
-    pub(crate) fn is_at(&self, folder: &Path) -> bool {
+    /// Returns whether `folder` is the toolkit's root folder.
+    pub(crate) fn is_root(&self, folder: &Path) -> bool {
         folder.canonicalize().is_ok_and(|folder| folder == self.root)
     }
 
-    /// The reference solutions of all labs, as one submission; only a clone has them.
-    pub fn reference(&self) -> Option<PathBuf> {
-        Some(self.package("reference")).filter(|folder| folder.join("Cargo.toml").is_file())
+    /// Returns the folder of the package that combines the reference solutions of all labs. Only a
+    /// clone of the repository has this package.
+    pub fn reference_folder(&self) -> Option<PathBuf> {
+        Some(self.package_folder("reference")).filter(|folder| folder.join("Cargo.toml").is_file())
     }
 
-    /// The folder of `lab`, with its bugs and variants.
-    pub fn folder_of(&self, lab: &Lab) -> PathBuf {
+    /// Returns the folder of `lab`, which also contains the lab's bugs and variants.
+    pub fn lab_folder(&self, lab: &Lab) -> PathBuf {
         lab.folder.clone().unwrap_or_else(|| self.root.join("labs").join(lab.name))
     }
 
-    /// The solution of the lab of this name whose rules can be broken, if there is one: package and
-    /// folder.
-    pub fn breakable(&self, lab: &str) -> Option<(String, PathBuf)> {
+    /// Returns the package name and folder of the solution to `lab` that can break rules on demand,
+    /// or `None` if the lab has no such solution.
+    pub fn breakable_solution(&self, lab: &str) -> Option<(String, PathBuf)> {
         let name = format!("broken-{lab}");
-        let folder = self.package(&name);
+        let folder = self.package_folder(&name);
         folder.join("Cargo.toml").is_file().then_some((name, folder))
     }
 
-    /// Where submissions are built. `labrt` knows a submission's files by this path.
-    pub fn programs(&self) -> PathBuf {
-        self.target().join("grader/programs")
+    /// Returns the folder in which submissions are built. `labrt` recognizes a submission's files
+    /// by this path.
+    pub fn programs_folder(&self) -> PathBuf {
+        self.target_dir().join("grader/programs")
     }
 
-    /// Where cargo builds: `CARGO_TARGET_DIR`, or else a folder of the toolkit's own. Builds also
-    /// respect cargo's setting `build.build-dir`.
-    pub fn target(&self) -> PathBuf {
+    /// Returns cargo's target directory, which is `CARGO_TARGET_DIR` if set and the toolkit's
+    /// default otherwise. Builds also respect cargo's setting `build.build-dir`.
+    pub fn target_dir(&self) -> PathBuf {
         match std::env::var_os("CARGO_TARGET_DIR") {
             Some(folder) if !folder.is_empty() => {
                 std::path::absolute(&folder).unwrap_or_else(|_| folder.into())
             }
-            _ => self.target.clone(),
+            _ => self.default_target_dir.clone(),
         }
     }
 }
 
-/// Whether there is a toolkit in `root`.
+/// Returns whether `root` is the root folder of a toolkit.
 pub fn is_toolkit(root: &Path) -> bool {
-    ["harness", "contracts"].iter().all(|name| package(root, name).join("Cargo.toml").is_file())
+    ["harness", "contracts"]
+        .iter()
+        .all(|name| package_folder(root, name).join("Cargo.toml").is_file())
 }
 
-/// Whether `root` is a copy of the toolkit, or of a part with its templates.
-pub fn is_copy(root: &Path) -> bool {
+/// Returns whether `root` is a copy of the toolkit, or a partial copy that contains the toolkit's
+/// templates.
+pub fn is_toolkit_copy(root: &Path) -> bool {
     root.join("grader/templates").is_dir() || (root.join("engine").is_dir() && is_toolkit(root))
 }
 
-/// The folder of a package of the workspace in `root`: what `[workspace.dependencies]` says, so
-/// that nobody else has to know it.
-pub fn package(root: &Path, name: &str) -> PathBuf {
-    // Every command asks several times, and to parse the manifest takes milliseconds.
-    thread_local!(static LAST: RefCell<(String, Table)> = RefCell::default());
+/// Returns the folder of the package `name` in the workspace at `root`. The path is read from
+/// `[workspace.dependencies]`, so that no other code needs to hard-code it.
+pub fn package_folder(root: &Path, name: &str) -> PathBuf {
+    // Cache the parsed manifest, because every command calls this function several times and
+    // parsing takes milliseconds.
+    thread_local!(static MANIFEST_CACHE: RefCell<(String, Table)> = RefCell::default());
     let text = files::text(&root.join("Cargo.toml"), SETTINGS_CAP, Links::Followed);
     let text = text.unwrap_or_default();
-    LAST.with_borrow_mut(|(last, manifest)| {
-        if *last != text {
-            (*manifest, *last) = (text.parse().unwrap_or_default(), text);
+    MANIFEST_CACHE.with_borrow_mut(|(cached_text, manifest)| {
+        if *cached_text != text {
+            (*manifest, *cached_text) = (text.parse().unwrap_or_default(), text);
         }
-        let dependencies = manifest.get("workspace").and_then(|all| all.get("dependencies"));
-        let path = dependencies.and_then(|all| all.get(name)?.get("path")?.as_str());
+        let dependencies =
+            manifest.get("workspace").and_then(|workspace| workspace.get("dependencies"));
+        let path = dependencies.and_then(|table| table.get(name)?.get("path")?.as_str());
         root.join(path.unwrap_or(name))
     })
 }
 
-/// The workspace that this command was built in, if the command still lies in it, or is called from
-/// there: cargo may build elsewhere.
-fn workspace_around() -> Option<PathBuf> {
+/// Returns the workspace in which `grader` was built, if the executable or the current directory is
+/// inside that workspace. The current directory is checked too, because cargo's target directory
+/// may be elsewhere.
+fn enclosing_workspace() -> Option<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().ok()?;
-    let is_inside = |place: std::io::Result<PathBuf>| {
-        place.and_then(|place| place.canonicalize()).is_ok_and(|place| place.starts_with(&root))
+    let is_inside = |path: std::io::Result<PathBuf>| {
+        path.and_then(|path| path.canonicalize()).is_ok_and(|path| path.starts_with(&root))
     };
-    let is_here = is_inside(std::env::current_exe()) || is_inside(std::env::current_dir());
-    is_here.then_some(root)
+    let is_in_workspace = is_inside(std::env::current_exe()) || is_inside(std::env::current_dir());
+    is_in_workspace.then_some(root)
 }
 
-/// The toolkit into which `grader/build/all.sh` has put this command, which was built elsewhere.
-fn bundle_around() -> Option<PathBuf> {
-    let command =
-        std::env::current_exe().ok().filter(|it| it.ends_with("target/release/grader"))?;
+/// Returns the toolkit that contains this executable at `target/release/grader`. The script
+/// `grader/build/all.sh` puts an executable that was built elsewhere at that path.
+fn enclosing_bundle() -> Option<PathBuf> {
+    let command = std::env::current_exe()
+        .ok()
+        .filter(|executable| executable.ends_with("target/release/grader"))?;
     command.ancestors().nth(3).filter(|root| is_toolkit(root)).map(Path::to_owned)
 }

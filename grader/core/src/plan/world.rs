@@ -1,4 +1,5 @@
-//! The world in which tests run.
+//! Resolves the settings with which tests run: clock, scheduler policy, isolation, log level and
+//! limits.
 
 use protocol::{Clock, Isolation, Policy};
 
@@ -7,18 +8,18 @@ use crate::plan::isolation;
 use crate::plan::limits::LimitRules;
 use crate::settings::Settings;
 
-/// The world in which tests run.
+/// The settings with which tests run: clock, scheduler policy, isolation, log level and limits.
 #[derive(Clone, Debug)]
-pub struct World {
-    /// Simulated or wall time.
+pub struct RunEnvironment {
+    /// The clock on which tests run, either simulated or real.
     pub clock: Clock,
     /// Policy that decides which thread runs next under the simulated clock.
     pub policy: Policy,
-    /// Whether servers have processes of their own.
+    /// Whether each server runs in a separate process.
     pub isolation: Isolation,
-    /// The isolation that was asked for.
-    asked: Isolation,
-    /// Whether the code is the caller's own, and the result is no grade.
+    /// The isolation mode that the user requested, before `auto` is resolved.
+    requested_isolation: Isolation,
+    /// Whether the user is testing their own code, and the result is not used as a grade.
     pub is_trusted: bool,
     /// Verbosity of the logs.
     pub vlevel: u8,
@@ -26,13 +27,15 @@ pub struct World {
     pub limits: LimitRules,
 }
 
-impl World {
-    /// Resolves the flags: flag or environment, else settings file, else default.
+impl RunEnvironment {
+    /// Resolves each setting. A flag or environment variable overrides the settings file, which
+    /// overrides the default.
     pub fn new(args: &WorldArgs, settings: &Settings) -> Self {
-        let asked = args.isolation.isolation.or(settings.isolation).unwrap_or_default();
+        let requested_isolation =
+            args.isolation.isolation.or(settings.isolation).unwrap_or_default();
         Self {
-            isolation: isolation::resolve(asked, false),
-            asked,
+            isolation: isolation::resolve(requested_isolation, false),
+            requested_isolation,
             is_trusted: false,
             clock: args.clock.or(settings.clock).unwrap_or(Clock::Sim),
             policy: args.policy.or(settings.policy).unwrap_or_default(),
@@ -41,19 +44,21 @@ impl World {
         }
     }
 
-    /// This world on another clock.
-    pub fn on(&self, clock: Clock) -> Self {
+    /// Returns a copy of these settings that uses `clock`.
+    pub fn with_clock(&self, clock: Clock) -> Self {
         Self { clock, ..self.clone() }
     }
 
-    /// Whether even the caller's own code is to run as for a grade: on request, or in CI.
+    /// Returns whether even the user's own code must run with full isolation, as it does for a
+    /// grade. This is the case if the user requests it, and by default in CI.
     pub fn is_strict(&self) -> bool {
-        isolation::resolve(self.asked, true) == Isolation::Full
+        isolation::resolve(self.requested_isolation, true) == Isolation::Full
     }
 
-    /// Says that the code is the caller's own, and that the result is no grade.
-    pub fn trust(&mut self) {
-        self.isolation = isolation::resolve(self.asked, true);
+    /// Records that the user is testing their own code and that the result is not a grade. This can
+    /// relax the isolation.
+    pub fn mark_trusted(&mut self) {
+        self.isolation = isolation::resolve(self.requested_isolation, true);
         self.is_trusted = true;
     }
 }

@@ -1,4 +1,4 @@
-//! Takes in the runs for the report, and keeps the logs that it will name.
+//! Collects the results of runs for the report, and saves the logs that the report refers to.
 
 use protocol::trace::stderr::PREFIX;
 use protocol::{Failure, FailureKind};
@@ -8,80 +8,97 @@ use reports::{Aggregate, Noted, RunOutcome, SourceCheck, TestVerdict};
 use runner::{Ending, RunResult};
 
 use super::Session;
-use super::interim::Interim;
-use super::logs::Logs;
+use super::interim::InterimReporter;
+use super::logs::LogFolder;
 use super::part::PartFile;
 use super::queue::Job;
-use super::replay_line::{Origin, ReplayLine, ReplayTarget};
+use super::replay_line::{ReplayLine, ReplayTarget, RunOrigin};
 
-/// The runs so far.
+/// Accumulates the results of the finished runs of a session.
 pub struct Collector<'a> {
-    /// The figures.
+    /// The aggregated results from which the report is built.
     pub aggregate: Aggregate,
-    /// The logs.
-    pub logs: Logs,
-    /// Whether a run that passes with a warning counts as one that fails.
+    /// The folder in which the logs of failed runs are saved.
+    pub logs: LogFolder,
+    /// Whether a run that passes with a warning is treated as failed.
     pub warnings_fail: bool,
-    /// Program and settings that the runs are made with, for replay lines.
-    pub origin: Origin,
-    /// Reports that are written while the session goes on.
-    interim: Option<Interim<'a>>,
-    /// The file for each single run, where this is a shard.
-    pub part: Option<&'a PartFile>,
-    /// Progress by test.
-    tests: Vec<Progress>,
+    /// The program and settings of the runs, which are needed to build replay commands.
+    pub origin: RunOrigin,
+    /// Writes interim reports while the session is running.
+    interim: Option<InterimReporter<'a>>,
+    /// The file that records every run, if this session is a shard.
+    pub part_file: Option<&'a PartFile>,
+    /// The progress of each test, by test index.
+    test_progress: Vec<TestProgress>,
 }
 
-/// How far a test is.
+/// Counts the started and finished runs of one test.
 #[derive(Clone, Copy, Debug, Default)]
-struct Progress {
-    /// Runs that began.
-    begun: u64,
-    /// Runs that ended.
-    ended: u64,
-    /// Whether it was told that no further run will come.
+struct TestProgress {
+    /// Number of runs that have started.
+    started_runs: u64,
+    /// Number of runs that have finished.
+    finished_runs: u64,
+    /// Whether the final verdict of the test has already been reported.
     is_decided: bool,
 }
 
 impl<'a> Collector<'a> {
-    /// An empty collector for a session of `tests` tests.
+    /// Creates an empty collector for a session with `test_count` tests.
     pub fn new(
         aggregate: Aggregate,
-        logs: Logs,
-        origin: Origin,
-        interim: Option<Interim<'a>>,
-        tests: usize,
+        logs: LogFolder,
+        origin: RunOrigin,
+        interim: Option<InterimReporter<'a>>,
+        test_count: usize,
     ) -> Self {
-        let tests = vec![Progress::default(); tests];
-        Self { aggregate, logs, warnings_fail: false, origin, interim, part: None, tests }
-    }
-
-    /// Takes notice of a run's begin.
-    pub fn begin(&mut self, job: Job) {
-        self.tests[job.test].begun += 1;
-    }
-
-    /// Writes what is known so far, if it is time for that.
-    pub(crate) fn tend(&mut self) {
-        if let Some(interim) = &mut self.interim {
-            interim.tend(&self.aggregate);
+        let test_progress = vec![TestProgress::default(); test_count];
+        Self {
+            aggregate,
+            logs,
+            warnings_fail: false,
+            origin,
+            interim,
+            part_file: None,
+            test_progress,
         }
     }
 
-    /// Takes in a run.
-    pub fn take(&mut self, session: &Session, job: Job, result: &RunResult) -> (RunOutcome, Noted) {
-        self.tests[job.test].ended += 1;
-        self.interim.iter_mut().for_each(Interim::notice);
+    /// Records that the run `job` has started.
+    pub fn record_start(&mut self, job: Job) {
+        self.test_progress[job.test].started_runs += 1;
+    }
+
+    /// Writes an interim report if one is due.
+    pub(crate) fn write_interim_if_due(&mut self) {
+        if let Some(interim) = &mut self.interim {
+            interim.write_if_due(&self.aggregate);
+        }
+    }
+
+    /// Records the result of a finished run, and saves its log if the report refers to that log.
+    pub fn record_result(
+        &mut self,
+        session: &Session,
+        job: Job,
+        result: &RunResult,
+    ) -> (RunOutcome, Noted) {
+        self.test_progress[job.test].finished_runs += 1;
+        self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         let test = &session.tests[job.test];
-        let seed = session.seed_of(job);
-        let warned = self.warnings_fail.then(|| warning(result)).flatten();
-        let mut failure = result.failure().cloned().or(warned);
+        let seed = session.run_seed(job);
+        let warning_failure = self.warnings_fail.then(|| warning_as_failure(result)).flatten();
+        let mut failure = result.failure().cloned().or(warning_failure);
         if let Some(failure) = failure.as_mut().filter(|_| !result.pages.is_empty()) {
             failure.details.push("the tester's own page is kept beside the log".to_owned());
         }
         let failed = result.ending != Ending::Passed || failure.is_some();
-        let violates = result.record.iter().flat_map(|it| &it.watched).any(|it| it.violated);
-        let log = failed && !result.log.is_empty();
+        let has_violation = result
+            .record
+            .iter()
+            .flat_map(|record| &record.watched)
+            .any(|property| property.violated);
+        let has_log = failed && !result.log.is_empty();
         let outcome = RunOutcome {
             test: test.id.clone(),
             iteration: job.iteration,
@@ -91,66 +108,76 @@ impl<'a> Collector<'a> {
             record: result.record.clone(),
             wall_s: result.wall_s,
             cpu_s: None,
-            output: if failed { last_words(result) } else { Vec::new() },
-            log: log.then(|| self.logs.file(&test.id, seed)),
-            replay: if failed || violates {
-                self.replay(session, job, result)
+            output: if failed { last_output_lines(result) } else { Vec::new() },
+            log: has_log.then(|| self.logs.log_path(&test.id, seed)),
+            replay: if failed || has_violation {
+                self.replay_command(session, job, result)
             } else {
                 String::new()
             },
         };
         let noted = self.aggregate.record(&outcome);
         if let Some(file) = outcome.log.as_ref().filter(|_| noted.told) {
-            self.logs.keep(file, &result.log, &result.pages);
+            self.logs.save(file, &result.log, &result.pages);
         }
-        self.note(|| Line::Run(Box::new(outcome.clone())));
+        self.append_to_part_file(|| Line::Run(Box::new(outcome.clone())));
         (outcome, noted)
     }
 
-    /// Takes in a check of the sources, if its test is selected.
+    /// Records the result of a source code check, if the check's test is selected.
     pub(crate) fn record_check(&mut self, check: SourceCheck) {
         if self.aggregate.has(&check.test) {
-            self.note(|| Line::Check(check.clone()));
+            self.append_to_part_file(|| Line::Check(check.clone()));
             self.aggregate.record_check(check);
         }
     }
 
-    /// Takes in a run of an exploration.
-    pub fn explored(&mut self, outcome: &RunOutcome) {
-        self.interim.iter_mut().for_each(Interim::notice);
+    /// Records the outcome of one run of an exploration.
+    pub fn record_explored_run(&mut self, outcome: &RunOutcome) {
+        self.interim.iter_mut().for_each(InterimReporter::mark_stale);
         self.aggregate.record(outcome);
-        self.note(|| Line::Run(Box::new(outcome.clone())));
-        self.tend();
+        self.append_to_part_file(|| Line::Run(Box::new(outcome.clone())));
+        self.write_interim_if_due();
     }
 
-    /// Adds a line to the part.
-    fn note(&self, line: impl FnOnce() -> Line) {
-        if let Some(part) = self.part {
-            part.add(line());
+    /// Appends a line to the shard's part file, if this session is a shard.
+    fn append_to_part_file(&self, line: impl FnOnce() -> Line) {
+        if let Some(part) = self.part_file {
+            part.append(line());
         }
     }
 
-    fn replay(&self, session: &Session, job: Job, result: &RunResult) -> String {
+    fn replay_command(&self, session: &Session, job: Job, result: &RunResult) -> String {
         let test = &session.tests[job.test];
         ReplayLine {
             origin: &self.origin,
-            what: ReplayTarget::Test(&test.id),
-            seed: session.seed_of(job),
+            target: ReplayTarget::Test(&test.id),
+            seed: session.run_seed(job),
             clock: result.clock,
             policy: session.policy,
-            isolation: session.isolation_of(job.test, session.seed_of(job)),
-            limits: test.overrides,
+            isolation: session.run_isolation(job.test, session.run_seed(job)),
+            limits: test.limit_overrides,
             mark: result.mark(),
         }
         .to_string()
     }
 
-    /// The verdict on a test, its runs and its failed runs, if that was its last run: of all that
-    /// were planned, or of those that were begun before it was given up.
-    pub fn decided(&mut self, session: &Session, job: Job) -> Option<(TestVerdict, u64, u64)> {
-        let progress = &mut self.tests[job.test];
-        let last = progress.ended == progress.begun && session.hang_tracker.gave_up(job.test);
-        if progress.is_decided || (progress.ended < session.planned(job.test) && !last) {
+    /// Returns (verdict, number of runs, number of failed runs) for the test of `job`, if `job` was
+    /// the test's last run. Otherwise returns `None`.
+    ///
+    /// For a test that was abandoned because it hangs, the last run is the last of the started runs
+    /// to finish.
+    pub fn take_final_verdict(
+        &mut self,
+        session: &Session,
+        job: Job,
+    ) -> Option<(TestVerdict, u64, u64)> {
+        let progress = &mut self.test_progress[job.test];
+        let is_last = progress.finished_runs == progress.started_runs
+            && session.hang_tracker.is_abandoned(job.test);
+        if progress.is_decided
+            || (progress.finished_runs < session.planned_runs(job.test) && !is_last)
+        {
             return None;
         }
         progress.is_decided = true;
@@ -159,54 +186,64 @@ impl<'a> Collector<'a> {
         Some((self.aggregate.verdict(test)?, runs, failed))
     }
 
-    /// Number of runs of the test with this index that have ended.
-    pub fn ended(&self, test: usize) -> u64 {
-        self.tests[test].ended
+    /// Returns the number of finished runs of the test with index `test`.
+    pub fn finished_runs(&self, test: usize) -> u64 {
+        self.test_progress[test].finished_runs
     }
 
-    /// Whether runs of the first `made` iterations are missing that were not given up.
-    pub(crate) fn ended_early(&self, session: &Session, made: u64) -> bool {
-        let missing = |test: usize| {
-            self.ended(test) < session.shard.runs(test, made) && !session.hang_tracker.gave_up(test)
+    /// Returns whether any run of the first `iterations` iterations is missing. Tests that were
+    /// abandoned because they hang are ignored.
+    pub(crate) fn ended_early(&self, session: &Session, iterations: u64) -> bool {
+        let has_missing_runs = |test: usize| {
+            self.finished_runs(test) < session.shard.runs(test, iterations)
+                && !session.hang_tracker.is_abandoned(test)
         };
-        (0..self.tests.len()).any(missing)
+        (0..self.test_progress.len()).any(has_missing_runs)
     }
 }
 
-/// The first warning of a run that passed, as a failure.
-fn warning(result: &RunResult) -> Option<Failure> {
+/// Converts the first warning of a passed run into a failure. Returns `None` if the run did not
+/// pass or has no warning.
+fn warning_as_failure(result: &RunResult) -> Option<Failure> {
     let record = result.record.as_ref().filter(|_| result.ending == Ending::Passed)?;
     let warning = record.warnings.first()?;
     Some(Failure::new(FailureKind::Check, format!("warning: {warning}")))
 }
 
-/// The heading under which the judge of a lab in Go repeats its last output, after a crash.
-const AFTER_GOROUTINES: &str = "before the list of goroutines, it printed:";
+/// The heading under which the judge for Go labs repeats the test's last output after a crash.
+const GO_LAST_OUTPUT_HEADING: &str = "before the list of goroutines, it printed:";
 
-/// The first words of a traceback in Python, Java and Go, which a failure with a place has summed
-/// up, and the most lines that one has.
-const TRACEBACKS: [&str; 5] =
+/// Prefixes of the first line of a traceback in Python, Java and Go. A failure with a source
+/// location already summarizes the traceback.
+const TRACEBACK_PREFIXES: [&str; 5] =
     ["Traceback (most recent", "Exception in thread ", "panic: ", "fatal error: ", "SIGQUIT: "];
-const TRACEBACK_LINES: usize = 4000;
+/// Maximum expected number of lines in a traceback.
+const MAX_TRACEBACK_LINES: usize = 4000;
 
-/// The last lines that a failed run printed, for people who do not have its log. What the failure
-/// itself tells is not among them: all that the runtime says, and the rest of a panic's message.
-fn last_words(result: &RunResult) -> Vec<String> {
-    // Without a record, the failure quotes them.
+/// Returns the last lines that a failed run printed, for readers who do not have the log file.
+///
+/// Omits the lines that the failure already reports, which are the runtime's own messages and the
+/// remaining lines of a panic message.
+fn last_output_lines(result: &RunResult) -> Vec<String> {
+    // If the run has no record, the failure already quotes the last output lines.
     if result.record.is_none() {
         return Vec::new();
     }
-    let told = result.failure().map(|failure| &failure.details[..]).unwrap_or_default();
-    let is_told = |line: &String| line.starts_with(PREFIX) || told.contains(line);
-    let mut lines = result.log.last_lines(OUTPUT_LINES + told.len() + TRACEBACK_LINES);
-    if result.failure().is_some_and(|it| it.kind == FailureKind::Crash && it.location.is_some()) {
-        let is_heading = |line: &String| TRACEBACKS.iter().any(|start| line.starts_with(start));
+    let details = result.failure().map(|failure| &failure.details[..]).unwrap_or_default();
+    let is_reported = |line: &String| line.starts_with(PREFIX) || details.contains(line);
+    let mut lines = result.log.last_lines(OUTPUT_LINES + details.len() + MAX_TRACEBACK_LINES);
+    if result
+        .failure()
+        .is_some_and(|failure| failure.kind == FailureKind::Crash && failure.location.is_some())
+    {
+        let is_heading =
+            |line: &String| TRACEBACK_PREFIXES.iter().any(|prefix| line.starts_with(prefix));
         lines.truncate(lines.iter().rposition(is_heading).unwrap_or(lines.len()));
     }
-    lines.drain(..lines.len().saturating_sub(OUTPUT_LINES + told.len()));
-    if let Some(heading) = lines.iter().rposition(|line| line == AFTER_GOROUTINES) {
+    lines.drain(..lines.len().saturating_sub(OUTPUT_LINES + details.len()));
+    if let Some(heading) = lines.iter().rposition(|line| line == GO_LAST_OUTPUT_HEADING) {
         lines.drain(..=heading);
     }
-    lines.retain(|line| !is_told(line));
+    lines.retain(|line| !is_reported(line));
     lines.split_off(lines.len().saturating_sub(OUTPUT_LINES))
 }

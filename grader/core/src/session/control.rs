@@ -1,36 +1,38 @@
-//! Tries the machine right after a failure that it may have caused.
+//! Checks the machine's resources right after a failure that the machine may have caused.
 //!
-//! The run's processes are gone by then, so nothing that they have done or printed has a part in
-//! the result.
+//! The run's processes have exited by then, so their actions and output cannot affect the check.
 //!
-//! The machine must still be able to open a file and to start [`USUAL_THREADS`] threads. If the run
-//! was refused a process, the machine must be able to start [`GRANTED_THREADS`].
+//! The machine must still be able to open a file and to start [`BASELINE_THREADS`] threads. If the
+//! run was refused a process, the machine must be able to start [`GRANTED_THREADS`] threads.
 
 use protocol::{Cause, Clock};
 use runner::{Ending, RunResult};
 
 use crate::machine;
 
-/// Threads that the sandbox grants a run with several processes. If the machine has them, a run
-/// that was refused one has used up its own.
+/// Number of threads that the sandbox allows for a run with several processes. If the machine can
+/// start this many, then a run that was refused a thread has exhausted its own quota.
 const GRANTED_THREADS: usize = runner::PROCESSES as usize;
 
-/// Threads that any run may need.
-const USUAL_THREADS: usize = 16;
+/// Number of threads that any run may need.
+const BASELINE_THREADS: usize = 16;
 
-/// Returns `result`, with [`Cause::Machine`] if it failed and the machine has no room for such a
-/// run. A test that `starts_programs` does not see why they fail.
-pub(super) fn checked(mut result: RunResult, starts_programs: bool) -> RunResult {
+/// Returns `result`, with its cause set to [`Cause::Machine`] if the run failed and the machine
+/// lacks the resources for such a run.
+///
+/// `starts_programs` means that the test spawns programs and cannot see why they fail. The machine
+/// is then checked even for a simulated failure without a known cause.
+pub(super) fn check_machine(mut result: RunResult, starts_programs: bool) -> RunResult {
     let Ending::Failed(failure) = &mut result.ending else { return result };
     let threads = match result.cause {
         _ if failure.kind.says_nothing() => return result,
         Some(Cause::Refused) => GRANTED_THREADS,
         None if result.clock == Clock::Sim && !starts_programs => return result,
-        _ => USUAL_THREADS,
+        _ => BASELINE_THREADS,
     };
     if let Err(stop) = machine::check_room(threads) {
-        let said = std::mem::replace(&mut failure.message, stop.message);
-        failure.details.insert(0, format!("then: {said}"));
+        let original_message = std::mem::replace(&mut failure.message, stop.message);
+        failure.details.insert(0, format!("then: {original_message}"));
         result.cause = Some(Cause::Machine);
     }
     result

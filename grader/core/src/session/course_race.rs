@@ -1,7 +1,8 @@
-//! Tells whether the rare failures of a test in Go come from a race in the course's own code.
+//! Determines whether the rare failures of a Go test are caused by a race in the course's own code.
 //!
-//! Each check fails at a place in the course's files, so that place says nothing. The control is a
-//! series of runs in which only the submission's code is interrupted.
+//! Every failed check has a location in the course's files, so the location does not identify the
+//! cause. Instead, a control series of runs interrupts only the submission's code, and never the
+//! course's code.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -13,62 +14,70 @@ use runner::{Allowance, CancelToken, Program, RunResult};
 use super::Session;
 use super::pool::{self, Message};
 use super::queue::Job;
-use super::second_opinion::RealClock;
+use super::second_opinion::RealClockRunner;
 
-/// Runs of each series, unless the session had more.
-const RUNS: u64 = 200;
+/// Number of runs in each series. If the test had more runs in the session, that number is used.
+const MIN_SERIES_RUNS: u64 = 200;
 
-/// So many failures fall into one of two equal series once in 64 times by chance.
-const ENOUGH_FAILURES: u64 = 6;
+/// Number of failures that is enough to blame the course's code. If both series were equally likely
+/// to fail, all six failures would occur in the same given series with probability 1/64.
+const MIN_FAILURES_FOR_PROOF: u64 = 6;
 
-impl RealClock<'_> {
-    /// Whether each failure of `test`, which is at `place`, needs the course's code to be
-    /// interrupted. It does not if the time `is_over` before that is known.
-    pub(super) fn blames_course(
+impl RealClockRunner<'_> {
+    /// Returns whether every failure of `test` occurs only when the course's code is interrupted.
+    /// `test_index` is the index of the test in the session. Returns `false` if `is_over` reports a
+    /// timeout before the answer is known.
+    pub(super) fn is_course_race(
         self,
-        (test, place): (&TestReport, usize),
+        (test, test_index): (&TestReport, usize),
         is_over: &dyn Fn() -> bool,
     ) -> bool {
-        let program = self.session.program_of(place);
+        let program = self.session.program_for_test(test_index);
         let Some(spared) = Spared::of(program) else { return false };
-        let runs = RUNS.max(test.runs);
-        let series = |program, first| Series {
+        let runs = MIN_SERIES_RUNS.max(test.runs);
+        let series = |program, first| RunSeries {
             session: self.session,
             program,
-            test: place,
-            next: AtomicU64::new(first),
-            end: runs,
+            test: test_index,
+            next_iteration: AtomicU64::new(first),
+            end_iteration: runs,
         };
-        let (mut passed, mut comes_again) = (0, false);
+        let (mut passed, mut has_recurred) = (0, false);
         self.run_until(&series(&spared.program, 0), |result| {
             passed += u64::from(result.passed());
-            let is_known = |new| test.failures.iter().any(|group| is_like(group, new));
-            comes_again |= result.failure().is_some_and(is_known);
-            comes_again || is_over()
+            let is_known =
+                |failure| test.failures.iter().any(|group| is_same_failure(group, failure));
+            has_recurred |= result.failure().is_some_and(is_known);
+            has_recurred || is_over()
         });
-        // Failures of another kind cost nothing here, but many would hide those in question.
-        if comes_again || 10 * passed < 9 * runs {
+        // Require 90% of the control runs to pass. A few unrelated failures do not matter, but many
+        // of them could hide the failures under investigation.
+        if has_recurred || 10 * passed < 9 * runs {
             return false;
         }
-        // A failure that is rare enough is missing from that series anyway.
+        // A very rare failure could be missing from the control series by chance. Therefore each
+        // failure must also occur often enough in ordinary runs.
         let unproven = test.failures.iter().filter(|group| !spared.is_crash_of_course(group));
-        let mut seen: Vec<_> = unproven.map(|group| (group, group.runs)).collect();
-        let is_proven = |seen: &[(_, u64)]| seen.iter().all(|(_, runs)| *runs >= ENOUGH_FAILURES);
-        if !is_proven(&seen) {
+        let mut counts: Vec<_> = unproven.map(|group| (group, group.runs)).collect();
+        let is_proven =
+            |counts: &[(_, u64)]| counts.iter().all(|(_, runs)| *runs >= MIN_FAILURES_FOR_PROOF);
+        if !is_proven(&counts) {
             self.run_until(&series(program, test.runs), |result| {
-                for (group, runs) in &mut seen {
-                    *runs += u64::from(result.failure().is_some_and(|new| is_like(group, new)));
+                for (group, runs) in &mut counts {
+                    *runs += u64::from(
+                        result.failure().is_some_and(|failure| is_same_failure(group, failure)),
+                    );
                 }
-                is_proven(&seen) || is_over()
+                is_proven(&counts) || is_over()
             });
         }
-        is_proven(&seen)
+        is_proven(&counts)
     }
 
-    /// Makes the runs of `series`, until it `is_decided` by one.
-    fn run_until(self, series: &Series<'_>, mut is_decided: impl FnMut(&RunResult) -> bool) {
+    /// Executes the runs of `series` until `is_decided` returns `true` for a result.
+    fn run_until(self, series: &RunSeries<'_>, mut is_decided: impl FnMut(&RunResult) -> bool) {
         let Ok(cancel) = CancelToken::new() else { return };
-        let workers = self.session.at_a_time() as u64;
+        let workers = self.session.max_concurrent_runs() as u64;
         pool::run_all(series, workers, self.holder, &cancel, |message| {
             if matches!(message, Message::Finished(_, result) if is_decided(&result)) {
                 cancel.cancel();
@@ -77,29 +86,30 @@ impl RealClock<'_> {
     }
 }
 
-fn is_like(group: &FailureGroup, failure: &Failure) -> bool {
+fn is_same_failure(group: &FailureGroup, failure: &Failure) -> bool {
     (group.kind, &group.location) == (failure.kind, &failure.location)
 }
 
-/// Simulated runs of one test, with the seeds of the iterations from `next` to `end`.
-struct Series<'a> {
+/// A series of simulated runs of one test. The runs use the seeds of the iterations
+/// `next_iteration..end_iteration`.
+struct RunSeries<'a> {
     session: &'a Session,
     program: &'a Program,
     test: usize,
-    next: AtomicU64,
-    end: u64,
+    next_iteration: AtomicU64,
+    end_iteration: u64,
 }
 
-impl pool::Work for Series<'_> {
+impl pool::RunSource for RunSeries<'_> {
     type Job = Job;
 
-    fn take(&self) -> Option<Job> {
-        let iteration = self.next.fetch_add(1, Ordering::Relaxed);
-        (iteration < self.end).then_some(Job { test: self.test, iteration })
+    fn next_job(&self) -> Option<Job> {
+        let iteration = self.next_iteration.fetch_add(1, Ordering::Relaxed);
+        (iteration < self.end_iteration).then_some(Job { test: self.test, iteration })
     }
 
-    fn share(&self, job: &Job) -> usize {
-        self.session.jobs.share(self.session.tests[job.test].load)
+    fn required_shares(&self, job: &Job) -> usize {
+        self.session.jobs.shares_per_run(self.session.tests[job.test].load)
     }
 
     fn program(&self, _: &Job) -> &Program {
@@ -111,8 +121,8 @@ impl pool::Work for Series<'_> {
     }
 
     fn allowance(&self, job: &Job) -> Allowance {
-        self.session.allowance_of(job.test, self.session.seed_of(*job))
+        self.session.run_allowance(job.test, self.session.run_seed(*job))
     }
 
-    fn ended(&self, _: &Job, _: &RunResult, _: &CancelToken) {}
+    fn on_finished(&self, _: &Job, _: &RunResult, _: &CancelToken) {}
 }

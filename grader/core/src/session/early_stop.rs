@@ -1,27 +1,31 @@
-//! When enough is known.
+//! Splits the iterations of a session into stages, so that the session can stop early.
 //!
-//! Of a bug that was seen in both of the first two iterations nobody needs the fiftieth. So where
-//! somebody asks only whether something is so, the iterations are made in stages, and after each
-//! one it is asked whether more are worth their time. A stage ends when all of its runs have ended:
-//! how many there are does not depend on the machine.
+//! If a bug appears in both of the first two iterations, running 50 iterations is unnecessary. A
+//! caller that only needs a yes-or-no answer can decide after each stage whether to continue. A
+//! stage ends only when all of its runs have finished, so the number of runs does not depend on the
+//! machine's speed.
 
 use std::ops::Range;
 
 use reports::Report;
 
-/// Iterations of the first stage; each further one doubles what there is.
-const FIRST: u64 = 2;
+/// Number of iterations in the first stage. Each later stage doubles the total.
+const FIRST_STAGE_ITERATIONS: u64 = 2;
 
-/// Says of all runs so far whether they are enough.
-pub type Enough<'a> = &'a (dyn Fn(&Report) -> bool + Sync);
+/// A callback that gets the report on the runs so far, and returns `true` if the session can stop.
+pub type StopCondition<'a> = &'a (dyn Fn(&Report) -> bool + Sync);
 
-/// The stages of `count` iterations; a single one where nobody asks in between.
-pub(crate) fn stages(count: u64, asked: bool) -> impl Iterator<Item = Range<u64>> {
+/// Splits `count` iterations into stages. Returns a single stage if `can_stop_early` is `false`.
+pub(crate) fn stages(count: u64, can_stop_early: bool) -> impl Iterator<Item = Range<u64>> {
     let mut next = 0_u64;
     std::iter::from_fn(move || {
         let start = next;
-        let wanted = if asked { start.saturating_mul(2).max(FIRST) } else { count };
-        next = wanted.min(count);
+        let stage_end = if can_stop_early {
+            start.saturating_mul(2).max(FIRST_STAGE_ITERATIONS)
+        } else {
+            count
+        };
+        next = stage_end.min(count);
         (start < next).then_some(start..next)
     })
 }

@@ -1,4 +1,5 @@
-//! The events of a session, as one stream. The terminal only consumes it.
+//! Defines the stream of events that a session emits. The terminal display only consumes these
+//! events.
 
 use protocol::Figures;
 use reports::units::plural;
@@ -7,64 +8,65 @@ use reports::{Noted, RunOutcome, TestVerdict};
 use super::Session;
 use super::queue::Job;
 
-/// Something that happened.
+/// An event that a session reports while it runs.
 pub enum Event<'a> {
     /// The session is about to start its first run.
     Started(&'a Session),
-    /// A run began.
+    /// A run has started.
     RunStarted {
-        /// The run.
+        /// The test and iteration of the run that started.
         job: Job,
         /// Seed of the run.
         seed: u64,
     },
-    /// A run ended.
+    /// A run has finished.
     RunFinished {
-        /// The run.
+        /// The test and iteration of the run that finished.
         job: Job,
         /// Outcome of the run.
         outcome: &'a RunOutcome,
-        /// Consequences for its test.
+        /// The effect of this run on the results of its test.
         noted: Noted,
     },
-    /// The last run of a test ended.
+    /// The last run of a test has finished, so the test has a verdict.
     TestDecided {
-        /// Index of the test.
+        /// Index of the test in the session.
         test: usize,
-        /// Verdict on its runs.
+        /// The verdict on all runs of the test.
         verdict: TestVerdict,
-        /// Runs of the test.
+        /// Number of runs of the test.
         runs: u64,
-        /// Runs of the test that failed.
+        /// Number of failed runs of the test.
         failed: u64,
-        /// Figures of its runs, the median of each; none where no run left a record.
+        /// The median of each measurement over the test's runs. `None` if no run produced a record.
         figures: Option<Figures>,
     },
-    /// No further run will come.
+    /// The session has finished and will start no more runs.
     Ended,
-    /// Afterwards, tests that failed often are tried on the real clock.
+    /// After the session, tests that failed often in simulation are being rerun on the real clock.
     Confirming {
-        /// Tests that are tried now.
+        /// Number of tests that are being rerun on the real clock.
         tests: u64,
-        /// Number of this run of each, from 1, and the most that are made.
+        /// Number of the current real-clock run of each test, counted from 1.
         run: u64,
-        of: u64,
+        /// Maximum number of real-clock runs of each test.
+        max_runs: u64,
     },
 }
 
 impl Event<'_> {
-    /// The words for an [`Event::Confirming`].
-    pub fn confirming(&self) -> Option<String> {
-        let Self::Confirming { tests, run, of } = self else { return None };
+    /// Returns the progress message for an [`Event::Confirming`], or `None` for any other event.
+    pub fn confirming_message(&self) -> Option<String> {
+        let Self::Confirming { tests, run, max_runs } = self else { return None };
         Some(format!(
-            "trying {} on the real clock, run {run} of at most {of}",
+            "trying {} on the real clock, run {run} of at most {max_runs}",
             plural(*tests, "test")
         ))
     }
 }
 
-/// A receiver of the events.
+/// Receives the events of a session.
 pub trait Reporter {
-    /// Takes notice of `event`.
-    fn see(&mut self, event: &Event<'_>);
+    /// Handles one event of the session.
+    fn on_event(&mut self, event: &Event<'_>);
 }

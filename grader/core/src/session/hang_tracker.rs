@@ -1,106 +1,117 @@
-//! Decides when to stop running tests that will not pass.
+//! Decides when to stop running tests that keep hanging.
 //!
-//! Most failures take milliseconds, and the rate at which a test fails is worth knowing. One that
-//! hangs takes seconds, each time, and what it says does not change. So a test of which several
-//! runs hung, and none passed, is given up; and so are all tests of a contract of which many runs
-//! hung and none passed. A submission that hangs in one lab has its points in the others.
+//! Most failures take milliseconds, so failing tests keep running in order to measure their failure
+//! rate. A hanging run takes seconds and gives the same result each time. A test is therefore
+//! abandoned if several of its runs hung and none passed. All tests of a contract are abandoned if
+//! many of their runs hung and none passed. A submission that hangs in one lab still gets its
+//! points in the other labs.
 //!
-//! Each shard counts only its own runs, so it gives up on a test by itself.
+//! Each shard counts only its own runs, so shards abandon tests independently.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use protocol::FailureKind;
 use runner::RunResult;
 
-use super::queue::Turn;
+use super::queue::Priority;
 
-/// Number of hung runs after which a test is given up, if none passed. Of a test that hangs in a
-/// third of its runs, one in 27 would be.
-const HOPELESS: usize = 3;
+/// Number of hung runs after which a test is abandoned, if none of its runs passed. A test that
+/// hangs in a third of its runs is abandoned with probability 1/27.
+const MAX_HANGS_PER_TEST: usize = 3;
 
-/// Number of hung runs after which all tests of a contract are given up, if none passed.
-const ALL_HOPELESS: usize = 8;
+/// Number of hung runs after which all tests of a contract are abandoned, if none of their runs
+/// passed.
+const MAX_HANGS_PER_CONTRACT: usize = 8;
 
-/// Results of the runs of a session that decide which tests are given up.
+/// Tracks the hung and passed runs of a session, to decide which tests to abandon.
 #[derive(Debug)]
 pub(crate) struct HangTracker {
     tests: Vec<HangCounts>,
-    /// The contract of each test, as its place in `contracts`.
-    contract: Vec<usize>,
+    /// For each test, the index of its contract in `contracts`.
+    contract_indices: Vec<usize>,
     contracts: Vec<HangCounts>,
 }
 
-/// The results of the runs of a test, or of all tests of a contract.
+/// Hang statistics for one test, or for all tests of one contract.
 #[derive(Debug, Default)]
 struct HangCounts {
-    /// Runs that hung.
-    hung: AtomicUsize,
-    /// Whether one passed.
-    passed: AtomicBool,
+    /// Number of runs that hung.
+    hung_runs: AtomicUsize,
+    /// Whether at least one run passed.
+    has_passed: AtomicBool,
 }
 
 impl HangCounts {
-    fn is_hopeless(&self, hung: usize) -> bool {
-        self.hung.load(Ordering::Relaxed) >= hung && !self.passed.load(Ordering::Relaxed)
+    fn has_reached_limit(&self, max_hangs: usize) -> bool {
+        self.hung_runs.load(Ordering::Relaxed) >= max_hangs
+            && !self.has_passed.load(Ordering::Relaxed)
     }
 }
 
-/// Wall seconds after which a run that needs the real clock hung. Most say so at once.
-const LONG_S: f64 = 10.0;
+/// Wall-clock seconds after which a run that fails with `NeedsRealClock` is treated as hung. Most
+/// such runs fail immediately.
+const HANG_THRESHOLD_S: f64 = 10.0;
 
-/// Whether a run that fails so ended only because it was ended: it would have gone on taking time,
-/// memory or disk.
-pub(super) fn hangs(kind: FailureKind) -> bool {
+/// Returns whether a failure of this `kind` means that the run had to be stopped. Such a run would
+/// otherwise have kept using time, memory or disk space.
+pub(super) fn is_hang(kind: FailureKind) -> bool {
     use FailureKind::{BlockedOutside, Disk, EndlessLoop, Killed, Memory};
     matches!(kind, EndlessLoop | BlockedOutside | Killed | Memory | Disk)
 }
 
-fn hung(result: &RunResult) -> bool {
+fn has_hung(result: &RunResult) -> bool {
     result.failure().is_some_and(|failure| match failure.kind {
-        FailureKind::NeedsRealClock => result.wall_s > LONG_S,
-        kind => hangs(kind),
+        FailureKind::NeedsRealClock => result.wall_s > HANG_THRESHOLD_S,
+        kind => is_hang(kind),
     })
 }
 
 impl HangTracker {
-    /// With these tests, each given by the contract that it is about.
+    /// Creates a tracker. `tests` yields the name of each test's contract, in the order of the
+    /// tests.
     pub(crate) fn new<'a>(tests: impl Iterator<Item = Option<&'a str>>) -> Self {
-        let mut known = Vec::new();
-        let place = |contract| {
-            known.iter().position(|other| *other == contract).unwrap_or_else(|| {
-                known.push(contract);
-                known.len() - 1
+        let mut contract_names = Vec::new();
+        let index_of = |contract| {
+            contract_names.iter().position(|other| *other == contract).unwrap_or_else(|| {
+                contract_names.push(contract);
+                contract_names.len() - 1
             })
         };
-        let contract: Vec<usize> = tests.map(place).collect();
-        let all = |number| std::iter::repeat_with(HangCounts::default).take(number).collect();
-        Self { tests: all(contract.len()), contracts: all(known.len()), contract }
+        let contract_indices: Vec<usize> = tests.map(index_of).collect();
+        let new_counts = |len| std::iter::repeat_with(HangCounts::default).take(len).collect();
+        Self {
+            tests: new_counts(contract_indices.len()),
+            contracts: new_counts(contract_names.len()),
+            contract_indices,
+        }
     }
 
-    /// Takes notice of a run of the test with this index.
-    pub(crate) fn notice(&self, test: usize, result: &RunResult) {
-        for known in [&self.tests[test], &self.contracts[self.contract[test]]] {
+    /// Records the result of a run of the test with index `test`.
+    pub(crate) fn record_result(&self, test: usize, result: &RunResult) {
+        for counts in [&self.tests[test], &self.contracts[self.contract_indices[test]]] {
             if result.passed() {
-                known.passed.store(true, Ordering::Relaxed);
-            } else if hung(result) {
-                known.hung.fetch_add(1, Ordering::Relaxed);
+                counts.has_passed.store(true, Ordering::Relaxed);
+            } else if has_hung(result) {
+                counts.hung_runs.fetch_add(1, Ordering::Relaxed);
             }
         }
     }
 
-    /// Whether no further run of the test is worth its time.
-    pub(crate) fn gave_up(&self, test: usize) -> bool {
-        self.tests[test].is_hopeless(HOPELESS)
-            || self.contracts[self.contract[test]].is_hopeless(ALL_HOPELESS)
+    /// Returns whether the test with index `test` is abandoned, because too many runs hung and none
+    /// passed.
+    pub(crate) fn is_abandoned(&self, test: usize) -> bool {
+        self.tests[test].has_reached_limit(MAX_HANGS_PER_TEST)
+            || self.contracts[self.contract_indices[test]].has_reached_limit(MAX_HANGS_PER_CONTRACT)
     }
 
-    /// When the test has its next run. One that hung goes last: if time runs out, that costs nobody
-    /// the points of other tests.
-    pub(crate) fn turn(&self, test: usize) -> Turn {
-        match self.tests[test].is_hopeless(1) {
-            _ if self.gave_up(test) => Turn::Never,
-            true => Turn::Last,
-            false => Turn::Now,
+    /// Returns the queue priority of the test with index `test`. A test that has hung and never
+    /// passed gets a low priority, so that it does not use up the time that other tests need to
+    /// earn their points.
+    pub(crate) fn priority(&self, test: usize) -> Priority {
+        match self.tests[test].has_reached_limit(1) {
+            _ if self.is_abandoned(test) => Priority::Skip,
+            true => Priority::Low,
+            false => Priority::Normal,
         }
     }
 }
@@ -112,7 +123,7 @@ mod tests {
 
     use super::*;
 
-    fn result(ending: Ending) -> RunResult {
+    fn run_result(ending: Ending) -> RunResult {
         RunResult {
             pages: Vec::new(),
             clock: Clock::Sim,
@@ -125,54 +136,55 @@ mod tests {
         }
     }
 
-    fn failed(kind: FailureKind) -> RunResult {
-        result(Ending::Failed(Failure::new(kind, "x")))
+    fn failed_run(kind: FailureKind) -> RunResult {
+        run_result(Ending::Failed(Failure::new(kind, "x")))
     }
 
-    fn hang(hang_tracker: &HangTracker, test: usize, times: usize) {
-        (0..times).for_each(|_| hang_tracker.notice(test, &failed(FailureKind::Killed)));
+    fn record_hangs(hang_tracker: &HangTracker, test: usize, times: usize) {
+        (0..times).for_each(|_| hang_tracker.record_result(test, &failed_run(FailureKind::Killed)));
     }
 
     #[test]
     fn a_test_that_hangs_is_given_up_unless_it_passed() {
         let hang_tracker = HangTracker::new([None; 3].into_iter());
-        hang(&hang_tracker, 0, HOPELESS);
-        (0..HOPELESS).for_each(|_| hang_tracker.notice(1, &failed(FailureKind::Check)));
-        hang_tracker.notice(2, &result(Ending::Passed));
-        hang(&hang_tracker, 2, HOPELESS);
-        assert_eq!([0, 1, 2].map(|test| hang_tracker.gave_up(test)), [true, false, false]);
+        record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST);
+        (0..MAX_HANGS_PER_TEST)
+            .for_each(|_| hang_tracker.record_result(1, &failed_run(FailureKind::Check)));
+        hang_tracker.record_result(2, &run_result(Ending::Passed));
+        record_hangs(&hang_tracker, 2, MAX_HANGS_PER_TEST);
+        assert_eq!([0, 1, 2].map(|test| hang_tracker.is_abandoned(test)), [true, false, false]);
         assert_eq!(
-            [0, 1, 2].map(|test| hang_tracker.turn(test)),
-            [Turn::Never, Turn::Now, Turn::Now]
+            [0, 1, 2].map(|test| hang_tracker.priority(test)),
+            [Priority::Skip, Priority::Normal, Priority::Normal]
         );
     }
 
     #[test]
     fn who_needs_the_real_clock_hangs_only_where_it_takes_long() {
         let hang_tracker = HangTracker::new([None; 2].into_iter());
-        let quick = failed(FailureKind::NeedsRealClock);
-        let long = RunResult { wall_s: 16.0, ..quick.clone() };
-        (0..HOPELESS).for_each(|_| hang_tracker.notice(0, &quick));
-        (0..HOPELESS).for_each(|_| hang_tracker.notice(1, &long));
-        assert_eq!([0, 1].map(|test| hang_tracker.gave_up(test)), [false, true]);
+        let quick_run = failed_run(FailureKind::NeedsRealClock);
+        let long_run = RunResult { wall_s: 16.0, ..quick_run.clone() };
+        (0..MAX_HANGS_PER_TEST).for_each(|_| hang_tracker.record_result(0, &quick_run));
+        (0..MAX_HANGS_PER_TEST).for_each(|_| hang_tracker.record_result(1, &long_run));
+        assert_eq!([0, 1].map(|test| hang_tracker.is_abandoned(test)), [false, true]);
     }
 
     #[test]
     fn a_test_that_hung_once_has_another_chance() {
         let hang_tracker = HangTracker::new([None].into_iter());
-        hang(&hang_tracker, 0, HOPELESS - 1);
-        assert_eq!(hang_tracker.turn(0), Turn::Last);
-        hang_tracker.notice(0, &result(Ending::Passed));
-        assert_eq!(hang_tracker.turn(0), Turn::Now);
+        record_hangs(&hang_tracker, 0, MAX_HANGS_PER_TEST - 1);
+        assert_eq!(hang_tracker.priority(0), Priority::Low);
+        hang_tracker.record_result(0, &run_result(Ending::Passed));
+        assert_eq!(hang_tracker.priority(0), Priority::Normal);
     }
 
     #[test]
     fn who_only_hangs_in_one_lab_is_tested_in_the_others() {
         let labs = [[Some("raft"); 9], [Some("bank"); 9]];
         let hang_tracker = HangTracker::new(labs.into_iter().flatten());
-        (0..ALL_HOPELESS).for_each(|test| hang(&hang_tracker, test, 1));
-        assert_eq!([8, 9].map(|test| hang_tracker.gave_up(test)), [true, false]);
-        hang_tracker.notice(8, &result(Ending::Passed));
-        assert!(!hang_tracker.gave_up(8));
+        (0..MAX_HANGS_PER_CONTRACT).for_each(|test| record_hangs(&hang_tracker, test, 1));
+        assert_eq!([8, 9].map(|test| hang_tracker.is_abandoned(test)), [true, false]);
+        hang_tracker.record_result(8, &run_result(Ending::Passed));
+        assert!(!hang_tracker.is_abandoned(8));
     }
 }

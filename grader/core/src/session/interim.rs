@@ -1,59 +1,68 @@
-//! Reports on the runs so far, written while a session goes on: one that is killed leaves the last
-//! of them behind.
+//! Writes interim reports while a session is running. If the session is killed, the latest interim
+//! report remains on disk.
 
 use std::time::{Duration, Instant};
 
 use reports::remarks::Subject;
 use reports::{Aggregate, Report};
 
-/// Takes the report on the runs so far, again and again; each time it replaces the one before.
+/// A callback that writes an interim report. Each report replaces the previous report.
 pub(crate) type WriteReport<'a> = &'a dyn Fn(&Report);
 
-/// Time between two reports, at least.
-const PAUSE: Duration = Duration::from_secs(2);
+/// Minimum time between two interim reports.
+const MIN_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The time between two reports is also at least this many times what it took to write the last
-/// one, so that writing takes at most 1/`PARTS` of the session.
-const PARTS: u32 = 20;
+/// The interval between two interim reports is at least this many times the time it took to write
+/// the previous report. Writing therefore takes at most 1/`INTERVAL_FACTOR` of the session's time.
+const INTERVAL_FACTOR: u32 = 20;
 
-/// When a report is to be written, and what it says.
-pub struct Interim<'a> {
-    keep: WriteReport<'a>,
-    /// The part of the report about the session as a whole.
-    about: reports::Session,
-    /// Time when the session began.
+/// Periodically writes a report on the runs that have finished so far.
+pub struct InterimReporter<'a> {
+    write_report: WriteReport<'a>,
+    /// The report section that describes the session as a whole.
+    session_info: reports::Session,
+    /// The time at which the session started.
     start: Instant,
-    /// Time from which the next report may be written.
-    due: Instant,
-    /// Whether something is known that no report says.
+    /// The earliest time at which the next report may be written.
+    next_due: Instant,
+    /// Whether there are results that no written report contains yet.
     is_stale: bool,
 }
 
-impl<'a> Interim<'a> {
-    /// Of a session that begins now; its first report is due at once.
-    pub fn new(keep: WriteReport<'a>, about: &reports::Session) -> Self {
+impl<'a> InterimReporter<'a> {
+    /// Creates a reporter for a session that starts at this moment. The first report is due
+    /// immediately.
+    pub fn new(write_report: WriteReport<'a>, session_info: &reports::Session) -> Self {
         let now = Instant::now();
-        Self { keep, about: about.clone(), start: now, due: now, is_stale: true }
+        Self {
+            write_report,
+            session_info: session_info.clone(),
+            start: now,
+            next_due: now,
+            is_stale: true,
+        }
     }
 
-    /// A run has ended.
-    pub(crate) fn notice(&mut self) {
+    /// Records that a run has finished, so that the last written report is out of date.
+    pub(crate) fn mark_stale(&mut self) {
         self.is_stale = true;
     }
 
-    /// Writes what is known, unless that has been written, or it is too early.
-    pub(crate) fn tend(&mut self, known: &Aggregate) {
-        let begin = Instant::now();
-        if !self.is_stale || begin < self.due {
+    /// Writes a report on `aggregate`, unless nothing has changed or the next report is not yet
+    /// due.
+    pub(crate) fn write_if_due(&mut self, aggregate: &Aggregate) {
+        let write_start = Instant::now();
+        if !self.is_stale || write_start < self.next_due {
             return;
         }
-        (self.keep)(&self.report(known));
+        (self.write_report)(&self.build_report(aggregate));
         self.is_stale = false;
-        self.due = begin + PAUSE.max(begin.elapsed().saturating_mul(PARTS));
+        self.next_due =
+            write_start + MIN_INTERVAL.max(write_start.elapsed().saturating_mul(INTERVAL_FACTOR));
     }
 
-    fn report(&self, known: &Aggregate) -> Report {
-        let mut report = known.report(&self.about, self.start.elapsed(), true);
+    fn build_report(&self, aggregate: &Aggregate) -> Report {
+        let mut report = aggregate.report(&self.session_info, self.start.elapsed(), true);
         let note = "written while tests were running; if you see this, the grader was stopped \
                     from outside, by a limit on time or memory";
         report.add_note(note, Subject::Session);

@@ -1,4 +1,4 @@
-//! The logs of failing runs, in a folder that the report names.
+//! Saves the logs of failed runs in a folder that the report refers to.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -7,26 +7,31 @@ use runner::Log;
 
 use crate::exit::{Result, Stop, WRITE_FAILED};
 
-/// The folder; it comes into being with its first log.
+/// The folder for the logs of failed runs. The default folder is created when the first log is
+/// saved.
 #[derive(Debug)]
-pub struct Logs {
+pub struct LogFolder {
     folder: PathBuf,
-    /// Whether there is a log.
-    kept: bool,
-    /// Why a log could not be written.
-    trouble: Option<String>,
+    /// Whether at least one log has been saved.
+    has_logs: bool,
+    /// The error message for the first log that could not be written.
+    write_error: Option<String>,
 }
 
-impl Logs {
-    /// Logs in the folder that was named, which must come into being now, or in `fresh`, which
-    /// need not.
-    pub fn prepare(named: Option<PathBuf>, fresh: impl FnOnce() -> PathBuf) -> Result<Self> {
-        let Some(folder) = named else {
-            return Ok(Self::new(fresh()));
+impl LogFolder {
+    /// Uses `explicit_folder` for the logs if it is given, and otherwise the result of
+    /// `default_folder`. An explicit folder is created immediately, and must be writable. The
+    /// default folder is created only when a log is saved.
+    pub fn prepare(
+        explicit_folder: Option<PathBuf>,
+        default_folder: impl FnOnce() -> PathBuf,
+    ) -> Result<Self> {
+        let Some(folder) = explicit_folder else {
+            return Ok(Self::new(default_folder()));
         };
-        let prepared = std::fs::create_dir_all(&folder)
+        let write_check = std::fs::create_dir_all(&folder)
             .and_then(|()| tempfile::tempfile_in(&folder).map(drop));
-        prepared.map_err(|error| {
+        write_check.map_err(|error| {
             let folder = folder.display();
             Stop::new(WRITE_FAILED, format!("cannot write logs into the folder {folder}: {error}"))
         })?;
@@ -34,51 +39,54 @@ impl Logs {
     }
 
     fn new(folder: PathBuf) -> Self {
-        Self { folder, kept: false, trouble: None }
+        Self { folder, has_logs: false, write_error: None }
     }
 
-    /// The folder.
+    /// Returns the path of the log folder, which may not exist yet.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// The folder, if there is a log in it.
-    pub fn used(&self) -> Option<&Path> {
-        self.kept.then_some(self.folder.as_path())
+    /// Returns the path of the log folder, or `None` if no log has been saved.
+    pub fn folder_if_used(&self) -> Option<&Path> {
+        self.has_logs.then_some(self.folder.as_path())
     }
 
-    /// Path of the log of a run of `test` with `seed`.
-    pub fn file(&self, test: &str, seed: u64) -> PathBuf {
-        self.folder.join(format!("{}.log", stem(test, seed)))
+    /// Returns the path of the log file for the run of `test` with `seed`.
+    pub fn log_path(&self, test: &str, seed: u64) -> PathBuf {
+        self.folder.join(format!("{}.log", run_file_stem(test, seed)))
     }
 
-    /// Writes the log of a run, and beside it the pages of its tester.
-    pub fn keep(&mut self, file: &Path, log: &Log, pages: &[Vec<u8>]) {
-        let written: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
+    /// Writes the log of a run to `file`. Also writes `pages`, the HTML pages that the course's
+    /// tester generated, next to the log.
+    pub fn save(&mut self, file: &Path, log: &Log, pages: &[Vec<u8>]) {
+        let write_result: io::Result<()> = std::fs::create_dir_all(&self.folder).and_then(|()| {
             log.write_to(file)?;
             page_files(file).zip(pages).try_for_each(|(file, page)| std::fs::write(file, page))
         });
-        self.kept |= written.is_ok();
-        if let Err(error) = written {
-            self.trouble.get_or_insert_with(|| {
+        self.has_logs |= write_result.is_ok();
+        if let Err(error) = write_result {
+            self.write_error.get_or_insert_with(|| {
                 format!("the log {} could not be written: {error}", file.display())
             });
         }
     }
 
-    /// The reason why a log could not be written, for the report.
-    pub fn trouble(&self) -> Option<&str> {
-        self.trouble.as_deref()
+    /// Returns the error message for the first log that could not be written, so that the report
+    /// can include it.
+    pub fn write_error(&self) -> Option<&str> {
+        self.write_error.as_deref()
     }
 }
 
-/// The files for a tester's pages beside `log`.
+/// Returns an endless sequence of numbered paths next to `log`, for the HTML pages that the
+/// course's tester generates.
 pub fn page_files(log: &Path) -> impl Iterator<Item = PathBuf> {
     (1..).map(|number: u32| log.with_extension(format!("tester-{number}.html")))
 }
 
-/// The name of a run's files, without their endings.
-pub fn stem(test: &str, seed: u64) -> String {
+/// Returns the file name, without extension, for the output files of the run of `test` with `seed`.
+pub fn run_file_stem(test: &str, seed: u64) -> String {
     let test = test.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', ".");
     format!("{test}-{seed}")
 }
@@ -89,8 +97,8 @@ mod tests {
 
     #[test]
     fn a_test_names_a_file_and_never_a_folder() {
-        let logs = Logs::new("logs".into());
-        let file = logs.file("part2/../x y", 255);
+        let logs = LogFolder::new("logs".into());
+        let file = logs.log_path("part2/../x y", 255);
         assert_eq!(file, Path::new("logs/part2....x.y-255.log"));
     }
 }

@@ -1,11 +1,10 @@
-//! A session: every selected test, many times.
+//! Runs a session, in which every selected test runs many times.
 //!
 //! ```text
 //! queue ─► pool ─► collect ─► events ─► progress
 //!                     └─────► report
 //! ```
 
-pub mod about;
 pub mod collect;
 mod control;
 mod course_race;
@@ -15,6 +14,7 @@ pub mod event;
 pub(crate) mod hang_tracker;
 pub mod interim;
 pub mod logs;
+pub mod metadata;
 pub mod part;
 pub mod pool;
 pub mod probe;
@@ -38,93 +38,96 @@ use scenario::Scenario;
 
 use crate::plan::jobs::Jobs;
 use crate::plan::seeds;
-use crate::plan::world::World;
+use crate::plan::world::RunEnvironment;
 use collect::Collector;
 use event::{Event, Reporter};
 use hang_tracker::HangTracker;
-use pool::{Message, NextClock};
-use queue::{Job, Order, Queue};
-use repeat::Repeats;
+use pool::{FallbackClock, Message};
+use queue::{Job, Queue, RunOrder};
+use repeat::RetryState;
 
-/// The tests to run, how often, and how.
+/// The plan for a session: which tests to run, how often, and with which settings.
 #[derive(Debug)]
 pub struct Session {
-    /// The harness.
+    /// The harness program that executes the runs.
     pub program: Program,
-    /// The harness for each test's first run, where it differs: that run checks whether servers in
-    /// other languages are deterministic.
-    pub first: Option<Program>,
-    /// Programs in its place for the labs of a whole course, by the ids of their tests.
-    pub programs: std::collections::BTreeMap<String, Program>,
+    /// The harness for the first run of each test, if it differs from `program`. The first run
+    /// checks whether servers in other languages are deterministic.
+    pub first_run_program: Option<Program>,
+    /// Programs that override `program` for individual tests, by test ID. They are used when all
+    /// labs of a course are tested together.
+    pub programs_by_test: std::collections::BTreeMap<String, Program>,
     /// The tests, in the order in which each iteration starts them.
     pub tests: Vec<PlannedTest>,
-    /// The same tests on the real clock, for runs that the simulated one cannot judge; empty where
-    /// it judges all.
-    pub(crate) on_real_clock: Vec<PlannedTest>,
-    /// The order of its runs.
-    pub order: Order,
-    /// Runs of each test.
+    /// Copies of `tests` that use the real clock, for runs that the simulated clock cannot judge.
+    /// Empty if no fallback to the real clock is needed.
+    pub(crate) real_clock_tests: Vec<PlannedTest>,
+    /// The order in which the runs are started.
+    pub order: RunOrder,
+    /// Number of runs of each test.
     pub count: u64,
-    /// Runs at a time.
+    /// The limit on how many runs execute concurrently.
     pub jobs: Jobs,
-    /// Whether the first failure ends everything.
+    /// Whether the session stops at the first failure.
     pub fail_fast: bool,
-    /// Base seed.
+    /// The base seed from which the seed of each run is derived.
     pub seed: u64,
-    /// The part of the runs that is made here.
+    /// The shard, which determines the subset of the runs that this process executes.
     pub shard: Shard,
     /// Policy that decides which thread runs next under the simulated clock.
     pub policy: Policy,
-    /// Whether servers have processes of their own; none where there is no choice.
+    /// Whether each server runs in a separate process. `None` if this kind of submission offers no
+    /// choice.
     pub isolation: Option<Isolation>,
     /// Verbosity of the logs.
     pub vlevel: u8,
-    /// Decides which tests are given up.
+    /// Tracks hanging runs, and decides which tests to stop running.
     pub(crate) hang_tracker: HangTracker,
-    /// The repetitions of failing seeds, for each test; empty where no points are at stake.
-    pub(crate) repeats: Vec<Repeats>,
+    /// The state for retrying failed seeds, by test index. Empty if no points are awarded.
+    pub(crate) retries: Vec<RetryState>,
 }
 
-/// One of the tests.
+/// A test of a session, with the clock and the limits for its runs.
 #[derive(Clone, Debug)]
 pub struct PlannedTest {
-    /// Full id.
+    /// Full ID of the test.
     pub id: String,
-    /// The contract that it is about.
+    /// The contract that the submission must implement for this test, if any.
     pub contract: Option<String>,
-    /// Limits that replace the test's own.
-    pub overrides: Limits,
-    /// The clock that it runs on.
+    /// Limits that override the test's default limits.
+    pub limit_overrides: Limits,
+    /// The clock on which the test runs.
     pub clock: Clock,
-    /// Resources of the machine that its process may use.
+    /// The machine resources that the process of one run may use.
     pub allowance: Allowance,
-    /// Part of the machine that it takes.
+    /// The load that one run puts on the machine.
     pub load: Load,
 }
 
-/// The id that stands in place of a test's where a scenario is run.
-pub(crate) const EXPLORE: &str = "explore";
+/// The placeholder test ID for runs that execute a scenario.
+pub(crate) const SCENARIO_TEST_ID: &str = "explore";
 
-/// Seconds that a run may take when neither its test nor anybody else sets a limit; for its process
-/// on the real clock, not for its verdict.
-const TIME_LIMIT_S: f64 = 120.0;
+/// Default time limit in seconds, used if neither the test nor the user sets a limit. It only
+/// determines how long the run's process may take on the real clock. The test itself does not check
+/// this limit.
+const DEFAULT_TIME_LIMIT_S: f64 = 120.0;
 
 impl PlannedTest {
-    /// The tests of `suites` that are run, whose limits are those in force, in a world of `world`'s
-    /// kind.
-    pub fn of_suites(suites: &[SuiteInfo], world: &World) -> Vec<Self> {
-        let implemented =
+    /// Plans the runnable tests of the implemented `suites` with the settings in `environment`. The
+    /// tests in `suites` must already have their effective limits.
+    pub fn from_suites(suites: &[SuiteInfo], environment: &RunEnvironment) -> Vec<Self> {
+        let runnable_suites =
             suites.iter().filter(|suite| suite.implemented && suite.kind == SuiteKind::Runs);
-        implemented
+        runnable_suites
             .flat_map(|suite| {
-                let clock = suite.clock(world.clock);
+                let clock = suite.clock(environment.clock);
                 let load = Load::of(clock, suite.effort);
                 suite.tests.iter().map(move |test| {
-                    let time_s = test.limits.time_s.unwrap_or(TIME_LIMIT_S);
+                    let time_s = test.limits.time_s.unwrap_or(DEFAULT_TIME_LIMIT_S);
                     Self {
                         id: test.id.clone(),
                         contract: suite.needs.clone(),
-                        overrides: world.limits.overrides(&test.id),
+                        limit_overrides: environment.limits.overrides(&test.id),
                         clock,
                         allowance: Allowance {
                             processes: suite.processes,
@@ -138,8 +141,9 @@ impl PlannedTest {
             .collect()
     }
 
-    /// How one of its runs is hosted. A test that starts processes itself always has them.
-    pub fn hosting(&self, isolation: Isolation, is_first: bool) -> Isolation {
+    /// Returns the isolation mode for one run of this test. A test that spawns processes itself
+    /// always gets full isolation.
+    pub fn run_isolation(&self, isolation: Isolation, is_first: bool) -> Isolation {
         if self.allowance.processes {
             Isolation::Full
         } else {
@@ -147,87 +151,90 @@ impl PlannedTest {
         }
     }
 
-    /// A scenario of an exploration in place of a test.
-    pub fn of_scenario(scenario: &Scenario, world: &World) -> Self {
-        let overrides = world.limits.overrides(EXPLORE);
-        let safety_s = f64::from(scenario.until.0) / 1000.0;
-        let time_s = overrides.time_s.unwrap_or(safety_s + TIME_LIMIT_S);
-        let allowance = Allowance { nodes: true, ..Allowance::for_test(world.clock, time_s) };
-        let load = Load::of(world.clock, Weight::Normal);
-        let (id, contract) = (EXPLORE.to_owned(), None);
-        Self { id, contract, overrides, clock: world.clock, allowance, load }
+    /// Creates a planned test that runs `scenario`, for an exploration.
+    pub fn from_scenario(scenario: &Scenario, environment: &RunEnvironment) -> Self {
+        let overrides = environment.limits.overrides(SCENARIO_TEST_ID);
+        let scenario_s = f64::from(scenario.until.0) / 1000.0;
+        let time_s = overrides.time_s.unwrap_or(scenario_s + DEFAULT_TIME_LIMIT_S);
+        let allowance = Allowance { nodes: true, ..Allowance::for_test(environment.clock, time_s) };
+        let load = Load::of(environment.clock, Weight::Normal);
+        let (id, contract) = (SCENARIO_TEST_ID.to_owned(), None);
+        Self { id, contract, limit_overrides: overrides, clock: environment.clock, allowance, load }
     }
 }
 
 impl Session {
-    /// Most runs at a time.
-    pub fn at_a_time(&self) -> usize {
-        self.jobs.at_most(self.tests.iter().map(|test| test.load))
+    /// Returns the maximum number of concurrent runs.
+    pub fn max_concurrent_runs(&self) -> usize {
+        self.jobs.max_parallel(self.tests.iter().map(|test| test.load))
     }
 
-    /// Threads that make them. On the real clock, should it be needed, more runs have room.
-    fn workers(&self) -> usize {
-        let tests = self.tests.iter().chain(&self.on_real_clock);
-        self.jobs.at_most(tests.map(|test| test.load))
+    /// Returns the number of worker threads. It can exceed `max_concurrent_runs`, because more runs
+    /// fit on the machine if they fall back to the real clock.
+    fn worker_count(&self) -> usize {
+        let tests = self.tests.iter().chain(&self.real_clock_tests);
+        self.jobs.max_parallel(tests.map(|test| test.load))
     }
 
-    /// Runs that are made here of the test with this index.
-    pub fn planned(&self, test: usize) -> u64 {
+    /// Returns how many runs of the test with index `test` this shard executes.
+    pub fn planned_runs(&self, test: usize) -> u64 {
         self.shard.runs(test, self.count)
     }
 
-    /// Runs that are made here of all tests.
-    pub fn all_planned(&self) -> u64 {
-        (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned(test)))
+    /// Returns how many runs this shard executes for all tests together.
+    pub fn total_planned_runs(&self) -> u64 {
+        (0..self.tests.len()).fold(0, |sum, test| sum.saturating_add(self.planned_runs(test)))
     }
 
-    /// The program that makes the runs of the test with this index.
-    fn program_of(&self, test: usize) -> &Program {
-        self.programs.get(&self.tests[test].id).unwrap_or(&self.program)
+    /// Returns the program that executes the runs of the test with index `test`.
+    fn program_for_test(&self, test: usize) -> &Program {
+        self.programs_by_test.get(&self.tests[test].id).unwrap_or(&self.program)
     }
 
-    /// The program that makes the run of the test with this index and this seed.
-    fn program_for(&self, test: usize, seed: u64) -> &Program {
-        let first = self.first.as_ref().filter(|_| self.is_first(test, seed));
-        first.unwrap_or_else(|| self.program_of(test))
+    /// Returns the program that executes the run with `seed` of the test with index `test`.
+    fn program_for_run(&self, test: usize, seed: u64) -> &Program {
+        let first = self.first_run_program.as_ref().filter(|_| self.is_first_run(test, seed));
+        first.unwrap_or_else(|| self.program_for_test(test))
     }
 
-    /// Whether `seed` is that of the first run of the test with this index.
-    fn is_first(&self, test: usize, seed: u64) -> bool {
-        seed == self.seed_of(Job { test, iteration: 0 })
+    /// Returns whether `seed` is the seed of the first run of the test with index `test`.
+    fn is_first_run(&self, test: usize, seed: u64) -> bool {
+        seed == self.run_seed(Job { test, iteration: 0 })
     }
 
-    /// The seed of a run.
-    pub(crate) fn seed_of(&self, job: Job) -> u64 {
-        seeds::of_run(self.seed, &self.tests[job.test].id, job.iteration)
+    /// Returns the seed of the run `job`.
+    pub(crate) fn run_seed(&self, job: Job) -> u64 {
+        seeds::run_seed(self.seed, &self.tests[job.test].id, job.iteration)
     }
 
-    /// How the run of the test with this index and this seed is hosted, if there is a choice.
-    fn isolation_of(&self, test: usize, seed: u64) -> Option<Isolation> {
-        let is_first = self.is_first(test, seed);
-        self.isolation.map(|isolation| self.tests[test].hosting(isolation, is_first))
+    /// Returns the isolation mode for the run with `seed` of the test with index `test`. Returns
+    /// `None` if this kind of submission offers no choice.
+    fn run_isolation(&self, test: usize, seed: u64) -> Option<Isolation> {
+        let is_first = self.is_first_run(test, seed);
+        self.isolation.map(|isolation| self.tests[test].run_isolation(isolation, is_first))
     }
 
-    /// The resources of that run.
-    fn allowance_of(&self, test: usize, seed: u64) -> Allowance {
-        self.tests[test].allowance.with(self.isolation_of(test, seed).unwrap_or(Isolation::Full))
+    /// Returns the resource limits for the run with `seed` of the test with index `test`.
+    fn run_allowance(&self, test: usize, seed: u64) -> Allowance {
+        self.tests[test].allowance.with(self.run_isolation(test, seed).unwrap_or(Isolation::Full))
     }
 
-    /// The request to the harness for a run.
+    /// Builds the request that tells the harness to execute the run `job`.
     fn request(&self, job: Job, nonce: String) -> Request {
         let test = &self.tests[job.test];
         Request {
             clock: test.clock,
             policy: self.policy,
             vlevel: self.vlevel,
-            limits: test.overrides,
-            ..Request::new(&test.id, self.seed_of(job), nonce)
+            limits: test.limit_overrides,
+            ..Request::new(&test.id, self.run_seed(job), nonce)
         }
     }
 
-    /// Makes the runs of these iterations, as many at a time as `holder` may have shares for, or
-    /// until `cancel`. All that happens is told to `reporter`; what was found is then in
-    /// `collector`.
+    /// Executes all runs of `iterations`, or stops early if `cancel` is triggered.
+    ///
+    /// The shares of the machine that `holder` can acquire limit the number of concurrent runs.
+    /// Events are sent to `reporter`, and results are stored in `collector`.
     pub(crate) fn run_iterations(
         &self,
         iterations: Range<u64>,
@@ -238,75 +245,77 @@ impl Session {
     ) {
         let count = iterations.end.saturating_sub(iterations.start);
         let runs = (self.tests.len() as u64).saturating_mul(count);
-        let workers = runs.min(self.workers() as u64);
+        let workers = runs.min(self.worker_count() as u64);
         let queue = Queue::new(self.tests.len(), iterations, self.order);
-        let runs = Runs { session: self, queue };
+        let work = SessionWork { session: self, queue };
         let mut has_stopped = false;
-        pool::run_all(&runs, workers, holder, cancel, |message| {
+        pool::run_all(&work, workers, holder, cancel, |message| {
             match message {
-                // Workers run ahead of this thread. How far must not show in the report.
+                // Ignore messages after the session has stopped. The workers run ahead of this
+                // thread, and the report must not depend on how far ahead they are.
                 _ if has_stopped => {}
                 Message::Started(job) => {
-                    collector.begin(job);
-                    reporter.see(&Event::RunStarted { job, seed: self.seed_of(job) });
+                    collector.record_start(job);
+                    reporter.on_event(&Event::RunStarted { job, seed: self.run_seed(job) });
                 }
                 Message::Finished(job, result) => {
-                    let overrun = self.finished(job, &result, collector, reporter);
-                    has_stopped = self.fail_fast && overrun;
+                    let has_overrun = self.handle_finished_run(job, &result, collector, reporter);
+                    has_stopped = self.fail_fast && has_overrun;
                     if has_stopped {
                         cancel.cancel();
                     }
                 }
                 Message::Quiet => {}
             }
-            collector.tend();
+            collector.write_interim_if_due();
         });
     }
 
-    /// Takes in a run that ended. Returns whether its iteration took too long with it.
-    fn finished(
+    /// Records and reports a finished run. Returns `true` if this run made its iteration exceed the
+    /// time limit of its suites.
+    fn handle_finished_run(
         &self,
         job: Job,
         result: &RunResult,
         collector: &mut Collector<'_>,
         reporter: &mut dyn Reporter,
     ) -> bool {
-        let (outcome, noted) = collector.take(self, job, result);
-        let overrun = noted.overrun.is_some();
-        reporter.see(&Event::RunFinished { job, outcome: &outcome, noted });
-        if let Some((verdict, runs, failed)) = collector.decided(self, job) {
+        let (outcome, noted) = collector.record_result(self, job, result);
+        let has_overrun = noted.overrun.is_some();
+        reporter.on_event(&Event::RunFinished { job, outcome: &outcome, noted });
+        if let Some((verdict, runs, failed)) = collector.take_final_verdict(self, job) {
             let figures = collector.aggregate.figures(&outcome.test);
             let test = job.test;
-            reporter.see(&Event::TestDecided { test, verdict, runs, failed, figures });
+            reporter.on_event(&Event::TestDecided { test, verdict, runs, failed, figures });
         }
-        overrun
+        has_overrun
     }
 }
 
-/// The runs of a session.
-struct Runs<'a> {
+/// Supplies the runs of a session to the worker pool.
+struct SessionWork<'a> {
     session: &'a Session,
     queue: Queue,
 }
 
-impl pool::Work for Runs<'_> {
+impl pool::RunSource for SessionWork<'_> {
     type Job = Job;
 
-    fn take(&self) -> Option<Job> {
+    fn next_job(&self) -> Option<Job> {
         loop {
-            let job = self.queue.take(|test| self.session.hang_tracker.turn(test))?;
+            let job = self.queue.pop(|test| self.session.hang_tracker.priority(test))?;
             if self.session.shard.has(job.test, job.iteration) {
                 return Some(job);
             }
         }
     }
 
-    fn share(&self, job: &Job) -> usize {
-        self.session.jobs.share(self.session.tests[job.test].load)
+    fn required_shares(&self, job: &Job) -> usize {
+        self.session.jobs.shares_per_run(self.session.tests[job.test].load)
     }
 
     fn program(&self, job: &Job) -> &Program {
-        self.session.program_for(job.test, self.session.seed_of(*job))
+        self.session.program_for_run(job.test, self.session.run_seed(*job))
     }
 
     fn request(&self, job: &Job, nonce: String) -> Request {
@@ -314,24 +323,25 @@ impl pool::Work for Runs<'_> {
     }
 
     fn allowance(&self, job: &Job) -> Allowance {
-        self.session.allowance_of(job.test, self.session.seed_of(*job))
+        self.session.run_allowance(job.test, self.session.run_seed(*job))
     }
 
-    fn repeats(&self, job: &Job) -> Option<&Repeats> {
-        self.session.repeats.get(job.test)
+    fn retries(&self, job: &Job) -> Option<&RetryState> {
+        self.session.retries.get(job.test)
     }
 
-    fn on_next_clock(&self, job: &Job, result: &RunResult) -> Option<NextClock<'_>> {
+    fn fallback_clock(&self, job: &Job, result: &RunResult) -> Option<FallbackClock<'_>> {
         let session = self.session;
-        let is_open = result.failure().is_some_and(|why| why.kind == FailureKind::NeedsRealClock);
-        let test = session.on_real_clock.get(job.test).filter(|_| is_open)?;
-        session.hang_tracker.notice(job.test, result);
-        let share = session.jobs.share(test.load);
-        Some(NextClock { clock: test.clock, share, allowance: &test.allowance })
+        let is_unjudged =
+            result.failure().is_some_and(|failure| failure.kind == FailureKind::NeedsRealClock);
+        let test = session.real_clock_tests.get(job.test).filter(|_| is_unjudged)?;
+        session.hang_tracker.record_result(job.test, result);
+        let share = session.jobs.shares_per_run(test.load);
+        Some(FallbackClock { clock: test.clock, share, allowance: &test.allowance })
     }
 
-    fn ended(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {
-        self.session.hang_tracker.notice(job.test, result);
+    fn on_finished(&self, job: &Job, result: &RunResult, cancel: &CancelToken) {
+        self.session.hang_tracker.record_result(job.test, result);
         if self.session.fail_fast && !result.passed() {
             cancel.cancel();
         }

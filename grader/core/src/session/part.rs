@@ -1,4 +1,4 @@
-//! The file with the runs of a shard, written as they end.
+//! Writes the part file of a shard, which gets one line for each run as soon as the run finishes.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -9,8 +9,10 @@ use reports::writer::WriteError;
 
 use crate::exit::{self, Result};
 
-/// The file. After an error nothing more is written to it, so that it has no end: whoever merges
-/// the parts sees that this one is not whole.
+/// The file that stores the results of one shard.
+///
+/// After a write error, nothing more is written. The file then lacks its end line, so the command
+/// that merges the shards can tell that it is incomplete.
 #[derive(Debug)]
 pub struct PartFile {
     writer: PartWriter,
@@ -18,26 +20,27 @@ pub struct PartFile {
 }
 
 impl PartFile {
-    /// Begins the file at `path`.
-    pub fn begin(path: &Path, head: &Head, plan: &Plan) -> Result<Self> {
+    /// Creates the part file at `path`, and writes `head` and `plan` to it.
+    pub fn create(path: &Path, head: &Head, plan: &Plan) -> Result<Self> {
         let writer = PartWriter::create(path, head, plan).map_err(exit::write_failed)?;
         Ok(Self { writer, error: RefCell::default() })
     }
 
-    /// Adds a line.
-    pub fn add(&self, line: Line) {
+    /// Appends `line` to the part file, unless an earlier write has failed.
+    pub fn append(&self, line: Line) {
         let mut error = self.error.borrow_mut();
         if error.is_none() {
             *error = self.writer.add(line).err();
         }
     }
 
-    /// Adds what is known of the whole shard.
+    /// Writes the end line, which contains the information from `report` about the shard as a
+    /// whole.
     ///
     /// # Errors
-    /// When a line could not be written.
-    pub fn end(self, report: &Report) -> Result<()> {
-        self.add(Line::End(End::of(report)));
+    /// Returns an error if this line or an earlier line could not be written.
+    pub fn finish(self, report: &Report) -> Result<()> {
+        self.append(Line::End(End::of(report)));
         self.error.into_inner().map_or(Ok(()), |error| Err(exit::write_failed(error)))
     }
 }

@@ -1,129 +1,143 @@
-//! The workers: one harness process per run, some at a time.
+//! The worker pool, which executes several runs concurrently. Each run gets its own harness
+//! process.
 
 use protocol::{Clock, Failure, FailureKind, Request};
 use runner::parallel;
 use runner::shares::{Holder, Taken};
 use runner::{Allowance, CancelToken, Ending, Log, Program, RunResult, run_once, stall};
 
-use super::control::checked;
-use super::repeat::{self, Repeats};
+use super::control::check_machine;
+use super::repeat::{self, RetryState};
 
-/// Runs that are to be made.
-pub trait Work: Sync {
-    /// One of them.
+/// A source of runs for the worker pool.
+pub trait RunSource: Sync {
+    /// Identifies one run.
     type Job: Clone + Send;
 
-    /// The next run; none when there is nothing left to begin. Workers ask at the same time.
-    fn take(&self) -> Option<Self::Job>;
-    /// Shares of the machine that a run takes.
-    fn share(&self, job: &Self::Job) -> usize;
-    /// The program that makes a run.
+    /// Returns the next run, or `None` if no runs are left to start. Workers call this method
+    /// concurrently.
+    fn next_job(&self) -> Option<Self::Job>;
+    /// Returns the number of shares of the machine's capacity that the run `job` needs.
+    fn required_shares(&self, job: &Self::Job) -> usize;
+    /// Returns the program that executes the run `job`.
     fn program(&self, job: &Self::Job) -> &Program;
-    /// The request to the program for a run.
+    /// Builds the request that tells the program to execute the run `job`.
     fn request(&self, job: &Self::Job, nonce: String) -> Request;
-    /// Resources of the machine that the run's process may use.
+    /// Returns the machine resources that the process of the run `job` may use.
     fn allowance(&self, job: &Self::Job) -> Allowance;
-    /// The repetitions of the run's test; `None` if a failure counts at once.
-    fn repeats(&self, _job: &Self::Job) -> Option<&Repeats> {
+    /// Returns the retry state of the run's test, or `None` if failed runs are not retried.
+    fn retries(&self, _job: &Self::Job) -> Option<&RetryState> {
         None
     }
-    /// How the run is made again if its clock could not judge it, as `result` says; none where it
-    /// did, or there is no other clock.
-    fn on_next_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<NextClock<'_>> {
+    /// Returns the clock on which to repeat the run, if `result` shows that the first clock could
+    /// not judge the run. Returns `None` if the run was judged or there is no other clock.
+    fn fallback_clock(&self, _job: &Self::Job, _result: &RunResult) -> Option<FallbackClock<'_>> {
         None
     }
-    /// Takes notice of a run's end, on its worker's thread and before that worker takes the next.
-    fn ended(&self, job: &Self::Job, result: &RunResult, cancel: &CancelToken);
+    /// Called when a run has finished. The call happens on the worker's thread, before that worker
+    /// takes its next job.
+    fn on_finished(&self, job: &Self::Job, result: &RunResult, cancel: &CancelToken);
 }
 
-/// A clock that judges runs which another one cannot.
-pub struct NextClock<'a> {
-    /// The clock.
+/// The clock and resources for repeating a run that its first clock could not judge.
+pub struct FallbackClock<'a> {
+    /// The clock on which the run is repeated.
     pub clock: Clock,
-    /// Shares of the machine that a run takes on it.
+    /// Number of shares of the machine's capacity that the repeated run needs.
     pub share: usize,
-    /// Resources of the machine that the run's process may use.
+    /// The machine resources that the process of the repeated run may use.
     pub allowance: &'a Allowance,
 }
 
-/// A message about a run. One that is stopped from outside is never `Finished`.
+/// A message from a worker about a run. A cancelled run never produces a `Finished` message.
 pub type Message<J> = parallel::Message<J, RunResult>;
 
-/// Messages that may wait to be read; more, and the workers wait.
-const BACKLOG: usize = 64;
+/// Maximum number of unread messages. Workers block when this limit is reached.
+const MAX_PENDING_MESSAGES: usize = 64;
 
-/// Makes all runs of `work`, at most `workers` at a time, no more than `holder` may have shares
-/// for, and hands each message to `on_message`, until all is done or `cancel` stops it.
-pub fn run_all<W: Work>(
+/// Executes all runs of `work`, and passes each message from the workers to `on_message`. Returns
+/// when all runs have finished or `cancel` is triggered.
+///
+/// At most `workers` runs execute concurrently, and each run must first acquire shares of the
+/// machine through `holder`.
+pub fn run_all<W: RunSource>(
     work: &W,
     workers: u64,
     holder: &Holder<'_>,
     cancel: &CancelToken,
     on_message: impl FnMut(Message<W::Job>),
 ) {
-    let take = || if cancel.is_cancelled() { None } else { work.take() };
+    let take = || if cancel.is_cancelled() { None } else { work.next_job() };
     let run = |job, send: &dyn Fn(_)| run_job(work, job, holder, cancel, send);
-    parallel::run(workers as usize, BACKLOG, take, run, on_message);
+    parallel::run(workers as usize, MAX_PENDING_MESSAGES, take, run, on_message);
 }
 
-/// Makes one run, as soon as `holder` has shares for it.
-fn run_job<W: Work>(
+/// Waits until `holder` has acquired enough shares of the machine, and then executes the run `job`.
+fn run_job<W: RunSource>(
     work: &W,
     job: W::Job,
     holder: &Holder<'_>,
     cancel: &CancelToken,
     send: &dyn Fn(Message<W::Job>),
 ) {
-    let taken = holder.take(work.share(&job));
+    let shares = holder.take(work.required_shares(&job));
     if cancel.is_cancelled() {
         return;
     }
     send(Message::Started(job.clone()));
     let request = |nonce| work.request(&job, nonce);
-    let run = || run_judged(work.program(&job), request, &work.allowance(&job), cancel);
-    let result = settled(work.repeats(&job), run, &taken);
-    let (result, _taken) = match work.on_next_clock(&job, &result) {
-        None => (result, taken),
-        Some(next) => {
-            drop(taken);
-            let taken = holder.take(next.share);
-            let request = |nonce| Request { clock: next.clock, ..work.request(&job, nonce) };
-            let run = || run_judged(work.program(&job), request, next.allowance, cancel);
-            let again = settled(work.repeats(&job), run, &taken);
-            (explained(again, &result), taken)
+    let run = || run_with_nonce(work.program(&job), request, &work.allowance(&job), cancel);
+    let result = run_with_retries(work.retries(&job), run, &shares);
+    let (result, _shares) = match work.fallback_clock(&job, &result) {
+        None => (result, shares),
+        Some(fallback) => {
+            drop(shares);
+            let shares = holder.take(fallback.share);
+            let request = |nonce| Request { clock: fallback.clock, ..work.request(&job, nonce) };
+            let run = || run_with_nonce(work.program(&job), request, fallback.allowance, cancel);
+            let rerun = run_with_retries(work.retries(&job), run, &shares);
+            (add_fallback_warning(rerun, &result), shares)
         }
     };
     if result.ending == Ending::Cancelled {
         return;
     }
-    work.ended(&job, &result, cancel);
+    work.on_finished(&job, &result, cancel);
     send(Message::Finished(job, Box::new(result)));
 }
 
-/// Makes a run, and repeats it as `repeats` demand. The holder of `taken` pays for one of them.
-fn settled(repeats: Option<&Repeats>, run: impl Fn() -> RunResult, taken: &Taken<'_>) -> RunResult {
+/// Executes a run, and retries it as `retries` requires. Only the time of one attempt is charged to
+/// the holder of `shares`.
+fn run_with_retries(
+    retries: Option<&RetryState>,
+    run: impl Fn() -> RunResult,
+    shares: &Taken<'_>,
+) -> RunResult {
     let mut start = stall::now();
-    let Some(repeats) = repeats else { return repeat::unrepeated(run()) };
-    let run = || checked(run(), repeats.starts_programs);
-    repeats.settle(run(), || {
-        taken.refund(stall::elapsed(std::mem::replace(&mut start, stall::now())));
+    let Some(retries) = retries else { return repeat::result_without_retry(run()) };
+    let run = || check_machine(run(), retries.starts_programs);
+    retries.final_result(run(), || {
+        shares.refund(stall::elapsed(std::mem::replace(&mut start, stall::now())));
         run()
     })
 }
 
-/// The result `of` a run that was made again, with a warning that says why.
-fn explained(mut of: RunResult, before: &RunResult) -> RunResult {
-    if let (Some(record), Some(failure)) = (&mut of.record, before.failure()) {
-        let (why, clock) = (&failure.message, of.clock.name());
-        record.warnings.push(format!("{why}; so it was made again on the {clock} clock"));
-        // A judge that declines to simulate a lab has taken no time, and has seen nothing fail.
-        record.is_replacement = before.record.as_ref().is_none_or(|first| first.wall_s > 0.0);
+/// Returns `rerun`, the result of a run on the fallback clock, with a warning that explains why the
+/// run was repeated.
+fn add_fallback_warning(mut rerun: RunResult, first_attempt: &RunResult) -> RunResult {
+    if let (Some(record), Some(failure)) = (&mut rerun.record, first_attempt.failure()) {
+        let (reason, clock) = (&failure.message, rerun.clock.name());
+        record.warnings.push(format!("{reason}; so it was made again on the {clock} clock"));
+        // A first attempt with zero wall-clock time means that the judge declined to simulate the
+        // lab. No failure was observed, so the rerun does not replace one.
+        record.is_replacement =
+            first_attempt.record.as_ref().is_none_or(|first| first.wall_s > 0.0);
     }
-    of
+    rerun
 }
 
-/// Makes one run, with a secret that only its judge is told.
-fn run_judged(
+/// Executes one run with a fresh nonce, a secret that only the run's judge receives.
+fn run_with_nonce(
     program: &Program,
     request: impl Fn(String) -> Request,
     allowance: &Allowance,

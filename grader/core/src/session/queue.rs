@@ -1,76 +1,84 @@
-//! The one queue of runs that all workers take from.
+//! The shared queue from which all workers take their runs.
 
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
-/// One run: a test and its iteration.
+/// Identifies one run by its test and its iteration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// Index of the test, from 0.
+    /// Index of the test in the session, counted from 0.
     pub test: usize,
-    /// Which run of the test, from 0.
+    /// Number of this run among the runs of its test, counted from 0.
     pub iteration: u64,
 }
 
-/// When a test has its next run.
+/// The priority of a test's next run in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
-    /// As soon as each of the others has had as many.
-    Now,
-    /// When each of the others has had [many more](LAG).
-    Last,
-    /// Not at all.
-    Never,
+pub enum Priority {
+    /// The test runs in its normal position in the queue order.
+    Normal,
+    /// The test runs only after the other tests have had [many more runs](LOW_PRIORITY_LAG).
+    Low,
+    /// The test gets no more runs.
+    Skip,
 }
 
-/// Runs that others have before one that comes last has its next.
-const LAG: u64 = 50;
+/// Number of runs by which the other tests must be ahead before a low-priority test gets its next
+/// run.
+const LOW_PRIORITY_LAG: u64 = 50;
 
-/// The order of the runs after each test has had its first.
+/// The order of the remaining runs after every test has had its first run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Order {
-    /// Every test again and again: what fails now and then is seen early.
+pub enum RunOrder {
+    /// Cycles through all tests, so that intermittent failures are seen early.
     #[default]
-    InTurns,
-    /// Test by test: when time runs out, most have all their runs, and so their points.
+    RoundRobin,
+    /// Finishes all runs of one test before the next test. If time runs out, most tests then have
+    /// all their runs, and so can earn their points.
     TestByTest,
 }
 
-/// Every test once, so that each is seen early, and then as the order says. Nothing in it grows
-/// with the number of runs: a count of a thousand million just starts.
+/// The queue of a session's runs. It first yields one run of every test, so that each test gets an
+/// early result, and then follows its `RunOrder`.
+///
+/// Its memory use does not depend on the number of runs, so even a billion runs start immediately.
 #[derive(Debug)]
 pub(crate) struct Queue {
-    order: Order,
+    order: RunOrder,
     start: u64,
     end: u64,
-    /// The next iteration of each test.
-    next: Mutex<Vec<u64>>,
+    /// The number of the next iteration of each test, by test index.
+    next_iterations: Mutex<Vec<u64>>,
 }
 
 impl Queue {
-    /// These runs of each of `tests` tests.
-    pub(crate) fn new(tests: usize, iterations: Range<u64>, order: Order) -> Self {
+    /// Creates a queue with the given `iterations` for each of `test_count` tests.
+    pub(crate) fn new(test_count: usize, iterations: Range<u64>, order: RunOrder) -> Self {
         let Range { start, end } = iterations;
-        Self { order, start, end, next: Mutex::new(vec![start; tests]) }
+        Self { order, start, end, next_iterations: Mutex::new(vec![start; test_count]) }
     }
 
-    /// The next run, where `turn` says when each test has its next; `None` when there is no more.
-    pub(crate) fn take(&self, turn: impl Fn(usize) -> Turn) -> Option<Job> {
-        let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
-        let open = (0..next.len()).filter(|&test| next[test] < self.end);
-        // More first runs may hang, and use up the time that tests which pass need for points.
-        let some_hung = (0..next.len()).any(|test| turn(test) != Turn::Now);
+    /// Removes and returns the next run, or `None` if no runs are left. `priority` returns the
+    /// priority of the test with a given index.
+    pub(crate) fn pop(&self, priority: impl Fn(usize) -> Priority) -> Option<Job> {
+        let mut next = self.next_iterations.lock().unwrap_or_else(PoisonError::into_inner);
+        let unfinished = (0..next.len()).filter(|&test| next[test] < self.end);
+        // After a hang, `TestByTest` finishes each test before it starts the next. Other first runs
+        // might hang too, and use up the time that passing tests need to earn their points.
+        let has_hung_test = (0..next.len()).any(|test| priority(test) != Priority::Normal);
         let round = |test: usize| match self.order {
-            Order::InTurns => next[test],
-            Order::TestByTest if some_hung && turn(test) == Turn::Now => self.start,
-            Order::TestByTest => next[test].min(self.start + 1),
+            RunOrder::RoundRobin => next[test],
+            RunOrder::TestByTest if has_hung_test && priority(test) == Priority::Normal => {
+                self.start
+            }
+            RunOrder::TestByTest => next[test].min(self.start + 1),
         };
-        let turns = open.filter_map(|test| match turn(test) {
-            Turn::Now => Some((round(test), test)),
-            Turn::Last => Some((round(test).saturating_add(LAG), test)),
-            Turn::Never => None,
+        let candidates = unfinished.filter_map(|test| match priority(test) {
+            Priority::Normal => Some((round(test), test)),
+            Priority::Low => Some((round(test).saturating_add(LOW_PRIORITY_LAG), test)),
+            Priority::Skip => None,
         });
-        let (_, test) = turns.min()?;
+        let (_, test) = candidates.min()?;
         let iteration = next[test];
         next[test] += 1;
         Some(Job { test, iteration })
@@ -83,46 +91,51 @@ mod tests {
 
     #[test]
     fn goes_round_the_tests() {
-        let queue = Queue::new(2, 3..5, Order::InTurns);
-        assert_eq!(order(&queue, |_| Turn::Now), [(3, 0), (3, 1), (4, 0), (4, 1)]);
+        let queue = Queue::new(2, 3..5, RunOrder::RoundRobin);
+        assert_eq!(drain_runs(&queue, |_| Priority::Normal), [(3, 0), (3, 1), (4, 0), (4, 1)]);
     }
 
     #[test]
     fn goes_round_once_and_then_finishes_test_by_test() {
-        let queue = Queue::new(2, 3..6, Order::TestByTest);
+        let queue = Queue::new(2, 3..6, RunOrder::TestByTest);
         let runs = [(3, 0), (3, 1), (4, 0), (5, 0), (4, 1), (5, 1)];
-        assert_eq!(order(&queue, |_| Turn::Now), runs);
+        assert_eq!(drain_runs(&queue, |_| Priority::Normal), runs);
     }
 
     #[test]
     fn after_a_hang_tests_are_finished_before_others_have_their_first_run() {
-        let turn = |test| [Turn::Now, Turn::Last, Turn::Now][test];
+        let priority = |test| [Priority::Normal, Priority::Low, Priority::Normal][test];
         let runs = [(0, 0), (1, 0), (0, 2), (1, 2), (0, 1), (1, 1)];
-        assert_eq!(order(&Queue::new(3, 0..2, Order::TestByTest), turn), runs);
+        assert_eq!(drain_runs(&Queue::new(3, 0..2, RunOrder::TestByTest), priority), runs);
     }
 
     #[test]
     fn who_is_last_waits_for_many_runs_of_the_others() {
-        let turn = |test| [Turn::Last, Turn::Never, Turn::Now][test];
+        let priority = |test| [Priority::Low, Priority::Skip, Priority::Normal][test];
         assert_eq!(
-            order(&Queue::new(3, 0..2, Order::InTurns), turn),
+            drain_runs(&Queue::new(3, 0..2, RunOrder::RoundRobin), priority),
             [(0, 2), (1, 2), (0, 0), (1, 0)]
         );
-        let first = order(&Queue::new(3, 0..1000, Order::InTurns), turn)
+        let first = drain_runs(&Queue::new(3, 0..1000, RunOrder::RoundRobin), priority)
             .into_iter()
             .position(|run| run.1 == 0);
         assert_eq!(first, Some(50));
     }
 
-    /// Iteration and test of all runs in the queue.
-    fn order(queue: &Queue, turn: impl Fn(usize) -> Turn) -> Vec<(u64, usize)> {
-        let jobs = std::iter::from_fn(|| queue.take(&turn));
+    /// Empties `queue`, and returns the (iteration, test index) of each run in order.
+    fn drain_runs(queue: &Queue, priority: impl Fn(usize) -> Priority) -> Vec<(u64, usize)> {
+        let jobs = std::iter::from_fn(|| queue.pop(&priority));
         jobs.map(|job| (job.iteration, job.test)).collect()
     }
 
     #[test]
     fn has_room_for_any_count() {
-        assert!(Queue::new(60, 0..u64::MAX, Order::InTurns).take(|_| Turn::Now).is_some());
-        assert_eq!(Queue::new(0, 0..u64::MAX, Order::InTurns).take(|_| Turn::Now), None);
+        assert!(
+            Queue::new(60, 0..u64::MAX, RunOrder::RoundRobin).pop(|_| Priority::Normal).is_some()
+        );
+        assert_eq!(
+            Queue::new(0, 0..u64::MAX, RunOrder::RoundRobin).pop(|_| Priority::Normal),
+            None
+        );
     }
 }

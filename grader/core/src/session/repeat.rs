@@ -1,24 +1,26 @@
-//! Runs a failing seed again before it costs points.
+//! Retries a failing seed before the failure costs points.
 //!
-//! A seed fixes a run, so a real failure comes back. One that does not came from the machine, or
-//! from a submission that is not deterministic. The [`Cause`] of the first run decides how often
-//! the seed is retried. It comes from wait statuses and from the grader's own limits, never from
-//! what a submission prints.
+//! The seed determines the run, so a real failure occurs again. A failure that does not occur again
+//! was caused by the machine, or by a nondeterministic submission. The [`Cause`] of the first run
+//! decides how often the seed is retried. The cause is derived from wait statuses and from the
+//! grader's own limits, never from the submission's output.
 //!
-//! - **A failed check, or a panic in Rust,** always counts. A test's first such seed runs again
-//!   only to tell whether the submission is deterministic. The exception is a Go test that starts
-//!   programs: two passes with the same trace replace its failure.
-//! - **A crash or an exit** counts, unless the seed passes [`PASSES_AFTER_DEATH`] times with the
-//!   same trace before it has failed [`MOST_DEATHS`] times.
-//! - **An exceeded limit** on wall time, memory or disk counts if the next run exceeds one, too.
-//! - **A run that was killed from outside, or was refused a process,** counts as failed if that
-//!   happens in each of up to five tries. On the real clock, only this kind is retried.
+//! - **A failed check, or a panic in Rust,** always counts as a failure. The first such seed of a
+//!   test is retried only to detect a nondeterministic submission. The exception is a Go test that
+//!   starts programs. For such a test, two passes with the same trace replace the failure.
+//! - **A crash or an exit** counts as a failure, unless the seed passes [`PASSES_TO_REPLACE_CRASH`]
+//!   times with the same trace before it has failed [`MAX_CRASHES`] times.
+//! - **An exceeded limit** on wall-clock time, memory or disk counts as a failure if the retry also
+//!   exceeds a limit.
+//! - **A run that was killed from outside, or was refused a process,** counts as a failure if the
+//!   same happens in each of up to five attempts. On the real clock, only this kind of failure is
+//!   retried.
 //!
-//! A run is undetermined in these cases:
+//! The result of a run is undetermined in these cases:
 //!
-//! - The machine fails its [check](checked) in every try, or once on the real clock.
-//! - The run was killed or refused a process, no seed fixes it, and its retry passes.
-//! - Its retry passes, but its test has used up its replacements: see [`MOST_REPLACED`].
+//! - The machine fails its [check](check_machine) in every attempt, or once on the real clock.
+//! - The run was killed or refused a process, its seed cannot reproduce it, and its retry passes.
+//! - The retry passes, but the test has used up its replacements (see [`BASE_REPLACEMENT_LIMIT`]).
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::thread;
@@ -28,173 +30,214 @@ use protocol::{Cause, Clock, FailureKind};
 use reports::disturbed;
 use runner::{Ending, RunResult};
 
-use super::control::checked;
+use super::control::check_machine;
 
-/// Pauses before the further tries of a run that is killed or refused something again and again.
-const PAUSES: [Duration; 3] =
+/// Delays before the successive retries of a run that is repeatedly killed or refused a resource.
+const RETRY_DELAYS: [Duration; 3] =
     [Duration::from_millis(20), Duration::from_millis(100), Duration::from_millis(500)];
 
-/// Wall seconds of a run that has outlasted a passing shortage without any pause.
-const LONG_S: f64 = 10.0;
+/// Wall-clock seconds after which a run has outlasted any temporary resource shortage. If such a
+/// retry was refused a resource, it is not retried again.
+const LONG_RUN_S: f64 = 10.0;
 
-/// A test may have this many runs replaced, and a tenth of its runs. More leave it undetermined,
-/// since the submission may be the cause.
-const MOST_REPLACED: u64 = 5;
+/// A retry may replace at most this many runs of a test, plus a tenth of the test's runs. Beyond
+/// that limit the result is undetermined, because the submission may be the cause.
+const BASE_REPLACEMENT_LIMIT: u64 = 5;
 
-/// A death is replaced if the seed passes so often, with one trace, before it has died
-/// [`MOST_DEATHS`] times. A submission that crashes at random in a third of its runs does that once
-/// in 25 times.
-const PASSES_AFTER_DEATH: usize = 12;
-const MOST_DEATHS: usize = 3;
+/// A crash is replaced by a pass if the seed passes this many times, with the same trace, before it
+/// has crashed [`MAX_CRASHES`] times. A submission that crashes at random in a third of its runs
+/// achieves this once in 25 times.
+const PASSES_TO_REPLACE_CRASH: usize = 12;
+/// Number of crashes with the same seed after which the crash counts as a failure.
+const MAX_CRASHES: usize = 3;
 
-const NOT_DETERMINISTIC: &str = "the same seed passed in a second run, and nothing points at the \
+const NONDETERMINISM_NOTE: &str = "the same seed passed in a second run, and nothing points at the \
                                  machine: the submission is not deterministic";
 
-/// The repetitions of one test.
+/// The state for retrying the failed runs of one test.
 #[derive(Debug, Default)]
-pub struct Repeats {
-    /// The most runs that may be replaced.
-    most: u64,
-    /// Whether the test starts programs, whose death its judge does not see.
+pub struct RetryState {
+    /// Maximum number of runs whose result may be replaced by a retry.
+    max_replacements: u64,
+    /// Whether the test spawns programs. The judge cannot see when such a program is killed.
     pub(super) starts_programs: bool,
-    /// Whether a failure without a [`Cause`] stands, so that others need no second run.
-    has_failed: AtomicBool,
-    /// Whether a death stands, so that others stand as soon as they repeat.
-    has_died: AtomicBool,
-    /// Whether a signal or a refusal outlasted all [`PAUSES`], so that further ones get none.
-    is_persistent: AtomicBool,
-    /// Runs whose failure did not repeat.
-    disturbed: AtomicU64,
+    /// Whether a failure without a [`Cause`] has been confirmed. Later failures of this kind are
+    /// then not retried.
+    has_confirmed_failure: AtomicBool,
+    /// Whether a crash has been confirmed. Later crashes are then confirmed as soon as they repeat
+    /// once.
+    has_confirmed_crash: AtomicBool,
+    /// Whether a run was still killed or refused a resource after all [`RETRY_DELAYS`]. Later runs
+    /// then get no delayed retries.
+    is_disturbance_persistent: AtomicBool,
+    /// Number of runs whose failure did not occur again in a retry.
+    disturbed_runs: AtomicU64,
 }
 
-impl Repeats {
-    /// For a test with `count` runs.
+impl RetryState {
+    /// Creates the retry state for a test with `count` runs.
     pub fn new(count: u64, starts_programs: bool) -> Self {
-        Self { most: MOST_REPLACED + count / 10, starts_programs, ..Self::default() }
+        Self {
+            max_replacements: BASE_REPLACEMENT_LIMIT + count / 10,
+            starts_programs,
+            ..Self::default()
+        }
     }
 
-    /// Returns the number of runs in whose place a later run counts.
-    pub fn replaced(&self) -> u64 {
-        self.disturbed.load(Relaxed).min(self.most)
+    /// Returns the number of runs whose result was replaced by the result of a retry.
+    pub fn replaced_runs(&self) -> u64 {
+        self.disturbed_runs.load(Relaxed).min(self.max_replacements)
     }
 
-    /// Returns the result that counts for a run that gave `first`. `again` makes the same run.
-    pub fn settle(&self, first: RunResult, mut again: impl FnMut() -> RunResult) -> RunResult {
-        let is_real = first.clock == Clock::Real;
-        match Way::of(&first) {
+    /// Returns the final result of a run whose first attempt produced `first`. Calls `retry` to
+    /// execute the same run again if necessary.
+    pub fn final_result(
+        &self,
+        first: RunResult,
+        mut retry: impl FnMut() -> RunResult,
+    ) -> RunResult {
+        let is_real_clock = first.clock == Clock::Real;
+        match FailureClass::from_result(&first) {
             None => first,
-            Some(Way::Own) => self.settle_own(first, again),
-            Some(Way::Died | Way::Limit | Way::Internal) if is_real => first,
-            Some(Way::Machine) if is_real => undetermined(first),
-            Some(Way::Died) => self.settle_death(first, again),
-            Some(way) => {
-                let second = self.undisturbed(&mut again);
-                match Way::of(&second) {
+            Some(FailureClass::Ordinary) => self.resolve_ordinary_failure(first, retry),
+            Some(FailureClass::Died | FailureClass::Limit | FailureClass::Internal)
+                if is_real_clock =>
+            {
+                first
+            }
+            Some(FailureClass::Machine) if is_real_clock => mark_undetermined(first),
+            Some(FailureClass::Died) => self.resolve_crash(first, retry),
+            Some(class) => {
+                let second = self.retry_until_undisturbed(&mut retry);
+                match FailureClass::from_result(&second) {
                     _ if second.ending == Ending::Cancelled => second,
-                    Some(Way::Machine) => undetermined(second),
-                    Some(Way::Internal) => second,
-                    Some(same) if same == way => first,
-                    Some(Way::Died) if !is_real => self.settle_death(second, again),
-                    _ if second.passed() && hash(&second).is_none() => match way {
-                        Way::Limit | Way::Internal => first,
-                        _ => undetermined(first),
+                    Some(FailureClass::Machine) => mark_undetermined(second),
+                    Some(FailureClass::Internal) => second,
+                    Some(second_class) if second_class == class => first,
+                    Some(FailureClass::Died) if !is_real_clock => self.resolve_crash(second, retry),
+                    _ if second.passed() && trace_hash(&second).is_none() => match class {
+                        FailureClass::Limit | FailureClass::Internal => first,
+                        _ => mark_undetermined(first),
                     },
-                    _ => self.replace(first, second),
+                    _ => self.replace_result(first, second),
                 }
             }
         }
     }
 
-    /// Settles the death of a process. A bug looks the same as a thread or memory that was refused
-    /// for a moment, so it takes many passes to blame the machine.
-    fn settle_death(&self, first: RunResult, mut again: impl FnMut() -> RunResult) -> RunResult {
-        let (mut deaths, mut passes, mut passed) = (1, 0, None::<RunResult>);
+    /// Returns the final result of a run in which a process crashed or exited. A bug looks the same
+    /// as a brief shortage of threads or memory, so many passing retries are required before the
+    /// machine is blamed.
+    fn resolve_crash(&self, first: RunResult, mut retry: impl FnMut() -> RunResult) -> RunResult {
+        let (mut crashes, mut passes, mut last_pass) = (1, 0, None::<RunResult>);
         loop {
-            let next = self.undisturbed(&mut again);
-            match Way::of(&next) {
+            let next = self.retry_until_undisturbed(&mut retry);
+            match FailureClass::from_result(&next) {
                 _ if next.ending == Ending::Cancelled => return next,
-                Some(Way::Machine) => return undetermined(next),
-                Some(Way::Internal) => return next,
-                Some(Way::Died | Way::Killed | Way::Limit) => {
-                    deaths += 1;
-                    if deaths == MOST_DEATHS || self.has_died.load(Relaxed) {
+                Some(FailureClass::Machine) => return mark_undetermined(next),
+                Some(FailureClass::Internal) => return next,
+                Some(FailureClass::Died | FailureClass::Killed | FailureClass::Limit) => {
+                    crashes += 1;
+                    if crashes == MAX_CRASHES || self.has_confirmed_crash.load(Relaxed) {
                         break;
                     }
-                    thread::sleep(PAUSES[1]);
+                    thread::sleep(RETRY_DELAYS[1]);
                 }
-                _ if !next.passed() && passed.is_none() => return self.replace(first, next),
-                // No seed fixes this run, so a pass says nothing of the death.
-                _ if hash(&next).is_none() => return first,
+                _ if !next.passed() && last_pass.is_none() => {
+                    return self.replace_result(first, next);
+                }
+                // Keep the crash, because the seed cannot reproduce this run, so a pass proves
+                // nothing.
+                _ if trace_hash(&next).is_none() => return first,
                 _ if !next.passed()
-                    || passed.as_ref().is_some_and(|it| hash(it) != hash(&next)) =>
+                    || last_pass
+                        .as_ref()
+                        .is_some_and(|previous| trace_hash(previous) != trace_hash(&next)) =>
                 {
                     break;
                 }
-                _ if passes + 1 == PASSES_AFTER_DEATH => return self.replace(first, next),
-                _ => (passes, passed) = (passes + 1, Some(next)),
+                _ if passes + 1 == PASSES_TO_REPLACE_CRASH => {
+                    return self.replace_result(first, next);
+                }
+                _ => (passes, last_pass) = (passes + 1, Some(next)),
             }
         }
-        self.has_died.store(true, Relaxed);
-        if passed.is_some() { not_deterministic(first) } else { first }
+        self.has_confirmed_crash.store(true, Relaxed);
+        if last_pass.is_some() { mark_nondeterministic(first) } else { first }
     }
 
-    /// Settles a failure in which nothing points at the machine. It stands, unless a program that
-    /// the test started may have been killed unseen, and two more runs pass with the same trace.
-    fn settle_own(&self, mut first: RunResult, mut again: impl FnMut() -> RunResult) -> RunResult {
-        if hash(&first).is_none() || self.has_failed.load(Relaxed) {
+    /// Returns the final result of a failed run that shows no sign of a machine fault.
+    ///
+    /// The failure is kept, with one exception. If the test spawns programs, one of them may have
+    /// been killed unnoticed, so two retries that pass with the same trace replace the failure.
+    fn resolve_ordinary_failure(
+        &self,
+        mut first: RunResult,
+        mut retry: impl FnMut() -> RunResult,
+    ) -> RunResult {
+        if trace_hash(&first).is_none() || self.has_confirmed_failure.load(Relaxed) {
             return first;
         }
-        let second = self.undisturbed(&mut again);
+        let second = self.retry_until_undisturbed(&mut retry);
         if second.passed() {
-            if self.starts_programs && hash(&second) != hash(&first) {
-                let third = self.undisturbed(&mut again);
-                if third.passed() && hash(&third) == hash(&second) {
-                    return self.replace(first, second);
+            if self.starts_programs && trace_hash(&second) != trace_hash(&first) {
+                let third = self.retry_until_undisturbed(&mut retry);
+                if third.passed() && trace_hash(&third) == trace_hash(&second) {
+                    return self.replace_result(first, second);
                 }
             }
-            first = not_deterministic(first);
+            first = mark_nondeterministic(first);
         }
-        self.has_failed.store(true, Relaxed);
+        self.has_confirmed_failure.store(true, Relaxed);
         first
     }
 
-    /// Makes the run again, and a few more times while it is killed or refused something.
-    fn undisturbed(&self, again: &mut impl FnMut() -> RunResult) -> RunResult {
+    /// Retries the run once. Retries a few more times, with delays, as long as the run is killed,
+    /// is refused a resource, or fails because of the machine or the toolkit.
+    fn retry_until_undisturbed(&self, retry: &mut impl FnMut() -> RunResult) -> RunResult {
         let is_disturbed = |result: &_| {
-            matches!(Way::of(result), Some(Way::Killed | Way::Machine | Way::Internal))
+            matches!(
+                FailureClass::from_result(result),
+                Some(FailureClass::Killed | FailureClass::Machine | FailureClass::Internal)
+            )
         };
-        let mut result = again();
-        for pause in PAUSES {
-            let has_waited = result.cause == Some(Cause::Refused) && result.wall_s > LONG_S;
-            if !is_disturbed(&result) || has_waited || self.is_persistent.load(Relaxed) {
+        let mut result = retry();
+        for delay in RETRY_DELAYS {
+            let has_waited = result.cause == Some(Cause::Refused) && result.wall_s > LONG_RUN_S;
+            if !is_disturbed(&result) || has_waited || self.is_disturbance_persistent.load(Relaxed)
+            {
                 return result;
             }
-            thread::sleep(pause);
-            result = again();
+            thread::sleep(delay);
+            result = retry();
         }
-        self.is_persistent.fetch_or(is_disturbed(&result), Relaxed);
+        self.is_disturbance_persistent.fetch_or(is_disturbed(&result), Relaxed);
         result
     }
 
-    fn replace(&self, first: RunResult, second: RunResult) -> RunResult {
-        let is_too_often = self.disturbed.fetch_add(1, Relaxed) >= self.most;
-        if is_too_often && second.passed() { undetermined(first) } else { second }
+    /// Returns `second` in place of `first`. If `second` passed but the test has used up its
+    /// replacements, returns `first` marked as undetermined.
+    fn replace_result(&self, first: RunResult, second: RunResult) -> RunResult {
+        let is_over_limit = self.disturbed_runs.fetch_add(1, Relaxed) >= self.max_replacements;
+        if is_over_limit && second.passed() { mark_undetermined(first) } else { second }
     }
 }
 
-/// Returns the result that counts where no points are at stake, and no run is made twice.
-pub(super) fn unrepeated(result: RunResult) -> RunResult {
+/// Returns the final result of a run that is not retried, because no points are awarded. A run that
+/// was refused a process becomes undetermined if the machine lacks resources.
+pub(super) fn result_without_retry(result: RunResult) -> RunResult {
     if result.cause != Some(Cause::Refused) {
         return result;
     }
-    let result = checked(result, false);
-    if result.cause == Some(Cause::Machine) { undetermined(result) } else { result }
+    let result = check_machine(result, false);
+    if result.cause == Some(Cause::Machine) { mark_undetermined(result) } else { result }
 }
 
-/// Failures that are settled alike: those of a [`Cause`], without one, or of the toolkit.
+/// A class of failures that share a retry rule. The class depends on the failure's [`Cause`],
+/// except that toolkit errors and failures without a cause each form their own class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
-    Own,
+enum FailureClass {
+    Ordinary,
     Died,
     Limit,
     Killed,
@@ -202,9 +245,10 @@ enum Way {
     Internal,
 }
 
-impl Way {
-    /// Returns `None` if the run passed, or its clock or suite cannot judge it.
-    fn of(result: &RunResult) -> Option<Self> {
+impl FailureClass {
+    /// Classifies the failure of a run. Returns `None` if the run passed, or if its clock or suite
+    /// cannot judge it.
+    fn from_result(result: &RunResult) -> Option<Self> {
         let kind = result.failure()?.kind;
         Some(match result.cause {
             _ if kind == FailureKind::Internal => Self::Internal,
@@ -213,25 +257,26 @@ impl Way {
             Some(Cause::Limit) => Self::Limit,
             Some(Cause::Killed | Cause::Refused) => Self::Killed,
             Some(Cause::Machine) => Self::Machine,
-            _ => Self::Own,
+            _ => Self::Ordinary,
         })
     }
 }
 
-/// Returns the hash of a run's trace; `None` if no seed fixed the run, or it was cut short.
-fn hash(result: &RunResult) -> Option<&str> {
+/// Returns the hash of a run's trace. Returns `None` if the seed does not determine the run, or if
+/// the run was cut short.
+fn trace_hash(result: &RunResult) -> Option<&str> {
     let record = result.record.as_ref().filter(|_| result.clock == Clock::Sim)?;
     Some(record.trace_hash.as_str()).filter(|hash| !hash.is_empty())
 }
 
-fn not_deterministic(mut result: RunResult) -> RunResult {
+fn mark_nondeterministic(mut result: RunResult) -> RunResult {
     if let Ending::Failed(failure) = &mut result.ending {
-        failure.details.push(NOT_DETERMINISTIC.to_owned());
+        failure.details.push(NONDETERMINISM_NOTE.to_owned());
     }
     result
 }
 
-fn undetermined(mut result: RunResult) -> RunResult {
+fn mark_undetermined(mut result: RunResult) -> RunResult {
     if let Ending::Failed(failure) = &mut result.ending {
         *failure = disturbed::undetermined(failure);
         result.cause = Some(Cause::Machine);
@@ -246,9 +291,17 @@ mod tests {
 
     use super::*;
 
-    /// A run that `p`asses, passes with an`o`ther trace, fails a `c`heck, `d`ies, `h`angs, is
-    /// `k`illed, is `r`efused a thread, or fails on a `m`achine without room.
-    fn run(letter: char, clock: Clock) -> RunResult {
+    /// Creates the run result that `letter` stands for:
+    ///
+    /// - `p`: passes
+    /// - `o`: passes with another trace
+    /// - `c`: fails a check
+    /// - `d`: dies
+    /// - `h`: hangs
+    /// - `k`: is killed
+    /// - `r`: is refused a thread
+    /// - `m`: fails because the machine lacks resources
+    fn run_result(letter: char, clock: Clock) -> RunResult {
         let ending = match letter {
             'p' | 'o' => Ending::Passed,
             _ => Ending::Failed(Failure::new(FailureKind::Crash, "out of memory (SIGKILL)")),
@@ -267,24 +320,27 @@ mod tests {
         RunResult { clock, ending, cause, record, exit, wall_s: 0.0, log, pages: Vec::new() }
     }
 
-    /// Settles runs until `letters` are used up. Returns those that count; `?` for undetermined.
-    fn counted(letters: &str, clock: Clock, starts_programs: bool) -> String {
-        let repeats = Repeats::new(1, starts_programs);
-        let mut runs = letters.chars().map(|letter| run(letter, clock));
-        let mut counted = String::new();
+    /// Feeds the runs in `letters` to the retry logic. Returns the letter of each final result, or
+    /// `?` for an undetermined result.
+    fn final_letters(letters: &str, clock: Clock, starts_programs: bool) -> String {
+        let retries = RetryState::new(1, starts_programs);
+        let mut runs = letters.chars().map(|letter| run_result(letter, clock));
+        let mut results = String::new();
         while let Some(first) = runs.next() {
-            let result = repeats.settle(first, || runs.next().expect("no further run"));
-            let is_open = result.failure().is_some_and(|failure| failure.kind.says_nothing());
-            counted += if is_open { "?" } else { &result.record.as_ref().unwrap().trace_hash };
+            let result = retries.final_result(first, || runs.next().expect("no further run"));
+            let is_undetermined =
+                result.failure().is_some_and(|failure| failure.kind.says_nothing());
+            results +=
+                if is_undetermined { "?" } else { &result.record.as_ref().unwrap().trace_hash };
         }
-        counted
+        results
     }
 
     #[test]
     fn a_pass_costs_no_run_and_a_failing_test_one() {
-        assert_eq!(counted("ppp", Clock::Sim, false), "ppp");
-        assert_eq!(counted("pccpcc", Clock::Sim, false), "pcpcc");
-        assert_eq!(counted("pccpcc", Clock::Sim, true), "pcpcc");
+        assert_eq!(final_letters("ppp", Clock::Sim, false), "ppp");
+        assert_eq!(final_letters("pccpcc", Clock::Sim, false), "pcpcc");
+        assert_eq!(final_letters("pccpcc", Clock::Sim, true), "pcpcc");
     }
 
     #[test]
@@ -304,32 +360,36 @@ mod tests {
             ("kpkpkpkpkpkp", "ppppp?"),
         ];
         for (runs, expected) in cases {
-            assert_eq!(counted(runs, Clock::Sim, false), expected, "{runs}");
+            assert_eq!(final_letters(runs, Clock::Sim, false), expected, "{runs}");
         }
     }
 
     #[test]
     fn a_test_that_starts_programs_needs_two_equal_passes() {
-        assert_eq!(counted("cpp", Clock::Sim, true), "p");
-        assert_eq!(counted("cpc", Clock::Sim, true), "c");
+        assert_eq!(final_letters("cpp", Clock::Sim, true), "p");
+        assert_eq!(final_letters("cpc", Clock::Sim, true), "c");
     }
 
     #[test]
     fn a_death_is_replaced_only_by_many_equal_passes() {
-        let passes = "p".repeat(PASSES_AFTER_DEATH);
-        for before in ["d", "dd", "kd", "dk"] {
-            assert_eq!(counted(&format!("{before}{passes}"), Clock::Sim, false), "p", "{before}");
+        let passes = "p".repeat(PASSES_TO_REPLACE_CRASH);
+        for prefix in ["d", "dd", "kd", "dk"] {
+            assert_eq!(
+                final_letters(&format!("{prefix}{passes}"), Clock::Sim, false),
+                "p",
+                "{prefix}"
+            );
         }
         let cases = [("ddd", "d"), ("ddddd", "dd"), ("dppdpd", "d"), ("dpo", "d"), ("dmmmm", "?")];
         for (runs, expected) in cases {
-            assert_eq!(counted(runs, Clock::Sim, false), expected, "{runs}");
+            assert_eq!(final_letters(runs, Clock::Sim, false), expected, "{runs}");
         }
     }
 
     #[test]
     fn on_the_real_clock_no_pass_replaces_a_failure() {
         for (runs, expected) in [("pchdm", "pchd?"), ("kp", "?"), ("kkkkk", "k")] {
-            assert_eq!(counted(runs, Clock::Real, false), expected, "{runs}");
+            assert_eq!(final_letters(runs, Clock::Real, false), expected, "{runs}");
         }
     }
 }

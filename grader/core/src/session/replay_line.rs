@@ -1,9 +1,12 @@
-//! The command that repeats one run: complete, and safe to paste into a shell.
+//! Builds the shell command that replays one run. The command is complete and safe to paste into a
+//! shell.
 //!
-//! It is made once, here. Reports carry it, and every format shows it whole or without the paths of
-//! this machine ([`reports::replay`]). It holds all that a run depends on, whatever set it: what
-//! stood in a settings file, too, so that a replay needs no settings but those of the build. Flags
-//! at their defaults are left out, except a date, whose default moves on.
+//! The command is built only here and is stored in the report. Each report format shows it either
+//! in full or without this machine's paths ([`reports::replay`]).
+//!
+//! The command includes every setting that the run depends on, even if the value came from a
+//! settings file. A replay therefore needs only the build settings. Flags with default values are
+//! omitted, except for the date, whose default changes over time.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -18,44 +21,48 @@ use scenario::Scenario;
 
 use crate::build::{Harness, backends};
 use crate::files::absolute;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::submission::Source;
 
-/// Program and settings that all runs of a session were made with.
+/// The program and settings that are shared by all runs of a session.
 #[derive(Clone, Debug)]
-pub struct Origin {
-    /// Source of the program.
+pub struct RunOrigin {
+    /// The submission or prebuilt harness that was tested.
     source: Source,
-    /// The toolkit that it was built with, where one was named.
+    /// The toolkit that the program was built with, if the user specified a toolkit.
     toolkit: Option<PathBuf>,
-    /// The settings file that says what it may be built from, where one does.
+    /// The settings file that the build depends on, if any.
     config: Option<PathBuf>,
-    /// Whether runs were not to be confined.
-    unconfined: bool,
-    /// The day on which the simulated clock begins, where it has a date.
+    /// Whether the sandbox was turned off.
+    is_sandbox_off: bool,
+    /// The start date of the simulated clock, if that clock has a date.
     date: Option<StartDate>,
-    /// How the runs of an exploration are hosted, if there is a choice.
-    pub explored: Option<Isolation>,
+    /// The isolation mode for the runs of an exploration. `None` if this kind of submission offers
+    /// no choice.
+    pub exploration_isolation: Option<Isolation>,
 }
 
-impl Origin {
-    /// The origin of runs of the program from `source`.
-    pub fn new(source: &Source, harness: &Harness, base: &Base) -> Self {
-        let (toolkit, config) = backends::built_with(source, base);
+impl RunOrigin {
+    /// Collects the settings that are needed to replay runs of `source`.
+    pub fn new(source: &Source, harness: &Harness, base: &BaseConfig) -> Self {
+        let (toolkit, config) = backends::build_inputs(source, base);
         Self {
             source: source.clone(),
             toolkit,
             config: config.map(Path::to_owned),
-            unconfined: base.sandbox.mode() == Mode::Off,
-            date: source.has_date().then_some(base.date),
-            explored: harness.isolation.map(|it| it.of_run(false, Clock::Sim)),
+            is_sandbox_off: base.sandbox.mode() == Mode::Off,
+            date: source.has_date().then_some(base.start_date),
+            exploration_isolation: harness
+                .isolation
+                .map(|isolation| isolation.of_run(false, Clock::Sim)),
         }
     }
 
-    /// The command's name, `verb`, and the options that say where the program comes from.
-    fn words(&self, verb: &str) -> Vec<OsString> {
-        let typed = std::env::args_os().next().unwrap_or_default();
-        let mut words = vec![command(typed.as_ref()), verb.into()];
+    /// Returns the first words of a command line: the program name, `subcommand`, and the options
+    /// that specify the submission, toolkit and settings file.
+    fn base_words(&self, subcommand: &str) -> Vec<OsString> {
+        let invoked_as = std::env::args_os().next().unwrap_or_default();
+        let mut words = vec![portable_command(invoked_as.as_ref()), subcommand.into()];
         words.extend(self.source.options());
         for (name, path) in [("--toolkit", &self.toolkit), ("--config", &self.config)] {
             if let Some(path) = path {
@@ -65,61 +72,62 @@ impl Origin {
         words
     }
 
-    /// The command that looks at the sources once more, by one test of a suite that reads.
-    pub(crate) fn look_again(&self, test: &str) -> String {
+    /// Returns the command that repeats the source code check `test`. Returns an empty string if
+    /// the submission is not a Rust package.
+    pub(crate) fn source_check_command(&self, test: &str) -> String {
         if self.source.package().is_none() {
             return String::new();
         }
         let (suite, _) = test.split_once('/').unwrap_or((test, ""));
-        let mut words = self.words("run");
+        let mut words = self.base_words("run");
         words.extend(["--suite", suite, "--test", test].map(OsString::from));
         replay::line(words)
     }
 }
 
-/// All that one run depends on.
+/// All inputs that determine one run. `Display` formats them as a `grader replay` command.
 #[derive(Clone, Debug)]
 pub struct ReplayLine<'a> {
-    /// Program and settings that all runs of its session were made with.
-    pub origin: &'a Origin,
-    /// The test or the scenario that it runs.
-    pub what: ReplayTarget<'a>,
+    /// The program and settings that are shared by all runs of the session.
+    pub origin: &'a RunOrigin,
+    /// The test or scenario that the run executes.
+    pub target: ReplayTarget<'a>,
     /// Seed of the run.
     pub seed: u64,
     /// Clock of the run.
     pub clock: Clock,
-    /// Policy of the run.
+    /// Scheduler policy of the run.
     pub policy: Policy,
-    /// How it is hosted; none where there is no choice.
+    /// The isolation mode of the run. `None` if this kind of submission offers no choice.
     pub isolation: Option<Isolation>,
-    /// Limits that replace the test's own.
+    /// Limits that override the test's default limits.
     pub limits: Limits,
-    /// The mark of the run, by which a replay knows whether it is the same.
+    /// A short fingerprint of the run, which lets a replay check that it reproduced the same run.
     pub mark: Mark,
 }
 
 /// The test or the scenario that a run executes.
 #[derive(Clone, Copy, Debug)]
 pub enum ReplayTarget<'a> {
-    /// The test with this full id.
+    /// The test with this full ID.
     Test(&'a str),
     /// A scenario of an exploration.
     Scenario(&'a Scenario),
 }
 
 impl ReplayLine<'_> {
-    /// The command that looks for this run's failure with fresh seeds: in `runs` runs of its test,
-    /// or in an exploration of `lab`.
-    pub fn search(&self, runs: u64, lab: Option<&str>) -> String {
+    /// Returns the command that searches for this run's failure with new seeds. For a test, the
+    /// command executes `runs` runs. For a scenario, it explores `lab`.
+    pub fn search_command(&self, runs: u64, lab: Option<&str>) -> String {
         let mut words;
-        match self.what {
+        match self.target {
             ReplayTarget::Test(id) => {
-                words = self.origin.words("run");
+                words = self.origin.base_words("run");
                 words.extend(["--test", id, "--count", &runs.to_string()].map(OsString::from));
-                words.extend(self.world());
+                words.extend(self.shared_options());
             }
             ReplayTarget::Scenario(_) => {
-                words = self.origin.words("explore");
+                words = self.origin.base_words("explore");
                 words.splice(2..2, lab.map(OsString::from));
             }
         }
@@ -127,9 +135,9 @@ impl ReplayLine<'_> {
     }
 
     fn words(&self) -> Vec<OsString> {
-        let mut words = self.origin.words("replay");
+        let mut words = self.origin.base_words("replay");
         let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
-        match self.what {
+        match self.target {
             ReplayTarget::Test(id) => option("--test", id.to_owned()),
             ReplayTarget::Scenario(scenario) => option("--scenario", scenario.to_string()),
         }
@@ -137,23 +145,24 @@ impl ReplayLine<'_> {
         if let Some(date) = self.origin.date.filter(|_| self.clock == Clock::Sim) {
             option("--date", date.to_string());
         }
-        let is_said =
-            |isolation: &Isolation| *isolation != Isolation::Full || is_set("GRADER_ISOLATION");
-        if let Some(isolation) = self.isolation.filter(is_said) {
+        let needs_flag = |isolation: &Isolation| {
+            *isolation != Isolation::Full || is_env_var_set("GRADER_ISOLATION")
+        };
+        if let Some(isolation) = self.isolation.filter(needs_flag) {
             option("--isolation", isolation.to_string());
         }
-        words.extend(self.world());
+        words.extend(self.shared_options());
         if !self.mark.is_empty() {
             words.extend([replay::WAS.into(), self.mark.to_string().into()]);
         }
         words
     }
 
-    /// The options that all runs of the test have in common.
-    fn world(&self) -> Vec<OsString> {
+    /// Returns the options that all runs of the test share: clock, policy, limits and sandbox mode.
+    fn shared_options(&self) -> Vec<OsString> {
         let mut words = Vec::new();
         let mut option = |name: &str, value: String| words.extend([name.into(), value.into()]);
-        if self.clock != Clock::Sim || is_set("GRADER_CLOCK") {
+        if self.clock != Clock::Sim || is_env_var_set("GRADER_CLOCK") {
             option("--clock", self.clock.to_string());
         }
         if self.policy != Policy::default() && self.clock == Clock::Sim {
@@ -171,7 +180,7 @@ impl ReplayLine<'_> {
         if let Some(busy) = self.limits.busy {
             option("--busy-limit", busy.to_string());
         }
-        if self.origin.unconfined {
+        if self.origin.is_sandbox_off {
             option("--sandbox", Mode::Off.to_string());
         }
         words
@@ -184,16 +193,17 @@ impl fmt::Display for ReplayLine<'_> {
     }
 }
 
-/// Whether `variable` is set here. It would then take the place of a flag that is left out.
-fn is_set(variable: &str) -> bool {
+/// Returns whether the environment variable `variable` is set. If it is set, the corresponding flag
+/// cannot be omitted, because the variable would override the default.
+fn is_env_var_set(variable: &str) -> bool {
     std::env::var_os(variable).is_some()
 }
 
-/// This command, as it can be typed again in any folder: by its path, or by its name where the
-/// shell found it.
-fn command(typed: &Path) -> OsString {
-    let is_path = typed.components().count() > 1;
-    if is_path { absolute(typed).into() } else { replay::COMMAND.into() }
+/// Returns a name for `grader` that works in any folder. This is the absolute path if `grader` was
+/// invoked by a path, and the plain command name if the shell found it in `PATH`.
+fn portable_command(invoked_as: &Path) -> OsString {
+    let is_path = invoked_as.components().count() > 1;
+    if is_path { absolute(invoked_as).into() } else { replay::COMMAND.into() }
 }
 
 #[cfg(test)]
@@ -206,21 +216,21 @@ mod tests {
     use crate::cli::{self, Command, ReplayArgs, SandboxMode};
     use crate::package::Package;
 
-    fn origin(source: Source) -> Origin {
-        Origin {
+    fn origin(source: Source) -> RunOrigin {
+        RunOrigin {
             source,
             toolkit: None,
             config: None,
-            unconfined: false,
-            explored: None,
+            is_sandbox_off: false,
+            exploration_isolation: None,
             date: None,
         }
     }
 
-    fn line<'a>(origin: &'a Origin, what: ReplayTarget<'a>) -> ReplayLine<'a> {
+    fn replay_line<'a>(origin: &'a RunOrigin, target: ReplayTarget<'a>) -> ReplayLine<'a> {
         ReplayLine {
             origin,
-            what,
+            target,
             seed: u64::MAX,
             clock: Clock::Sim,
             policy: Policy::default(),
@@ -230,7 +240,7 @@ mod tests {
         }
     }
 
-    fn read(line: &str) -> (cli::GlobalArgs, ReplayArgs) {
+    fn parse_replay_line(line: &str) -> (cli::GlobalArgs, ReplayArgs) {
         let words = replay::words(line).expect("a shell line");
         let cli = cli::parse(words).expect("valid");
         let Command::Replay(args) = cli.command else { panic!("not a replay: {line}") };
@@ -239,21 +249,22 @@ mod tests {
 
     #[test]
     fn reads_back_as_the_same_run() {
-        let odd = Path::new(OsStr::from_bytes(b"/home/a student's/\xff\n")).to_owned();
-        let package = Package { name: "me".to_owned(), path: odd.clone() };
-        let origin = Origin {
+        let odd_path = Path::new(OsStr::from_bytes(b"/home/a student's/\xff\n")).to_owned();
+        let package = Package { name: "me".to_owned(), path: odd_path.clone() };
+        let origin = RunOrigin {
             toolkit: Some("/opt/the toolkit".into()),
             config: Some("/course/grader.toml".into()),
-            unconfined: true,
+            is_sandbox_off: true,
             ..origin(Source::Package(package))
         };
         let limits = Limits { time_s: Some(0.1), rpcs: Some(7), bytes: Some(8), busy: Some(0) };
         let policy = Policy::Pct { depth: 2, length: 9 };
-        let line = ReplayLine { policy, limits, ..line(&origin, ReplayTarget::Test("part2/x")) };
-        let (global, args) = read(&line.to_string());
+        let line =
+            ReplayLine { policy, limits, ..replay_line(&origin, ReplayTarget::Test("part2/x")) };
+        let (global, args) = parse_replay_line(&line.to_string());
         assert_eq!(global.sandbox, Some(SandboxMode::Off));
         assert_eq!((global.toolkit, global.config), (origin.toolkit, origin.config));
-        assert_eq!(args.submission.submission, Some(odd));
+        assert_eq!(args.submission.submission, Some(odd_path));
         assert_eq!(args.test.as_deref(), Some("part2/x"));
         assert_eq!(args.seed, Some(Seed(u64::MAX)));
         assert_eq!((args.world.clock, args.world.policy), (None, Some(policy)));
@@ -265,11 +276,11 @@ mod tests {
 
     #[test]
     fn the_command_is_found_from_any_folder() {
-        assert_eq!(command(Path::new("grader")), "grader");
-        assert_eq!(command(Path::new("/opt/grader")), "/opt/grader");
-        let here = absolute(Path::new("target/release/grader"));
-        assert!(here.is_absolute());
-        assert_eq!(command(Path::new("target/release/grader")), here);
+        assert_eq!(portable_command(Path::new("grader")), "grader");
+        assert_eq!(portable_command(Path::new("/opt/grader")), "/opt/grader");
+        let absolute_path = absolute(Path::new("target/release/grader"));
+        assert!(absolute_path.is_absolute());
+        assert_eq!(portable_command(Path::new("target/release/grader")), absolute_path);
     }
 
     #[test]
@@ -277,7 +288,8 @@ mod tests {
         let origin = origin(Source::Harness(crate::plan::submission::Executable("/it".into())));
         let scenario: Scenario =
             "servers 5; until 3s; 1 partition 0 | 1; 2 heal".parse().expect("a scenario");
-        let (_, args) = read(&line(&origin, ReplayTarget::Scenario(&scenario)).to_string());
+        let (_, args) =
+            parse_replay_line(&replay_line(&origin, ReplayTarget::Scenario(&scenario)).to_string());
         assert_eq!(args.scenario, Some(scenario));
         assert_eq!(args.submission.harness.as_deref(), Some(Path::new("/it")));
     }

@@ -1,9 +1,12 @@
-//! Decides what counts where a test fails in simulation and might pass on the real clock.
+//! Reruns tests on the real clock after they failed in simulation, and decides which result is
+//! used.
 //!
-//! A simulation differs from the machine in ways that nobody knows yet. Such a difference fails
-//! most runs of a test, while a rare failure is what simulation is for, and stands unless it is the
-//! course's own race. A submission can also fail on purpose, so a pass that replaces a simulated
-//! failure is always a dispute.
+//! The simulation may differ from a real machine in unknown ways. Such a difference makes most runs
+//! of a test fail. Rare failures are exactly the bugs that simulation should find, so they are kept
+//! unless a race in the course's own code causes them.
+//!
+//! A submission could also fail on purpose in simulation. A pass that replaces a simulated failure
+//! is therefore always marked as disputed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -23,51 +26,61 @@ use super::event::{Event, Reporter};
 use super::pool::{self, Message};
 use super::queue::Job;
 
-/// Real runs that each test gets before any test gets more.
-const FIRST_RUNS: u64 = 3;
+/// Number of real-clock runs that each test gets before any test gets more.
+const INITIAL_RUNS: u64 = 3;
 
-/// Real runs of a test after which more would tell little, however quick they are.
-const MOST_RUNS: u64 = 1000;
+/// Maximum number of real-clock runs of one test. More runs would add little information, even if
+/// they are fast.
+const MAX_RUNS: u64 = 1000;
 
-/// The opinions so far, by the place of the test in the session.
+/// The results of the real-clock runs so far, by the index of the test in the session.
 type Opinions = BTreeMap<usize, SecondOpinion>;
 
-/// The limits on the real runs of one submission.
+/// The limits on the real-clock runs of one submission.
 #[derive(Clone, Copy, Debug)]
-pub struct Budget {
-    /// Time for all of them.
+pub struct RealClockBudget {
+    /// Time limit for all real-clock runs together.
     time: Duration,
-    /// Most runs of one test.
-    runs: u64,
+    /// Maximum number of real-clock runs of one test.
+    max_runs: u64,
 }
 
-impl Budget {
-    /// A few runs within `time`, since a person decides in the end.
+impl RealClockBudget {
+    /// Creates a budget of a few runs per test within `time`. This is enough if a person reviews
+    /// the result.
     pub fn for_review(time: Duration) -> Self {
-        Self { time, runs: FIRST_RUNS }
+        Self { time, max_runs: INITIAL_RUNS }
     }
 
-    /// As many runs as fit into `time`, since a platform gives the points at once.
+    /// Creates a budget of as many runs as fit into `time`, for a grading platform that awards the
+    /// points immediately.
     pub fn for_platform(time: Duration) -> Self {
-        Self { time, runs: MOST_RUNS }
+        Self { time, max_runs: MAX_RUNS }
     }
 }
 
-/// Runs the tests of a session on the real clock.
+/// Reruns the tests of a session on the real clock.
 #[derive(Clone, Copy)]
-pub struct RealClock<'a> {
+pub struct RealClockRunner<'a> {
     pub session: &'a Session,
-    /// The submission's part of the machine, which also measures its time.
+    /// The submission's share of the machine. The holder also measures how much time the submission
+    /// has used.
     pub holder: &'a Holder<'a>,
-    /// Ends the runs before the budget does.
+    /// Stops the real-clock runs before the budget is used up.
     pub cancel: &'a CancelToken,
-    /// The limits on the runs; none where no second opinion is wanted.
-    pub budget: Option<Budget>,
+    /// The limits on the real-clock runs. `None` disables these runs.
+    pub budget: Option<RealClockBudget>,
 }
 
-impl RealClock<'_> {
-    /// Lets the simulated failures in `report` stand, or disputes them, as `disputes` says.
-    pub fn settle(self, report: &mut Report, disputes: Disputes, to: &mut dyn Reporter) {
+impl RealClockRunner<'_> {
+    /// Keeps the simulated failures in `report`, or checks them on the real clock and marks them as
+    /// disputed, depending on the `disputes` setting.
+    pub fn resolve_disputes(
+        self,
+        report: &mut Report,
+        disputes: Disputes,
+        reporter: &mut dyn Reporter,
+    ) {
         if disputes == Disputes::Simulated {
             if report.tests().any(|test| test.replaced_runs > 0) {
                 let note = "runs that passed only in a second attempt count as failed, since \
@@ -77,24 +90,24 @@ impl RealClock<'_> {
             return report.fail_replaced_runs(|_| true);
         }
         let Some(budget) = self.budget else { return };
-        let mut opinions = self.opinions(report, budget, to);
+        let mut opinions = self.collect_opinions(report, budget, reporter);
         let is_excused = |test: &&TestReport| {
-            let opinion = self.place(test).and_then(|place| opinions.get(&place));
+            let opinion = self.test_index(test).and_then(|index| opinions.get(&index));
             fails_rarely(test) && opinion.is_some_and(SecondOpinion::passes)
         };
-        let raced: Vec<_> = report.tests().filter(is_excused).map(|test| &*test.id).collect();
-        let note = reports::remarks::listed(&raced).map(|tests| {
+        let raced_ids: Vec<_> = report.tests().filter(is_excused).map(|test| &*test.id).collect();
+        let note = reports::remarks::listed(&raced_ids).map(|tests| {
             format!(
                 "the course's own code seems to have a race, since runs fail only if goroutines \
                  are interrupted there: {tests}"
             )
         });
-        let raced = Subject::Tests(raced.into_iter().map(str::to_owned).collect());
+        let subject = Subject::Tests(raced_ids.into_iter().map(str::to_owned).collect());
         if let Some(note) = note {
-            report.add_note(&note, raced);
+            report.add_note(&note, subject);
         }
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
-            test.second_opinion = self.place(test).and_then(|place| opinions.remove(&place));
+            test.second_opinion = self.test_index(test).and_then(|index| opinions.remove(&index));
         }
         report.fail_replaced_runs(|test| {
             test.second_opinion.as_ref().is_some_and(|opinion| opinion.failure.is_some())
@@ -102,78 +115,99 @@ impl RealClock<'_> {
         report.dispute_replaced_runs();
     }
 
-    /// The place of `test` in the session; none if it has no real clock to compare with.
-    fn place(self, test: &TestReport) -> Option<usize> {
-        self.session.on_real_clock.iter().position(|planned| planned.id == test.id)
+    /// Returns the index of `test` in the session, or `None` if the test cannot be rerun on the
+    /// real clock.
+    fn test_index(self, test: &TestReport) -> Option<usize> {
+        self.session.real_clock_tests.iter().position(|planned| planned.id == test.id)
     }
 
-    /// Tries the tests of `report` that need it. A test that got no turn has an empty opinion.
-    fn opinions(self, report: &Report, budget: Budget, reporter: &mut dyn Reporter) -> Opinions {
-        let excusable = || {
-            let tests = report.tests().filter(|test| is_excusable(test));
-            tests.filter_map(|test| Some((test, self.place(test)?)))
+    /// Reruns the tests of `report` that need a check on the real clock, and returns the results. A
+    /// test for which no time was left gets an empty result.
+    fn collect_opinions(
+        self,
+        report: &Report,
+        budget: RealClockBudget,
+        reporter: &mut dyn Reporter,
+    ) -> Opinions {
+        let eligible = || {
+            let tests = report.tests().filter(|test| can_be_overruled(test));
+            tests.filter_map(|test| Some((test, self.test_index(test)?)))
         };
         let mut by_failure = BTreeMap::<_, Vec<_>>::new();
-        for (test, place) in excusable().filter(|(test, _)| fails_often(test)) {
-            by_failure.entry(test.failure_key()).or_default().push((test, place));
+        for (test, index) in eligible().filter(|(test, _)| fails_often(test)) {
+            by_failure.entry(test.failure_key()).or_default().push((test, index));
         }
-        // The shortest test speaks for all that fail in the same way, if it fails here, too.
-        let time = |test: &TestReport| test.virtual_s.map_or(f64::MAX, |spread| spread.median);
+        // Among tests that fail in the same way, rerun the shortest first. If it also fails on the
+        // real clock, the other tests are not rerun.
+        let median_time =
+            |test: &TestReport| test.virtual_s.map_or(f64::MAX, |spread| spread.median);
         for tests in by_failure.values_mut() {
-            tests.sort_by(|a, b| time(a.0).total_cmp(&time(b.0)));
+            tests.sort_by(|a, b| median_time(a.0).total_cmp(&median_time(b.0)));
         }
         let end = self.holder.used().saturating_add(budget.time);
-        let mut ask = |opinions: &mut Opinions, runs: Range<u64>| {
+        let mut run_round = |opinions: &mut Opinions, runs: Range<u64>| {
             let tests =
                 opinions.values().filter(|opinion| opinion.failure.is_none()).count() as u64;
-            if tests > 0 && !runs.is_empty() && !self.is_over(end) {
-                reporter.see(&Event::Confirming { tests, run: runs.start + 1, of: budget.runs });
-                self.run(opinions, runs, end);
+            if tests > 0 && !runs.is_empty() && !self.should_stop(end) {
+                reporter.on_event(&Event::Confirming {
+                    tests,
+                    run: runs.start + 1,
+                    max_runs: budget.max_runs,
+                });
+                self.run_iterations(opinions, runs, end);
             }
         };
-        let mut first_runs = |places: BTreeSet<usize>| {
+        let mut first_runs = |indices: BTreeSet<usize>| {
             let mut opinions =
-                places.into_iter().map(|at| (at, SecondOpinion::default())).collect();
-            (0..FIRST_RUNS).for_each(|run| ask(&mut opinions, run..run + 1));
+                indices.into_iter().map(|index| (index, SecondOpinion::default())).collect();
+            (0..INITIAL_RUNS).for_each(|run| run_round(&mut opinions, run..run + 1));
             opinions
         };
-        let mut all = first_runs(by_failure.values().map(|tests| tests[0].1).collect());
-        let open = by_failure.values().filter(|tests| all[&tests[0].1].failure.is_none());
-        let mut rest: BTreeSet<_> = open.flat_map(|tests| &tests[1..]).map(|(_, at)| *at).collect();
-        // Runs that hang or crawl only in simulation keep other tests from their turn.
-        let catches_up = all.values().any(SecondOpinion::passes) && !self.session.fail_fast;
+        let mut results = first_runs(by_failure.values().map(|tests| tests[0].1).collect());
+        let unconfirmed =
+            by_failure.values().filter(|tests| results[&tests[0].1].failure.is_none());
+        let mut rest: BTreeSet<_> =
+            unconfirmed.flat_map(|tests| &tests[1..]).map(|(_, index)| *index).collect();
+        // Runs that hang or are very slow only in simulation can prevent other tests from running.
+        // If a test passes on the real clock, the tests with missing runs are rerun too.
+        let should_catch_up =
+            results.values().any(SecondOpinion::passes) && !self.session.fail_fast;
         let needs_runs = |test: &TestReport| match test.not_made() {
             0 => test.replaced_runs > 0,
-            _ => catches_up,
+            _ => should_catch_up,
         };
-        let unfailed = excusable().filter(|(test, _)| test.failed == 0 && needs_runs(test));
-        rest.extend(unfailed.map(|(_, place)| place));
-        all.extend(first_runs(rest));
-        let is_over = || self.is_over(end);
-        let rare = excusable().filter(|(test, _)| fails_rarely(test));
-        let raced = rare.filter(|test| !is_over() && self.blames_course(*test, &is_over));
-        all.extend(first_runs(raced.map(|(_, place)| place).collect()));
-        ask(&mut all, FIRST_RUNS..budget.runs);
-        all
+        let unfailed = eligible().filter(|(test, _)| test.failed == 0 && needs_runs(test));
+        rest.extend(unfailed.map(|(_, index)| index));
+        results.extend(first_runs(rest));
+        let is_over = || self.should_stop(end);
+        let rarely_failing = eligible().filter(|(test, _)| fails_rarely(test));
+        let raced_tests =
+            rarely_failing.filter(|test| !is_over() && self.is_course_race(*test, &is_over));
+        results.extend(first_runs(raced_tests.map(|(_, index)| index).collect()));
+        run_round(&mut results, INITIAL_RUNS..budget.max_runs);
+        results
     }
 
-    /// Whether no more runs are made, where the holder's time may go up to `end`.
-    fn is_over(self, end: Duration) -> bool {
+    /// Returns whether the real-clock runs must stop, because they were cancelled or the
+    /// submission's used time has reached `end`.
+    fn should_stop(self, end: Duration) -> bool {
         self.cancel.is_cancelled() || self.holder.used() >= end
     }
 
-    /// Makes these `iterations` of each test in `opinions` that has not failed there yet.
-    fn run(self, opinions: &mut Opinions, iterations: Range<u64>, end: Duration) {
+    /// Executes `iterations` on the real clock for each test in `opinions` that has not yet failed
+    /// on that clock.
+    fn run_iterations(self, opinions: &mut Opinions, iterations: Range<u64>, end: Duration) {
         let Ok(cancel) = CancelToken::new() else { return };
-        let open = opinions.iter().filter(|(_, opinion)| opinion.failure.is_none());
-        let open: Vec<usize> = open.map(|(test, _)| *test).collect();
-        let jobs = |iteration| open.iter().map(move |test| Job { test: *test, iteration });
+        let unfailed = opinions.iter().filter(|(_, opinion)| opinion.failure.is_none());
+        let unfailed: Vec<usize> = unfailed.map(|(test, _)| *test).collect();
+        let jobs = |iteration| unfailed.iter().map(move |test| Job { test: *test, iteration });
         let jobs: Vec<Job> = iterations.flat_map(jobs).collect();
-        let workers = jobs.len().min(self.session.workers()) as u64;
+        let workers = jobs.len().min(self.session.worker_count()) as u64;
         let failed = self.session.tests.iter().map(|_| AtomicBool::new(false)).collect();
-        let round = Round { session: self.session, jobs, next: AtomicUsize::new(0), failed };
+        let round =
+            RealClockBatch { session: self.session, jobs, next: AtomicUsize::new(0), failed };
         pool::run_all(&round, workers, self.holder, &cancel, |message| {
-            if self.is_over(end) {
+            if self.should_stop(end) {
                 cancel.cancel();
             }
             let Message::Finished(job, result) = message else { return };
@@ -187,49 +221,52 @@ impl RealClock<'_> {
     }
 }
 
-/// Whether the real clock may speak for `test`: it has not failed there, and the checkers, which
-/// do not see real runs, have found no violation.
-fn is_excusable(test: &TestReport) -> bool {
+/// Returns whether real-clock runs may overrule the simulated result of `test`.
+///
+/// This requires that the test has not failed on the real clock. It also requires that the checkers
+/// found no violation, because the checkers do not observe real-clock runs.
+fn can_be_overruled(test: &TestReport) -> bool {
     let mut failures = test.failures.iter();
-    let violates = test.properties.iter().any(|property| property.violated > 0)
+    let has_violation = test.properties.iter().any(|property| property.violated > 0)
         || failures
             .any(|failure| failure.property.is_some() || failure.kind == FailureKind::Safety);
-    !violates && test.real_clock_failures == 0
+    !has_violation && test.real_clock_failures == 0
 }
 
-/// Whether at least half of the runs of `test` failed.
+/// Returns whether at least half of the runs of `test` failed.
 fn fails_often(test: &TestReport) -> bool {
     matches!(test.verdict, TestVerdict::Fail | TestVerdict::Flaky) && test.failed * 2 >= test.runs
 }
 
-/// Whether some of the runs of `test` failed, and fewer than half.
+/// Returns whether some runs of `test` failed, but fewer than half.
 fn fails_rarely(test: &TestReport) -> bool {
     test.verdict == TestVerdict::Flaky && !fails_often(test)
 }
 
-/// Runs of some tests on the real clock. They mostly sleep, so several share a core.
-struct Round<'a> {
+/// A batch of runs on the real clock. These runs mostly sleep, so several of them share one CPU
+/// core.
+struct RealClockBatch<'a> {
     session: &'a Session,
     jobs: Vec<Job>,
     next: AtomicUsize,
-    /// For each test of the session, whether a run of this round has not passed.
+    /// For each test of the session, whether any of its runs in this batch did not pass.
     failed: Vec<AtomicBool>,
 }
 
-impl pool::Work for Round<'_> {
+impl pool::RunSource for RealClockBatch<'_> {
     type Job = Job;
 
-    fn take(&self) -> Option<Job> {
+    fn next_job(&self) -> Option<Job> {
         let next = || self.jobs.get(self.next.fetch_add(1, Ordering::Relaxed)).copied();
         std::iter::from_fn(next).find(|job| !self.failed[job.test].load(Ordering::Relaxed))
     }
 
-    fn share(&self, job: &Job) -> usize {
-        self.session.jobs.share(self.session.on_real_clock[job.test].load)
+    fn required_shares(&self, job: &Job) -> usize {
+        self.session.jobs.shares_per_run(self.session.real_clock_tests[job.test].load)
     }
 
     fn program(&self, job: &Job) -> &Program {
-        self.session.program_of(job.test)
+        self.session.program_for_test(job.test)
     }
 
     fn request(&self, job: &Job, nonce: String) -> Request {
@@ -237,10 +274,10 @@ impl pool::Work for Round<'_> {
     }
 
     fn allowance(&self, job: &Job) -> Allowance {
-        self.session.on_real_clock[job.test].allowance.clone()
+        self.session.real_clock_tests[job.test].allowance.clone()
     }
 
-    fn ended(&self, job: &Job, result: &RunResult, _: &CancelToken) {
+    fn on_finished(&self, job: &Job, result: &RunResult, _: &CancelToken) {
         self.failed[job.test].fetch_or(!result.passed(), Ordering::Relaxed);
     }
 }

@@ -1,9 +1,10 @@
-//! Timelines of runs that failed, kept for pictures, and of others to compare them with.
+//! Saves the timelines of failed runs, and of other runs for comparison, so that reports can draw
+//! them.
 //!
-//! Nobody knows beforehand which run will fail, and traces of all of them would cost more than the
-//! runs. So a few of those that failed are made once more when all is over, with a trace. On the
-//! simulated clock that is the same run; where it turns out not to be, there is no timeline, and a
-//! note.
+//! It is not known in advance which run will fail, and tracing every run would cost more than the
+//! runs themselves. A few failed runs are therefore repeated with tracing after the session. On the
+//! simulated clock, the same seed reproduces the same run. If the repeated run differs, the report
+//! gets a note instead of a timeline.
 
 use std::fs;
 use std::path::Path;
@@ -16,20 +17,23 @@ use reports::{Report, Timeline};
 use runner::{CancelToken, RunResult, run_once};
 
 use super::Session;
-use super::hang_tracker::hangs;
-use super::logs::stem;
+use super::hang_tracker::is_hang;
+use super::logs::run_file_stem;
 use super::queue::Job;
 use crate::trace::TraceFile;
 
-/// Most timelines of one test's failures, and of all in a session: those of the most frequent ones.
-const OF_A_TEST: usize = 2;
-const OF_A_SESSION: usize = 12;
+/// Maximum number of failure timelines for one test. The most frequent failures are chosen.
+const MAX_TIMELINES_PER_TEST: usize = 2;
+/// Maximum number of failure timelines for a whole session.
+const MAX_TIMELINES_PER_SESSION: usize = 12;
 
-/// Makes timelines of failures of `report` in `folder` and names them there, and beside those of a
-/// test one of a run that passed, and of another that failed in its most frequent way. Runs that
-/// hang have none. An error becomes a note, and `cancel` ends it early.
-pub fn keep(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
-    let mut room = OF_A_SESSION;
+/// Saves timelines for the failures of `report` in `folder`, and records their paths in the report.
+///
+/// For comparison, such a test also gets the timeline of a passed run, and of a second run with its
+/// most frequent failure. Runs that hang get no timeline. An error becomes a note in the report.
+/// `cancel` stops the work early.
+pub fn save_timelines(report: &mut Report, session: &Session, folder: &Path, cancel: &CancelToken) {
+    let mut remaining = MAX_TIMELINES_PER_SESSION;
     let mut errors = Vec::new();
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
         let Some(index) = session.tests.iter().position(|planned| planned.id == test.id) else {
@@ -38,48 +42,50 @@ pub fn keep(report: &mut Report, session: &Session, folder: &Path, cancel: &Canc
         if session.tests[index].clock == Clock::Real {
             continue;
         }
-        let repeater = Repeater { session, test: index, folder, cancel };
-        let mut miss = |why: Error| errors.push(format!("no timeline of {}: {why:#}", test.id));
-        let mut kept = 0;
-        // A run that hangs takes seconds each time, and ends with what its failure says already.
-        // So does one whose servers in another language have a timer that never rests.
-        let has_command = session.program_for(index, 0).command.is_some();
-        let is_slow = |kind| hangs(kind) || (has_command && kind == FailureKind::BusyWait);
-        let is_worth_it =
+        let recorder = TimelineRecorder { session, test: index, folder, cancel };
+        let mut record_error =
+            |error: Error| errors.push(format!("no timeline of {}: {error:#}", test.id));
+        let mut saved = 0;
+        // Skip runs that hang, because each repetition takes seconds and shows nothing that the
+        // failure does not already report. The same applies to servers in other languages that
+        // busy-wait on a timer.
+        let has_command = session.program_for_run(index, 0).command.is_some();
+        let is_slow = |kind| is_hang(kind) || (has_command && kind == FailureKind::BusyWait);
+        let needs_timeline =
             |failure: &&mut FailureGroup| failure.trace_hash.is_some() && !is_slow(failure.kind);
-        let traced = test.failures.iter_mut().filter(is_worth_it);
-        for failure in traced.take(OF_A_TEST.min(room)) {
-            match repeater.failed(failure) {
+        let traced = test.failures.iter_mut().filter(needs_timeline);
+        for failure in traced.take(MAX_TIMELINES_PER_TEST.min(remaining)) {
+            match recorder.save_failed_run(failure) {
                 Ok(file) => failure.timeline = file,
-                Err(why) => miss(why),
+                Err(error) => record_error(error),
             }
-            kept += usize::from(failure.timeline.is_some());
+            saved += usize::from(failure.timeline.is_some());
         }
-        room -= kept;
-        if kept > 0 {
-            let passed = test.sampled_runs.iter().find(|run| run.passed).map(|run| run.seed);
-            match repeater.compared(passed, true) {
+        remaining -= saved;
+        if saved > 0 {
+            let passed_seed = test.sampled_runs.iter().find(|run| run.passed).map(|run| run.seed);
+            match recorder.save_compared_run(passed_seed, true) {
                 Ok(run) => test.passed_run = run,
-                Err(why) => miss(why),
+                Err(error) => record_error(error),
             }
         }
         if let Some(failure) = test.failures.iter_mut().find(|failure| failure.timeline.is_some()) {
-            match repeater.compared(failure.seeds.get(1).copied(), false) {
+            match recorder.save_compared_run(failure.seeds.get(1).copied(), false) {
                 Ok(run) => failure.other_run = run,
-                Err(why) => miss(why),
+                Err(error) => record_error(error),
             }
         }
     }
     if let Some(error) = errors.into_iter().next().filter(|_| !cancel.is_cancelled()) {
         report.add_note(&error, Subject::Runs);
     }
-    if room < OF_A_SESSION {
+    if remaining < MAX_TIMELINES_PER_SESSION {
         report.logs.get_or_insert_with(|| folder.to_string_lossy().into_owned());
     }
 }
 
-/// Makes runs of a test once more, with a trace.
-struct Repeater<'a> {
+/// Repeats runs of one test with tracing, and saves their timelines.
+struct TimelineRecorder<'a> {
     session: &'a Session,
     /// Index of the test in the session.
     test: usize,
@@ -87,23 +93,29 @@ struct Repeater<'a> {
     cancel: &'a CancelToken,
 }
 
-impl Repeater<'_> {
-    /// The file with the timeline of the run that stands for the failure, if there is anything to
-    /// draw.
-    fn failed(&self, failure: &FailureGroup) -> Result<Option<String>> {
+impl TimelineRecorder<'_> {
+    /// Saves the timeline of the first run in `failure`, and returns the file's path. Returns
+    /// `None` if there is nothing to draw.
+    fn save_failed_run(&self, failure: &FailureGroup) -> Result<Option<String>> {
         let seed = failure.seeds.first().context("its seed is not known")?.0;
-        self.timeline(seed, |result| hash(result) == failure.trace_hash.as_deref())
+        self.save_timeline(seed, |result| trace_hash(result) == failure.trace_hash.as_deref())
     }
 
-    /// The run with this seed, if there is one, which passed or not.
-    fn compared(&self, seed: Option<Seed>, passed: bool) -> Result<Option<ComparedRun>> {
+    /// Saves the timeline of the run with `seed` for comparison. `passed` is the expected outcome
+    /// of that run. Returns `None` if there is no seed or no timeline.
+    fn save_compared_run(&self, seed: Option<Seed>, passed: bool) -> Result<Option<ComparedRun>> {
         let Some(seed) = seed else { return Ok(None) };
-        let timeline = self.timeline(seed.0, |result| result.passed() == passed)?;
+        let timeline = self.save_timeline(seed.0, |result| result.passed() == passed)?;
         Ok(timeline.map(|file| ComparedRun { seed, timeline: Some(file) }))
     }
 
-    /// Repeats a run and keeps its timeline. `is_same` tells whether it was the same run.
-    fn timeline(&self, seed: u64, is_same: impl Fn(&RunResult) -> bool) -> Result<Option<String>> {
+    /// Repeats the run with `seed`, saves its timeline and returns the file's path. `is_same`
+    /// checks that the repetition reproduced the original run.
+    fn save_timeline(
+        &self,
+        seed: u64,
+        is_same: impl Fn(&RunResult) -> bool,
+    ) -> Result<Option<String>> {
         let Self { session, test, folder, cancel } = *self;
         if cancel.is_cancelled() {
             return Ok(None);
@@ -115,17 +127,18 @@ impl Repeater<'_> {
             trace: Some(trace.path().to_owned()),
             ..session.request(Job { test, iteration: 0 }, nonce)
         };
-        let program = session.program_for(test, seed);
-        if program.observer.as_ref().is_some_and(|it| !it.wants(&request)) {
+        let program = session.program_for_run(test, seed);
+        if program.observer.as_ref().is_some_and(|observer| !observer.wants(&request)) {
             return Ok(None);
         }
-        let result = run_once(program, &request, &session.allowance_of(test, seed), cancel);
+        let result = run_once(program, &request, &session.run_allowance(test, seed), cancel);
         ensure!(is_same(&result), "seed {seed} did not give the same run again");
         let trace = trace.read(&result)?;
         if trace.events.is_empty() {
             return Ok(None);
         }
-        let file = folder.join(format!("{}.timeline", stem(&session.tests[test].id, seed)));
+        let file =
+            folder.join(format!("{}.timeline", run_file_stem(&session.tests[test].id, seed)));
         fs::create_dir_all(folder)
             .and_then(|()| fs::write(&file, Timeline::of(&trace).to_bytes()))
             .with_context(|| format!("cannot write {}", file.display()))?;
@@ -133,6 +146,6 @@ impl Repeater<'_> {
     }
 }
 
-fn hash(result: &RunResult) -> Option<&str> {
+fn trace_hash(result: &RunResult) -> Option<&str> {
     result.record.as_ref().map(|record| record.trace_hash.as_str())
 }

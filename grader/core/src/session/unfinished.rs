@@ -1,4 +1,4 @@
-//! Notes on what a session did not do, and why.
+//! Records in the report which runs a session did not execute, and why.
 
 use reports::Report;
 use reports::remarks::{Note, Subject, listed};
@@ -8,58 +8,62 @@ use super::Session;
 use super::collect::Collector;
 use super::deadline::Deadline;
 
-/// The session that the notes are about.
+/// The state of a finished session, which is used to find the runs that it did not execute.
 #[derive(Clone, Copy)]
-pub(crate) struct Unfinished<'a> {
-    /// The session as planned.
+pub(crate) struct MissingRuns<'a> {
+    /// The plan of the session.
     pub session: &'a Session,
-    /// The runs that were made.
+    /// The results of the runs that were executed.
     pub(crate) collector: &'a Collector<'a>,
-    /// Time when the session had to end.
+    /// The time by which the session had to finish, if any.
     pub deadline: Option<Deadline>,
 }
 
-impl Unfinished<'_> {
-    /// All tests, by their indices.
-    fn tests(&self) -> std::ops::Range<usize> {
+impl MissingRuns<'_> {
+    /// Returns the indices of all tests in the session.
+    fn test_indices(&self) -> std::ops::Range<usize> {
         0..self.session.tests.len()
     }
 
-    /// Marks the tests of `report` that were given up.
+    /// Marks the tests in `report` that have missing runs because they were abandoned after
+    /// hanging.
     pub(crate) fn mark_given_up(&self, report: &mut Report) {
         let is_given_up = |test: &usize| {
-            let missing = self.collector.ended(*test) < self.session.planned(*test);
-            missing && self.session.hang_tracker.gave_up(*test)
+            let has_missing_runs =
+                self.collector.finished_runs(*test) < self.session.planned_runs(*test);
+            has_missing_runs && self.session.hang_tracker.is_abandoned(*test)
         };
-        let given_up: Vec<usize> = self.tests().filter(is_given_up).collect();
-        let given_up = self.names(&given_up);
+        let given_up: Vec<usize> = self.test_indices().filter(is_given_up).collect();
+        let given_up = self.test_ids(&given_up);
         for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
             test.given_up = given_up.contains(&test.id.as_str());
         }
     }
 
-    /// A note on a session that ended before all was done.
-    pub(crate) fn ended_early(&self) -> Option<Note> {
-        let is_open = |test: &usize| {
-            let is_planned = self.session.planned(*test) > 0;
-            let ended = self.collector.ended(*test);
-            is_planned && ended == 0 && !self.session.hang_tracker.gave_up(*test)
+    /// Returns a note that reports the tests that never ran, and whether the session reached its
+    /// time limit. Returns `None` if there is nothing to report.
+    pub(crate) fn early_end_note(&self) -> Option<Note> {
+        let was_not_run = |test: &usize| {
+            let is_planned = self.session.planned_runs(*test) > 0;
+            let finished = self.collector.finished_runs(*test);
+            is_planned && finished == 0 && !self.session.hang_tracker.is_abandoned(*test)
         };
-        let not_run: Vec<usize> = self.tests().filter(is_open).collect();
-        let names = self.names(&not_run);
+        let not_run: Vec<usize> = self.test_indices().filter(was_not_run).collect();
+        let names = self.test_ids(&not_run);
         let not_run = listed(&names).map(|tests| format!("not run: {tests}"));
-        let over = self.deadline.filter(|deadline| deadline.is_over()).map(|deadline| {
-            let ended: u64 = self.tests().map(|test| self.collector.ended(test)).sum();
-            let planned = plural(self.session.all_planned(), "run");
-            let time = deadline.words();
-            format!("the session's time limit of {time} was reached after {ended} of {planned}")
+        let timeout_note = self.deadline.filter(|deadline| deadline.is_expired()).map(|deadline| {
+            let finished: u64 =
+                self.test_indices().map(|test| self.collector.finished_runs(test)).sum();
+            let planned = plural(self.session.total_planned_runs(), "run");
+            let time = deadline.format_limit();
+            format!("the session's time limit of {time} was reached after {finished} of {planned}")
         });
-        let notes: Vec<String> = [over, not_run].into_iter().flatten().collect();
+        let notes: Vec<String> = [timeout_note, not_run].into_iter().flatten().collect();
         let subject = Subject::Tests(names.into_iter().map(str::to_owned).collect());
         (!notes.is_empty()).then(|| Note::new(&notes.join("; "), subject))
     }
 
-    fn names(&self, tests: &[usize]) -> Vec<&str> {
+    fn test_ids(&self, tests: &[usize]) -> Vec<&str> {
         tests.iter().map(|test| self.session.tests[*test].id.as_str()).collect()
     }
 }

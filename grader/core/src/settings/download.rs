@@ -1,52 +1,60 @@
-//! `[download]`: where a course keeps the release archives, so that its starters need no copy.
+//! Reads the `[download]` settings, which specify where a course hosts the release archives of
+//! `grader`. Starters then do not need to include a copy.
 
 use serde::Deserialize;
 use serde::de::{self, Deserializer};
 
-/// Where dev containers, CI jobs and autograders download the prebuilt `grader`.
+/// The locations from which dev containers, CI jobs and autograders download the prebuilt `grader`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct DownloadSettings {
     /// Release archive for Intel and AMD: `{ url = "https://…", sha256 = "…" }`.
     pub(crate) x86_64: Option<Download>,
-    /// Release archive for ARM64, as in a Mac.
+    /// Release archive for ARM64 processors, such as those in Macs.
     pub(crate) aarch64: Option<Download>,
 }
 
-/// One archive that `.ci/release` has made.
+/// The URL and checksum of one release archive that `.ci/release` built.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Download {
-    /// Its address.
+    /// The URL of the release archive.
     #[serde(deserialize_with = "address")]
     pub url: String,
-    /// Its checksum, in lower case.
+    /// The SHA-256 checksum of the release archive, in lowercase hexadecimal.
     #[serde(deserialize_with = "checksum")]
     pub sha256: String,
 }
 
 impl DownloadSettings {
-    /// Each release archive with its processor, as `uname -m` names it.
-    pub fn each(&self) -> impl Iterator<Item = (&'static str, &Download)> {
-        let all = [("x86_64", &self.x86_64), ("aarch64", &self.aarch64)].into_iter();
-        all.filter_map(|(processor, download)| Some((processor, download.as_ref()?)))
+    /// Returns each configured release archive with its processor architecture, as printed by
+    /// `uname -m`.
+    pub fn archives(&self) -> impl Iterator<Item = (&'static str, &Download)> {
+        let entries = [("x86_64", &self.x86_64), ("aarch64", &self.aarch64)].into_iter();
+        entries.filter_map(|(processor, download)| Some((processor, download.as_ref()?)))
     }
 
-    /// Whether there is a release archive for `processor`.
-    pub fn has(&self, processor: &str) -> bool {
-        self.each().any(|(named, _)| named == processor)
+    /// Returns whether a release archive is configured for the architecture `processor`.
+    pub fn has_archive(&self, processor: &str) -> bool {
+        self.archives().any(|(architecture, _)| architecture == processor)
     }
 
-    /// Refuses an address that names another version or processor, as an old one does after an
-    /// update. Otherwise the mistake would show first on a student's machine.
+    /// Returns an error if a URL refers to another `grader` version or another architecture, as an
+    /// old URL does after an update. Without this check, the mistake would first appear on a
+    /// student's machine.
     pub fn check(&self) -> Result<(), String> {
-        let usual = regex_lite::Regex::new(r"grader-[\d.]+-\w+-linux").expect("an expression");
-        for (processor, Download { url, .. }) in self.each() {
-            let wanted = format!("grader-{}-{processor}-linux", env!("CARGO_PKG_VERSION"));
-            if let Some(name) = usual.find_iter(url).last().filter(|it| it.as_str() != wanted) {
+        let archive_pattern =
+            regex_lite::Regex::new(r"grader-[\d.]+-\w+-linux").expect("an expression");
+        for (processor, Download { url, .. }) in self.archives() {
+            let expected_name = format!("grader-{}-{processor}-linux", env!("CARGO_PKG_VERSION"));
+            if let Some(name) = archive_pattern
+                .find_iter(url)
+                .last()
+                .filter(|found| found.as_str() != expected_name)
+            {
                 return Err(format!(
                     "`{processor}` in [download] names {}; give the address and the checksum of \
-                     {wanted}.tar.gz",
+                     {expected_name}.tar.gz",
                     name.as_str()
                 ));
             }
@@ -55,8 +63,8 @@ impl DownloadSettings {
     }
 }
 
-fn address<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    let url = String::deserialize(from)?.trim().replace(' ', "%20");
+fn address<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let url = String::deserialize(deserializer)?.trim().replace(' ', "%20");
     let is_web = url.starts_with("https://") || url.starts_with("http://");
     if !is_web || url.contains(char::is_control) {
         return Err(de::Error::custom("expected an address that begins with https:// or http://"));
@@ -64,10 +72,10 @@ fn address<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     Ok(url)
 }
 
-/// Reads a checksum as people copy it: with GitHub's prefix, with the name of its file, or in
-/// PowerShell's capitals.
-fn checksum<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    let text = String::deserialize(from)?.to_ascii_lowercase();
+/// Deserializes a SHA-256 checksum. Accepts the forms that users copy: with GitHub's `sha256:`
+/// prefix, followed by a file name, or in uppercase as PowerShell prints it.
+fn checksum<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let text = String::deserialize(deserializer)?.to_ascii_lowercase();
     let sum = text.split_whitespace().next().unwrap_or_default().trim_start_matches("sha256:");
     if sum.len() != 64 || !sum.chars().all(|digit| digit.is_ascii_hexdigit()) {
         return Err(de::Error::custom("expected the 64 digits that `sha256sum` prints"));

@@ -1,4 +1,5 @@
-//! Profiles: settings under a name, for `--profile NAME`. They win over those outside of profiles.
+//! Applies a profile, which is a named group of settings that `--profile NAME` selects. The
+//! profile's settings override the other settings in the file.
 
 use std::path::Path;
 
@@ -8,54 +9,63 @@ use super::Settings;
 use crate::exit::{Result, Stop};
 use crate::suggest::hint;
 
-/// Key of the table that holds the profiles.
-pub(super) const KEY: &str = "profile";
+/// Key of the TOML table that contains the profiles.
+pub(super) const PROFILE_KEY: &str = "profile";
 
-/// Keys that no profile may set. A replay must find the same tests without being told a profile.
-const REFUSED: &[&str] = &["build", "labs", KEY];
-/// Keys of one suite or test that a profile may not set.
-const REFUSED_INSIDE: &[&str] = &["limits", "scenario"];
+/// Top-level keys that a profile may not set. A replay must find the same tests without knowing the
+/// profile.
+const FORBIDDEN_KEYS: &[&str] = &["build", "labs", PROFILE_KEY];
+/// Keys in the table of a suite or test that a profile may not set.
+const FORBIDDEN_NESTED_KEYS: &[&str] = &["limits", "scenario"];
 
-/// The settings in `text` with those of the profile `name`, and a text that has only these. `text`
-/// was read as [`Settings`] before, so its values are valid.
+/// Applies the profile `name` to the settings in `text`. Returns the merged settings, both parsed
+/// and as TOML text without the profile tables. The caller has already parsed `text` as
+/// [`Settings`], so its values are valid.
 ///
 /// # Errors
-/// When the file has no such profile, or one sets what it may not. They name `file`.
-pub(super) fn with(name: &str, text: &str, file: &Path) -> Result<(Settings, String)> {
-    let wrong = |why: String| Stop::usage(format!("{}: {why}", file.display()));
-    let mut all: Table = text.parse().map_err(|error: toml::de::Error| wrong(error.to_string()))?;
-    let mut profiles = match all.remove(KEY) {
+/// Returns an error that mentions `file` if the profile does not exist or sets a forbidden key.
+pub(super) fn apply_profile(name: &str, text: &str, file: &Path) -> Result<(Settings, String)> {
+    let file_error = |message: String| Stop::usage(format!("{}: {message}", file.display()));
+    let mut settings: Table =
+        text.parse().map_err(|error: toml::de::Error| file_error(error.to_string()))?;
+    let mut profiles = match settings.remove(PROFILE_KEY) {
         Some(Value::Table(profiles)) => profiles,
         _ => Table::new(),
     };
-    let Some(Value::Table(chosen)) = profiles.remove(name) else {
-        let known: Vec<&str> = profiles.keys().map(String::as_str).collect();
-        let has = match known[..] {
+    let Some(Value::Table(profile)) = profiles.remove(name) else {
+        let names: Vec<&str> = profiles.keys().map(String::as_str).collect();
+        let available = match names[..] {
             [] => "it has none".to_owned(),
-            _ => format!("it has {}", known.join(", ")),
+            _ => format!("it has {}", names.join(", ")),
         };
-        let hint = hint(name, known.iter().copied());
-        return Err(wrong(format!("there is no profile `{name}`{hint}; {has}")));
+        let hint = hint(name, names.iter().copied());
+        return Err(file_error(format!("there is no profile `{name}`{hint}; {available}")));
     };
-    let tables = ["suites", "tests"].iter().filter_map(|key| chosen.get(*key)?.as_table());
-    let inside = tables.flat_map(Table::values).filter_map(Value::as_table).flat_map(Table::keys);
-    let inside = inside.filter(|key| REFUSED_INSIDE.contains(&key.as_str()));
-    if let Some(key) =
-        chosen.keys().filter(|key| REFUSED.contains(&key.as_str())).chain(inside).next()
+    let tables = ["suites", "tests"].iter().filter_map(|key| profile.get(*key)?.as_table());
+    let nested_keys =
+        tables.flat_map(Table::values).filter_map(Value::as_table).flat_map(Table::keys);
+    let nested_keys = nested_keys.filter(|key| FORBIDDEN_NESTED_KEYS.contains(&key.as_str()));
+    if let Some(key) = profile
+        .keys()
+        .filter(|key| FORBIDDEN_KEYS.contains(&key.as_str()))
+        .chain(nested_keys)
+        .next()
     {
-        return Err(wrong(format!("the profile `{name}` sets `{key}`, which no profile may set")));
+        return Err(file_error(format!(
+            "the profile `{name}` sets `{key}`, which no profile may set"
+        )));
     }
-    merge(&mut all, chosen);
-    let text = all.to_string();
-    Ok((all.try_into().map_err(|error| wrong(error.message().to_owned()))?, text))
+    merge(&mut settings, profile);
+    let text = settings.to_string();
+    Ok((settings.try_into().map_err(|error| file_error(error.message().to_owned()))?, text))
 }
 
-/// Puts `from` over `into`, key by key, also inside of tables.
-fn merge(into: &mut Table, from: Table) {
-    for (key, value) in from {
-        match (into.get_mut(&key), value) {
-            (Some(Value::Table(into)), Value::Table(from)) => merge(into, from),
-            (_, value) => drop(into.insert(key, value)),
+/// Merges `overrides` into `base` recursively. Values in `overrides` replace the values in `base`.
+fn merge(base: &mut Table, overrides: Table) {
+    for (key, value) in overrides {
+        match (base.get_mut(&key), value) {
+            (Some(Value::Table(base)), Value::Table(overrides)) => merge(base, overrides),
+            (_, value) => drop(base.insert(key, value)),
         }
     }
 }
@@ -65,7 +75,7 @@ mod tests {
     use super::*;
     use crate::cli::values::Count;
 
-    const FILE: &str = "
+    const SETTINGS_TEXT: &str = "
         count = 5
         suite = ['part1']
         [points.suites]
@@ -81,13 +91,13 @@ mod tests {
         suites.part2.limits.tries = 9
     ";
 
-    fn chosen(name: &str) -> Result<Settings> {
-        with(name, FILE, Path::new("grader.toml")).map(|(settings, _)| settings)
+    fn load_profile(name: &str) -> Result<Settings> {
+        apply_profile(name, SETTINGS_TEXT, Path::new("grader.toml")).map(|(settings, _)| settings)
     }
 
     #[test]
     fn a_profile_wins_over_the_rest() {
-        let settings = chosen("night").expect("a profile");
+        let settings = load_profile("night").expect("a profile");
         assert_eq!(settings.count.map(Count::get), Some(1000));
         assert_eq!(settings.suite, ["part1"]);
         let points = &settings.points.suites;
@@ -96,15 +106,18 @@ mod tests {
 
     #[test]
     fn an_unknown_profile_is_named_with_those_that_are_there() {
-        let why = chosen("nigt").expect_err("unknown").message;
+        let message = load_profile("nigt").expect_err("unknown").message;
         let expected = "grader.toml: there is no profile `nigt` (did you mean `night`?); it has \
                         bad, night, worse";
-        assert_eq!(why, expected);
-        let why = crate::settings::parse::<Settings>("[profile]\nnight = 3\n");
-        let why = why.expect_err("wrong").to_string();
-        assert!(why.ends_with("expected a table of settings, in `night = 3`"), "{why}");
-        let why = chosen("bad").expect_err("refused").message;
-        assert_eq!(why, "grader.toml: the profile `bad` sets `build`, which no profile may set");
-        assert!(chosen("worse").expect_err("refused").message.contains("sets `limits`"));
+        assert_eq!(message, expected);
+        let message = crate::settings::parse::<Settings>("[profile]\nnight = 3\n");
+        let message = message.expect_err("wrong").to_string();
+        assert!(message.ends_with("expected a table of settings, in `night = 3`"), "{message}");
+        let message = load_profile("bad").expect_err("refused").message;
+        assert_eq!(
+            message,
+            "grader.toml: the profile `bad` sets `build`, which no profile may set"
+        );
+        assert!(load_profile("worse").expect_err("refused").message.contains("sets `limits`"));
     }
 }

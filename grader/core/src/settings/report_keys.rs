@@ -1,7 +1,9 @@
-//! The keys that name files for reports: one for each format that `reports` lists.
+//! Deserializes the settings keys that specify report files. There is one key for each format in
+//! the crate `reports`.
 //!
-//! Serde's `flatten` would accept unknown keys and lose the line of a mistake. So these keys are
-//! taken aside as the table is read, and the derived code sees only the others.
+//! Serde's `flatten` would accept unknown keys and lose the line number of an error. This module
+//! therefore extracts the report keys while the table is read, and passes only the other keys to
+//! the derived code.
 
 use std::fmt;
 
@@ -13,8 +15,8 @@ use super::Settings;
 use crate::cli::ReportFiles;
 
 impl<'de> Deserialize<'de> for Settings {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_map(SettingsVisitor)
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(SettingsVisitor)
     }
 }
 
@@ -29,19 +31,19 @@ impl<'de> Visitor<'de> for SettingsVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<Settings, A::Error> {
         let mut reports = ReportFiles::default();
-        let others = MapAccessDeserializer::new(OtherKeys { table, reports: &mut reports });
-        let settings = Settings::deserialize(others)?;
+        let other_keys = MapAccessDeserializer::new(NonReportKeys { table, reports: &mut reports });
+        let settings = Settings::deserialize(other_keys)?;
         Ok(Settings { reports, ..settings })
     }
 }
 
-/// `table` without the keys of formats, which go to `reports`.
-struct OtherKeys<'a, A> {
+/// A view of `table` that skips the keys of report formats, and stores their values in `reports`.
+struct NonReportKeys<'a, A> {
     table: A,
     reports: &'a mut ReportFiles,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for OtherKeys<'_, A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for NonReportKeys<'_, A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(
@@ -51,9 +53,9 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for OtherKeys<'_, A> {
         match self.table.next_key_seed(KeySeed(seed))? {
             None => Ok(None),
             Some(Key::Other(key)) => Ok(Some(key)),
-            Some(Key::Format(format, unused)) => {
+            Some(Key::Format(format, unused_seed)) => {
                 self.reports.0.insert(format.name, self.table.next_value()?);
-                self.next_key_seed(unused)
+                self.next_key_seed(unused_seed)
             }
         }
     }
@@ -63,7 +65,8 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for OtherKeys<'_, A> {
     }
 }
 
-/// Reads a key. An unknown one must be refused in here, where the parser knows its line.
+/// Deserializes one key of the settings table. An unknown key must be rejected at this point,
+/// because the parser still has the key's line number here.
 struct KeySeed<K>(K);
 
 enum Key<K, Value> {
@@ -74,8 +77,8 @@ enum Key<K, Value> {
 impl<'de, K: DeserializeSeed<'de>> DeserializeSeed<'de> for KeySeed<K> {
     type Value = Key<K, K::Value>;
 
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Self::Value, D::Error> {
-        let key = String::deserialize(from)?;
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
+        let key = String::deserialize(deserializer)?;
         match Format::named(&key) {
             Some(format) => Ok(Key::Format(format, self.0)),
             None => self.0.deserialize(StringDeserializer::new(key)).map(Key::Other),

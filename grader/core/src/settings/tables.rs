@@ -1,4 +1,4 @@
-//! The tables of the file, each about one subject.
+//! Defines a struct for each table of the settings file, such as `[build]` and `[points]`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -11,52 +11,53 @@ use scenario::Scenario;
 use serde::Deserialize;
 
 use super::reading::{moment, text, word};
-use crate::cli::values::{Extent, Seconds, Span};
-use crate::cli::{Counts, Gradebook};
+use crate::cli::values::{ExploreLimit, Seconds, TimeSpan};
+use crate::cli::{Gradebook, UploadSelection};
 use crate::history::Retention;
 use handin::Points;
 use handin::time::{self, DateOrder, Moment};
 
-/// Code and crates that a submission may be built from.
+/// The `[build]` settings, which specify the code and crates that a submission may use.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct BuildSettings {
-    /// Accept only Rust, and ignore a `node.toml`.
+    /// Accept only Rust submissions, and ignore any `node.toml`.
     pub rust_only: bool,
-    /// Accept unsafe code.
+    /// Allow `unsafe` code in submissions.
     pub(crate) allow_unsafe: bool,
-    /// More crates that submissions may use, written as in a `Cargo.toml`.
+    /// Additional crates that submissions may use, written as in a `Cargo.toml`.
     pub dependencies: toml::Table,
-    /// The folders that `labs` names, absolute.
+    /// Absolute paths of the folders that the top-level key `labs` lists.
     #[serde(skip)]
     pub labs: Vec<PathBuf>,
-    /// Changes that `[suites]` and `[tests]` make to the suites themselves, by id.
+    /// The changes that `[suites]` and `[tests]` make to the definitions of suites and tests, by
+    /// ID.
     #[serde(skip)]
-    pub changes: BTreeMap<String, Change>,
-    /// The suites that `suite`, `[suites]` or `[points.suites]` name.
+    pub changes: BTreeMap<String, TestChange>,
+    /// IDs of the suites that appear in `suite`, `[suites]` or `[points.suites]`.
     #[serde(skip)]
     pub named: BTreeSet<String>,
 }
 
-/// A course's changes to a suite or a test.
+/// The changes that a settings file makes to the definition of one suite or test.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Change {
-    /// The scenario of a test that it adds.
+pub struct TestChange {
+    /// The scenario to run, if this change adds a new test.
     pub scenario: Option<Scenario>,
-    /// The description of a scenario's test.
+    /// The description of the test that runs the scenario.
     pub description: Option<String>,
-    /// Values of limits that have a name.
-    pub limits: BTreeMap<String, Amount>,
-    /// Whether the submission's author has added the test, and not the course.
-    pub is_own: bool,
+    /// New values for the named limits of the suite or test, by limit name.
+    pub limits: BTreeMap<String, LimitValue>,
+    /// Whether the test was added by the submission's author instead of the course.
+    pub is_from_submission: bool,
 }
 
-/// The value of a limit, from 0 to a billion.
+/// The value of a named limit, from 0 to one billion.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
-pub struct Amount(pub f64);
+pub struct LimitValue(pub f64);
 
-impl TryFrom<f64> for Amount {
+impl TryFrom<f64> for LimitValue {
     type Error = &'static str;
 
     fn try_from(value: f64) -> Result<Self, Self::Error> {
@@ -65,83 +66,85 @@ impl TryFrom<f64> for Amount {
 }
 
 impl BuildSettings {
-    /// Whether the course has labs, tests or limits of its own.
-    pub fn has_course(&self) -> bool {
-        !self.labs.is_empty() || self.changes.values().any(|change| !change.is_own)
+    /// Returns whether the course defines its own labs, tests or limits.
+    pub fn has_course_definitions(&self) -> bool {
+        !self.labs.is_empty() || self.changes.values().any(|change| !change.is_from_submission)
     }
 
-    /// Whether the course needs a judge of its own: its labs are part of that, and its libraries
-    /// may turn on features of ours.
-    pub fn changes_judge(&self) -> bool {
+    /// Returns whether the course needs a custom build of the judge. The course's labs are compiled
+    /// into the judge, and the course's libraries may enable features of the toolkit's crates.
+    pub fn needs_custom_judge(&self) -> bool {
         !self.labs.is_empty() || !self.dependencies.is_empty()
     }
 
-    /// The scenarios that are tests, by their full ids.
+    /// Returns the scenarios that the settings define as tests, each with its full test ID.
     pub fn scenarios(&self) -> impl Iterator<Item = (&String, &Scenario)> {
         self.changes.iter().filter_map(|(id, change)| Some((id, change.scenario.as_ref()?)))
     }
 
-    /// Whether a submission may have code that runs before `main`. The crates that the toolkit has
-    /// for it have none.
+    /// Returns whether a submission may contain code that runs before `main`. The crates that the
+    /// toolkit provides to submissions contain no such code.
     pub fn may_run_before_main(&self) -> bool {
         self.allow_unsafe || !self.dependencies.is_empty()
     }
 }
 
-/// The solutions by which a course proves itself before it grades.
+/// The `[proof]` settings, which specify the solutions that validate a course's tests before any
+/// student is graded.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct ProofSettings {
-    /// Folder of a solution, in any language, that must pass every test. `--reference` runs it.
-    /// Your own lab's `reference/` is tried, too.
+    /// Folder of a solution, in any language, that must pass every test. `--reference` runs this
+    /// solution. The `reference/` folder of your own lab is also tested.
     pub reference: Option<PathBuf>,
-    /// Folder of your starter, which must build and miss some points. Default: the top-level
-    /// `starter`, or your own lab's.
+    /// Folder of your starter, which must build but must not get full points. Default: the
+    /// top-level `starter` setting, or the starter of your own lab.
     pub starter: Option<PathBuf>,
-    /// Suites and tests, by full id, that the reference may fail. They still give points.
+    /// Full IDs of the suites and tests that the reference solution may fail. Students still get
+    /// points for these tests.
     pub excused: Vec<String>,
 }
 
-/// How points are given.
+/// The `[points]` settings, which specify how points are awarded.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct PointSettings {
-    /// Points for a test that passes only some runs: `all-or-nothing` (default), `proportional` or
-    /// `at-least N` (passed runs).
+    /// How to award points for a test that passes only some of its runs: `all-or-nothing`
+    /// (default), `proportional` or `at-least N` (N passed runs).
     pub flaky: Option<Flaky>,
-    /// If a submission's messages hide a property from the checkers, `warn` (default) gives the
-    /// test's points and `withhold` does not.
+    /// What happens if the checkers cannot observe a property in a submission's messages. `warn`
+    /// (default) awards the test's points, and `withhold` does not.
     pub unobserved: Option<Unobserved>,
-    /// Points by suite id.
+    /// Points for each suite, by suite ID.
     pub suites: BTreeMap<String, Points>,
-    /// Points by full test id.
+    /// Points for each test, by full test ID.
     pub tests: BTreeMap<String, Points>,
 }
 
-/// When the work of a class is due, and what it costs to be late.
+/// The `[late]` settings, which specify the deadline and the penalty for late submissions.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct LateSettings {
-    /// The deadline: `2026-03-01 23:59`. On Gradescope, the assignment's due date wins unless you
-    /// add a time zone.
+    /// The deadline, such as `2026-03-01 23:59`. On Gradescope, the assignment's due date overrides
+    /// this value unless the value includes a time zone.
     #[serde(deserialize_with = "moment")]
     pub due: Option<Moment>,
-    /// Zone for times without one: `America/New_York`. Default: that of the machine that first
-    /// graded the class.
+    /// Time zone for times that do not specify a zone, such as `America/New_York`. Default: the
+    /// time zone of the machine that first graded the class.
     #[serde(deserialize_with = "text")]
     pub time_zone: Option<Zone>,
     /// How to read an ambiguous date such as `12/1/2026`: `month-first` or `day-first`.
     #[serde(deserialize_with = "word")]
     pub date_order: Option<DateOrder>,
-    /// Work that is more days late gets no points.
+    /// Maximum number of late days. A submission that is later gets no points.
     pub days: Option<u64>,
-    /// Percent of the points lost per late day. Part of a day counts as one.
+    /// Percentage of the points that is deducted per late day. A partial day counts as a full day.
     pub penalty: Option<Percent>,
-    /// Free late days that each student has for all labs of the term together.
+    /// Number of penalty-free late days that each student has for all labs of the term together.
     pub grace_days: Option<u64>,
 }
 
-/// A time zone.
+/// A time zone that is parsed from the settings file.
 #[derive(Clone, Debug)]
 pub struct Zone(pub jiff::tz::TimeZone);
 
@@ -153,7 +156,7 @@ impl FromStr for Zone {
     }
 }
 
-/// A part of something in percent, from 0 to 100.
+/// A percentage from 0 to 100.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
 pub struct Percent(pub f64);
@@ -162,37 +165,44 @@ impl TryFrom<f64> for Percent {
     type Error = &'static str;
 
     fn try_from(percent: f64) -> Result<Self, Self::Error> {
-        let good = (0.0..=100.0).contains(&percent);
-        if good { Ok(Self(percent)) } else { Err("expected a number of percent, from 0 to 100") }
+        let is_valid = (0.0..=100.0).contains(&percent);
+        if is_valid {
+            Ok(Self(percent))
+        } else {
+            Err("expected a number of percent, from 0 to 100")
+        }
     }
 }
 
-/// Rules for keeping sessions.
+/// The `[history]` settings, which specify where and for how long past sessions are stored.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct HistorySettings {
-    /// Keep nothing, like `--no-history`.
+    /// Do not store any sessions, like `--no-history`.
     pub off: bool,
     /// See `--history`.
     pub folder: Option<PathBuf>,
-    /// Days to keep a session. Default: 90.
+    /// Number of days to keep a session. Default: 90.
     pub(crate) keep_days: Option<u32>,
     /// Number of sessions to keep. Default: 200.
     pub(crate) keep_sessions: Option<u32>,
 }
 
 impl HistorySettings {
-    /// How many sessions stay, and how long.
-    pub fn keep(&self) -> Retention {
+    /// Returns how many sessions are retained and for how long. Unset values get their defaults.
+    pub fn retention(&self) -> Retention {
         let default = Retention::default();
         Retention {
-            days: self.keep_days.unwrap_or(default.days),
-            sessions: self.keep_sessions.map_or(default.sessions, |sessions| sessions as usize),
+            max_days: self.keep_days.unwrap_or(default.max_days),
+            max_sessions: self
+                .keep_sessions
+                .map_or(default.max_sessions, |sessions| sessions as usize),
         }
     }
 }
 
-/// How Gradescope shows results. Regular expressions are for full test ids.
+/// The `[results]` settings, which specify how Gradescope shows results. The regular expressions
+/// are matched against full test IDs.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct ResultSettings {
@@ -201,13 +211,13 @@ pub struct ResultSettings {
     pub output: Option<TestOutput>,
     /// Rank submissions by CPU time and number of RPCs.
     pub(crate) leaderboard: bool,
-    /// Regular expressions for tests that students see once uploads close.
+    /// Regular expressions for tests whose results students see only after uploads close.
     pub(crate) after_due_date: Vec<String>,
-    /// The same, once you publish the grades.
+    /// Regular expressions for tests whose results students see only after you publish the grades.
     pub(crate) after_published: Vec<String>,
 }
 
-/// Format of the text about a test.
+/// Format of each test's output on Gradescope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum TestOutput {
     /// As plain text.
@@ -218,7 +228,7 @@ pub enum TestOutput {
     Md,
 }
 
-/// The assignment, for Classroom 50.
+/// The `[assignment]` settings, which provide the values for the result file of Classroom 50.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct AssignmentSettings {
@@ -226,11 +236,11 @@ pub struct AssignmentSettings {
     pub classroom: Option<String>,
     /// The assignment's name.
     pub assignment: Option<String>,
-    /// `individual` (default) or `group`.
+    /// Type of the assignment: `individual` (default) or `group`.
     pub(crate) assignment_type: Option<String>,
     /// Owner of the repository.
     pub owner: Option<String>,
-    /// The tag: `submit/…`.
+    /// The git tag of the submission: `submit/…`.
     pub submission: Option<String>,
     /// The commit's URL.
     pub commit: Option<String>,
@@ -240,7 +250,7 @@ pub struct AssignmentSettings {
     pub review: Option<String>,
 }
 
-/// Settings for a class.
+/// The `[class]` settings for the command `grader class`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct ClassSettings {
@@ -255,33 +265,36 @@ pub struct ClassSettings {
     pub export: Option<Gradebook>,
     /// See `--assignment`.
     pub assignment: Option<String>,
-    /// How your platform names the files in its download: `blackboard`, `brightspace`, `autolab`,
-    /// or a pattern such as `{login}_{attempt}_{file}`.
+    /// The naming scheme of the files that you download from your platform: `blackboard`,
+    /// `brightspace`, `autolab`, or a pattern such as `{login}_{attempt}_{file}`.
     pub file_names: Option<String>,
-    /// Which of a student's hand-ins counts: `latest` or `best`. Default: the latest upload, and
-    /// the best commit.
+    /// Which of a student's submissions is graded: `latest` or `best`. Default: `latest` for
+    /// uploads, and `best` for commits.
     #[serde(deserialize_with = "word")]
-    pub counts: Option<Counts>,
-    /// The branch or tag to grade in each repository that has it. Default: the one checked out.
+    pub counts: Option<UploadSelection>,
+    /// The branch or tag to grade, in each repository where it exists. Default: the checked-out
+    /// branch.
     pub branch: Option<String>,
-    /// The e-mail addresses or names with which your staff make commits. These are never late.
+    /// The e-mail addresses or names that your staff use in commits. Staff commits never count as
+    /// late.
     pub staff: Vec<String>,
-    /// See `--earlier`. If this lab's own folder is listed, only those before it count.
+    /// See `--earlier`. If the list includes this lab's own folder, only the folders before that
+    /// entry are used.
     pub earlier: Vec<PathBuf>,
     /// See `--html`.
     pub html: bool,
-    /// See `--explore`; other commands ignore it.
+    /// See `--explore`. Only `grader class` uses this key.
     #[serde(deserialize_with = "text")]
-    pub explore: Option<Extent>,
+    pub explore: Option<ExploreLimit>,
     /// See `--submission-time`.
     #[serde(deserialize_with = "text")]
-    pub submission_time: Option<Span>,
+    pub submission_time: Option<TimeSpan>,
     /// See `--deadline`.
     #[serde(deserialize_with = "text")]
-    pub deadline: Option<Span>,
+    pub deadline: Option<TimeSpan>,
 }
 
-/// Limits, as the file words them.
+/// The `[limits]` settings, which specify the limits for every test.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct LimitSettings {
@@ -295,7 +308,7 @@ pub struct LimitSettings {
     pub busy_limit: Option<u64>,
 }
 
-/// Settings for one test, which a scenario makes a new one.
+/// The settings for one test. If `scenario` is set, they define a new test.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct TestSettings {
@@ -307,22 +320,23 @@ pub struct TestSettings {
     pub byte_limit: Option<u64>,
     /// See `--busy-limit`.
     pub busy_limit: Option<u64>,
-    /// Values for the limits that `grader list --steps` names: `{ idle-rpcs = 80 }`.
-    pub limits: BTreeMap<String, Amount>,
-    /// A scenario, as `grader explore` prints it. It becomes a test with this id.
+    /// Values for the named limits that `grader list --steps` shows, such as `{ idle-rpcs = 80 }`.
+    pub limits: BTreeMap<String, LimitValue>,
+    /// A scenario in the format that `grader explore` prints. The scenario becomes a test with the
+    /// ID of this table.
     #[serde(deserialize_with = "text")]
     pub scenario: Option<Scenario>,
-    /// One line about what that test shows.
+    /// A one-line description of what the scenario's test checks.
     pub description: Option<String>,
     /// Points of the test, as in `[points.tests]`.
     pub points: Option<Points>,
-    /// Hide its result from students.
+    /// Hide the test's result from students.
     pub hidden: bool,
 }
 
 impl TestSettings {
-    /// The limits of a run.
-    pub fn of_run(&self) -> Limits {
+    /// Returns the time, RPC, byte and busy limits for each run of the test.
+    pub fn run_limits(&self) -> Limits {
         let Self { time_limit, rpc_limit, byte_limit, busy_limit, .. } = *self;
         LimitSettings { time_limit, rpc_limit, byte_limit, busy_limit }.into()
     }
@@ -332,33 +346,35 @@ impl TestSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct SuiteSettings {
-    /// See `--time-limit`; for each test of the suite.
+    /// See `--time-limit`. Applies to each test of the suite.
     pub time_limit: Option<Seconds>,
-    /// See `--rpc-limit`; for each test of the suite.
+    /// See `--rpc-limit`. Applies to each test of the suite.
     pub rpc_limit: Option<u64>,
-    /// See `--byte-limit`; for each test of the suite.
+    /// See `--byte-limit`. Applies to each test of the suite.
     pub byte_limit: Option<u64>,
-    /// See `--busy-limit`; for each test of the suite.
+    /// See `--busy-limit`. Applies to each test of the suite.
     pub busy_limit: Option<u64>,
-    /// Values for the limits that `grader list --steps` names, for each test of the suite.
-    pub limits: BTreeMap<String, Amount>,
-    /// Seconds for running each test once. A longer suite is marked slow.
+    /// Values for the named limits that `grader list --steps` shows. They apply to each test of the
+    /// suite.
+    pub limits: BTreeMap<String, LimitValue>,
+    /// Time budget, in seconds, for running each test of the suite once. A suite that takes longer
+    /// is marked as slow.
     pub budget: Option<Seconds>,
 }
 
 impl From<LimitSettings> for Limits {
-    fn from(written: LimitSettings) -> Self {
+    fn from(settings: LimitSettings) -> Self {
         Self {
-            time_s: written.time_limit.map(|seconds| seconds.0),
-            rpcs: written.rpc_limit,
-            bytes: written.byte_limit,
-            busy: written.busy_limit,
+            time_s: settings.time_limit.map(|seconds| seconds.0),
+            rpcs: settings.rpc_limit,
+            bytes: settings.byte_limit,
+            busy: settings.busy_limit,
         }
     }
 }
 
 impl SuiteSettings {
-    /// The limits of the suite's tests.
+    /// Returns the limits for each test of the suite.
     pub fn limits(&self) -> Limits {
         LimitSettings {
             time_limit: self.time_limit,

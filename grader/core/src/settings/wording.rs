@@ -1,51 +1,57 @@
-//! What is wrong with a TOML file, in the words of its readers. The parser speaks of its own types.
+//! Rewrites the TOML parser's error messages for users, because the original messages refer to Rust
+//! types.
 
 use crate::suggest::hint;
 
-/// The parser's message, in one line.
-pub(super) fn plain(message: &str) -> String {
+/// Converts an error message of the TOML parser into a one-line message for users.
+pub(super) fn simplify_error(message: &str) -> String {
     let message = message.lines().collect::<Vec<_>>().join("; ");
     let missing =
         || Some(format!("the key {} is missing", message.strip_prefix("missing field ")?));
-    let told = unknown_key(&message).or_else(|| wrong_type(&message)).or_else(missing);
-    told.unwrap_or(message)
+    let simplified =
+        reword_unknown_key(&message).or_else(|| reword_wrong_type(&message)).or_else(missing);
+    simplified.unwrap_or(message)
 }
 
-/// From "unknown field `cuont`, expected one of `count`, `seed`".
-fn unknown_key(message: &str) -> Option<String> {
-    let (key, known) = message.strip_prefix("unknown field `")?.split_once("`, expected ")?;
-    let mut known: Vec<&str> = known.split('`').skip(1).step_by(2).collect();
-    let is_top_level = known.contains(&"limits");
+/// Rewrites a message such as "unknown field `cuont`, expected one of `count`, `seed`". Returns
+/// `None` for other kinds of message.
+fn reword_unknown_key(message: &str) -> Option<String> {
+    let (key, valid_keys) = message.strip_prefix("unknown field `")?.split_once("`, expected ")?;
+    let mut valid_keys: Vec<&str> = valid_keys.split('`').skip(1).step_by(2).collect();
+    let is_top_level = valid_keys.contains(&"limits");
     if is_top_level {
-        known.extend(reports::format::ALL.iter().map(|format| format.name));
+        valid_keys.extend(reports::format::ALL.iter().map(|format| format.name));
     }
-    let meant = match (hint(key, known.iter().copied()), known.len()) {
-        _ if OF_LIMITS.contains(&key) && is_top_level => {
+    let suggestion = match (hint(key, valid_keys.iter().copied()), valid_keys.len()) {
+        _ if LIMIT_KEYS.contains(&key) && is_top_level => {
             "; it belongs in the table [limits]".to_owned()
         }
-        (meant, _) if !meant.is_empty() => meant,
-        (_, 0..=FEW) => format!("; there are {}", known.join(", ")),
+        (suggestion, _) if !suggestion.is_empty() => suggestion,
+        (_, 0..=MAX_LISTED_KEYS) => format!("; there are {}", valid_keys.join(", ")),
         _ => String::new(),
     };
-    let shown: String = key.chars().take(SHOWN).collect();
-    let rest = if shown.len() < key.len() { "…" } else { "" };
-    Some(format!("there is no key `{shown}{rest}` here{meant}"))
+    let short_key: String = key.chars().take(MAX_KEY_CHARS).collect();
+    let ellipsis = if short_key.len() < key.len() { "…" } else { "" };
+    Some(format!("there is no key `{short_key}{ellipsis}` here{suggestion}"))
 }
 
-/// Keys that have a flag of the same name, and a table of their own in the file.
-const OF_LIMITS: &[&str] = &["time-limit", "rpc-limit", "byte-limit", "busy-limit"];
+/// Keys that belong in the `[limits]` table, although each has a command-line flag of the same
+/// name.
+const LIMIT_KEYS: &[&str] = &["time-limit", "rpc-limit", "byte-limit", "busy-limit"];
 
-/// Most characters of a key that are shown.
-const SHOWN: usize = 60;
+/// Maximum number of characters of an unknown key that an error message shows.
+const MAX_KEY_CHARS: usize = 60;
 
-/// Most keys that are listed where none is like the one that was written.
-const FEW: usize = 12;
+/// Maximum number of valid keys that an error message lists if no valid key is similar to the
+/// unknown key.
+const MAX_LISTED_KEYS: usize = 12;
 
-/// From "invalid type: string \"5\", expected u32".
-fn wrong_type(message: &str) -> Option<String> {
-    let wrong = message.strip_prefix("invalid type: ");
+/// Rewrites a message such as `invalid type: string "5", expected u32`. Returns `None` for other
+/// kinds of message.
+fn reword_wrong_type(message: &str) -> Option<String> {
+    let detail = message.strip_prefix("invalid type: ");
     let (_, expected) =
-        wrong.or(message.strip_prefix("invalid value: "))?.rsplit_once("expected ")?;
+        detail.or(message.strip_prefix("invalid value: "))?.rsplit_once("expected ")?;
     let expected = match expected {
         "a boolean" => "true or false",
         "a string" | "path string" => "text in quotation marks",
@@ -79,26 +85,26 @@ mod tests {
             ("suites = 3", "a table of keys and values"),
             ("profile = { x = 3 }", "a table of settings"),
         ] {
-            let wrong = parse::<Settings>(line).expect_err(line).to_string();
-            assert_eq!(wrong, format!(":1: expected {expected}, in `{line}`"));
+            let message = parse::<Settings>(line).expect_err(line).to_string();
+            assert_eq!(message, format!(":1: expected {expected}, in `{line}`"));
         }
     }
 
     #[test]
     fn an_unknown_key_is_told_with_what_is_there() {
-        let wrong = |text: &str| parse::<Settings>(text).expect_err(text).to_string();
-        assert_eq!(wrong("xyzzy = 1"), ":1: there is no key `xyzzy` here, in `xyzzy = 1`");
+        let error_for = |text: &str| parse::<Settings>(text).expect_err(text).to_string();
+        assert_eq!(error_for("xyzzy = 1"), ":1: there is no key `xyzzy` here, in `xyzzy = 1`");
         assert_eq!(
-            wrong("csv = 'a'\nmarkdwon = 'b'"),
+            error_for("csv = 'a'\nmarkdwon = 'b'"),
             ":2: there is no key `markdwon` here (did you mean `markdown`?), in `markdwon = 'b'`"
         );
         assert_eq!(
-            wrong("rpc-limit = 9"),
+            error_for("rpc-limit = 9"),
             ":1: there is no key `rpc-limit` here; it belongs in the table [limits], in \
              `rpc-limit = 9`"
         );
         assert_eq!(
-            wrong("late = { xyzzy = 1 }"),
+            error_for("late = { xyzzy = 1 }"),
             ":1: there is no key `xyzzy` here; there are due, time-zone, date-order, days, \
              penalty, grace-days, in \
              `late = { xyzzy = 1 }`"

@@ -1,8 +1,9 @@
-//! The digests by which a class knows its submissions.
+//! Computes the digests (content hashes) that identify the submissions of a class.
 //!
-//! Grades, answers, times and exports rest on them. Up to version 1.1, clutter counted as work, and
-//! an error was hashed in place of files that could not be read. So when a class of that time is
-//! first opened, each submission keeps its former digest for as long as its work stays the same.
+//! Stored grades, answers, submission times and exports refer to these digests. Versions up to 1.1
+//! computed them differently. Those versions also hashed clutter, such as build output, and hashed
+//! an error message if the files could not be read. When a class from such a version is first
+//! opened, each submission therefore keeps its legacy digest until its content changes.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
@@ -13,65 +14,83 @@ use grader_intake::facts::{Facts, FormerDigests};
 use crate::build;
 use crate::plan::submission::Source;
 
-/// The files that show that a class was begun in a folder.
-const SIGNS: [&str; 2] = ["journal.jsonl", "answers.json"];
+/// Names of the files whose presence shows that a folder already contains a class.
+const CLASS_MARKER_FILES: [&str; 2] = ["journal.jsonl", "answers.json"];
 
-/// The digests of one class.
+/// Computes the submission digests of one class, and stores the digests from older toolkit
+/// versions.
 #[derive(Debug, Default)]
 pub struct Digests {
-    former: Mutex<FormerDigests>,
-    /// When an earlier version last wrote to the class, if this call is the first since.
-    pub left_at: Option<SystemTime>,
+    legacy: Mutex<FormerDigests>,
+    /// The time at which an older toolkit version last wrote to the class. This is `Some` only the
+    /// first time that a newer version opens the class.
+    pub legacy_write_time: Option<SystemTime>,
 }
 
 impl Digests {
-    /// The digests of the class that has noted `facts`.
+    /// Creates a `Digests` value with the legacy digests that are stored in a class's `facts`.
     pub fn new(facts: &Facts) -> Self {
-        let (former, unmarked) = facts.former_digests();
-        let signs = unmarked.iter().flat_map(|folder| SIGNS.map(|sign| folder.join(sign)));
-        Self { former: Mutex::new(former), left_at: signs.filter_map(modified).max() }
-    }
-
-    /// The digest of `source`.
-    pub(super) fn of(&self, source: &Source) -> String {
-        let today = build::digest(Ok(source));
-        let place = source.path().to_string_lossy().into_owned();
-        let former = self.left_at.filter(|at| !has_changed_unseen(source, *at));
-        let former = former.map(|_| build::digest_by(|hash| source.former_hash(hash)));
-        let mut all = self.former();
-        if let Some(former) = former {
-            all.entry(today.clone()).or_default().entry(place.clone()).or_insert(former);
+        let (legacy, unmarked_folders) = facts.former_digests();
+        let markers = unmarked_folders
+            .iter()
+            .flat_map(|folder| CLASS_MARKER_FILES.map(|name| folder.join(name)));
+        Self {
+            legacy: Mutex::new(legacy),
+            legacy_write_time: markers.filter_map(modified_time).max(),
         }
-        // The class may have been moved.
-        let known = all.get(&today).and_then(|it| it.get(&place).or(it.values().next()));
-        known.cloned().unwrap_or(today)
     }
 
-    /// Whether an earlier version began the class.
-    pub(super) fn are_former(&self) -> bool {
-        self.left_at.is_some() || !self.former().is_empty()
+    /// Returns the digest of `source`. If an older toolkit version computed a different digest for
+    /// the same content, returns that legacy digest.
+    pub(super) fn digest(&self, source: &Source) -> String {
+        let current = build::digest(Ok(source));
+        let folder = source.path().to_string_lossy().into_owned();
+        let legacy_time =
+            self.legacy_write_time.filter(|time| !has_undetected_change(source, *time));
+        let legacy_digest = legacy_time.map(|_| build::digest_by(|hash| source.former_hash(hash)));
+        let mut by_current = self.lock_legacy();
+        if let Some(legacy_digest) = legacy_digest {
+            by_current
+                .entry(current.clone())
+                .or_default()
+                .entry(folder.clone())
+                .or_insert(legacy_digest);
+        }
+        // Fall back to the legacy digest of the same content in another folder, because the class
+        // may have been moved.
+        let stored_digest = by_current
+            .get(&current)
+            .and_then(|by_folder| by_folder.get(&folder).or(by_folder.values().next()));
+        stored_digest.cloned().unwrap_or(current)
     }
 
-    /// The former digests that have to be kept.
-    pub fn kept(&self) -> FormerDigests {
-        let mut all = self.former().clone();
-        all.retain(|today, former| former.values().any(|former| former != today));
-        all
+    /// Returns whether the class was created by an older toolkit version.
+    pub(super) fn is_legacy_class(&self) -> bool {
+        self.legacy_write_time.is_some() || !self.lock_legacy().is_empty()
     }
 
-    fn former(&self) -> MutexGuard<'_, FormerDigests> {
-        self.former.lock().expect("nothing panics under the lock")
+    /// Returns the legacy digests that must be persisted, because they differ from the current
+    /// digests.
+    pub fn legacy_to_persist(&self) -> FormerDigests {
+        let mut by_current = self.lock_legacy().clone();
+        by_current.retain(|current, by_folder| by_folder.values().any(|legacy| legacy != current));
+        by_current
+    }
+
+    fn lock_legacy(&self) -> MutexGuard<'_, FormerDigests> {
+        self.legacy.lock().expect("nothing panics under the lock")
     }
 }
 
-/// Whether a file of `source` is newer than `time`, while its former digest says nothing of files.
-fn has_changed_unseen(source: &Source, time: SystemTime) -> bool {
+/// Returns whether a file of `source` was modified after `time` although the legacy digest cannot
+/// show the change. This happens if the legacy digest hashes a read error instead of the files.
+fn has_undetected_change(source: &Source, time: SystemTime) -> bool {
     source.servers().is_some_and(|servers| {
-        let is_new = |file: &PathBuf| modified(servers.folder.join(file)) > Some(time);
-        servers.former_files().is_err() && servers.files_as_saved().taken.keys().any(is_new)
+        let is_new = |file: &PathBuf| modified_time(servers.folder.join(file)) > Some(time);
+        servers.legacy_hash_inputs().is_err() && servers.files_as_saved().taken.keys().any(is_new)
     })
 }
 
-fn modified(file: impl AsRef<Path>) -> Option<SystemTime> {
-    file.as_ref().metadata().and_then(|about| about.modified()).ok()
+fn modified_time(file: impl AsRef<Path>) -> Option<SystemTime> {
+    file.as_ref().metadata().and_then(|metadata| metadata.modified()).ok()
 }

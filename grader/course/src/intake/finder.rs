@@ -1,4 +1,4 @@
-//! Finds the submissions in a folder, in whichever language the class hands in.
+//! Finds the submissions in a folder, in any language that the class accepts.
 
 use std::path::{Path, PathBuf};
 
@@ -11,44 +11,46 @@ use protocol::harmless;
 
 use super::digests::Digests;
 use super::starter::{Overlay, Starters};
-use super::{modules, overlay, strays};
+use super::{modules, overlay, tested_files};
 use crate::build::manifest::Manifest;
-use crate::package::{self, SERVERS};
+use crate::package::{self, NODE_MANIFEST};
 use crate::plan::search::{self, Found};
 use crate::plan::submission::Source;
 use crate::plan::toolkit;
 
-/// The kind of submission that a class hands in.
+/// The kind of submission that a class accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Lab {
-    /// Packages in Rust, or servers in other languages.
+pub enum SubmissionKind {
+    /// Rust packages, or servers in other languages.
     Any,
-    /// Packages in Rust.
+    /// Rust packages only.
     Rust,
-    /// Go packages, which the course tests.
+    /// Go packages that are tested with the course's Go tests.
     Go(Course),
 }
 
-impl Lab {
-    /// The course's tests, for labs in Go.
-    pub fn course(&self) -> Option<&Course> {
+impl SubmissionKind {
+    /// Returns the course's Go tests, or `None` if the submissions are not Go labs.
+    pub fn go_course(&self) -> Option<&Course> {
         if let Self::Go(course) = self { Some(course) } else { None }
     }
 
-    /// The backends that find its submissions. Where two find one in a folder, the first counts.
+    /// Returns the backends that find this kind of submission. If two backends find a submission in
+    /// the same folder, the earlier backend takes precedence.
     fn backends(&self) -> Vec<&dyn Find<Source>> {
         match self {
-            Self::Any => vec![&search::InAnyLanguage, &search::InRust],
-            Self::Rust => vec![&search::InRust],
+            Self::Any => vec![&search::CommandFinder, &search::RustFinder],
+            Self::Rust => vec![&search::RustFinder],
             Self::Go(course) => vec![course],
         }
     }
 }
 
-/// The rules by which submissions are found.
+/// Finds the submissions in a folder for `grader-intake`, and combines incomplete submissions with
+/// a starter.
 #[derive(Debug)]
 pub struct Finder {
-    pub lab: Lab,
+    pub kind: SubmissionKind,
     pub starters: Starters,
     pub digests: Digests,
 }
@@ -57,38 +59,48 @@ impl finder::Finder for Finder {
     type Package = Source;
 
     fn is_toolkit(&self, folder: &Path) -> bool {
-        toolkit::is_copy(folder)
+        toolkit::is_toolkit_copy(folder)
     }
 
     fn is_submission(&self, folder: &Path) -> bool {
-        self.lab.backends().iter().any(|backend| backend.is_submission(folder))
+        self.kind.backends().iter().any(|backend| backend.is_submission(folder))
     }
 
-    /// Leaves out untouched starters if there are other submissions.
+    /// Returns the submissions in `folder`. Unmodified starters are omitted if there are other
+    /// submissions.
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Source> {
-        let is_untouched = |one: &Found<Source>| {
-            one.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
+        let is_untouched = |candidate: &Found<Source>| {
+            candidate.package.as_ref().is_ok_and(|source| self.starters.is_untouched(source))
         };
         let (starters, mut others): (Vec<_>, Vec<_>) =
-            self.any(folder, root, depth).into_iter().partition(is_untouched);
-        // The search ends at a package, and a solution may lie inside of the starter.
-        for starter in
-            starters.iter().filter(|one| matches!(&one.package, Ok(it) if it.package().is_some()))
-        {
-            let inside = search::folders(&starter.path).unwrap_or_default();
-            let inside = inside.iter().flat_map(|folder| self.any(folder, root, depth));
-            others.extend(inside.filter(|one| one.package.is_ok() && !is_untouched(one)));
+            self.search_with_backends(folder, root, depth).into_iter().partition(is_untouched);
+        // Also search the subfolders of each unmodified starter. The search does not descend into
+        // packages, but a student may have put the solution inside the starter.
+        for starter in starters.iter().filter(
+            |candidate| matches!(&candidate.package, Ok(source) if source.package().is_some()),
+        ) {
+            let subfolders = search::folders(&starter.path).unwrap_or_default();
+            let nested =
+                subfolders.iter().flat_map(|folder| self.search_with_backends(folder, root, depth));
+            others.extend(
+                nested.filter(|candidate| candidate.package.is_ok() && !is_untouched(candidate)),
+            );
         }
-        // As in Rust, a package within the work is a backup, or an editor's copy of the manifest.
-        // An earlier version's class may have a row or an answer for it.
-        let is_server = |one: &&Found<Source>| matches!(&one.package, Ok(Source::Command(_)));
-        let around: Vec<PathBuf> =
-            others.iter().filter(is_server).map(|it| it.path.clone()).collect();
-        if !self.digests.are_former() {
-            others.retain(|one| {
-                let is_inside =
-                    one.path.ancestors().skip(1).any(|up| around.iter().any(|it| it == up));
-                !(is_inside && one.path.join(SERVERS).exists())
+        // Skip a server package that is nested in another one. As with Rust packages, the nested
+        // package is a backup or an editor's copy of the manifest. Do not skip it in a class from
+        // an older toolkit version, which may have a row or a stored answer for it.
+        let is_server =
+            |candidate: &&Found<Source>| matches!(&candidate.package, Ok(Source::Command(_)));
+        let server_folders: Vec<PathBuf> =
+            others.iter().filter(is_server).map(|server| server.path.clone()).collect();
+        if !self.digests.is_legacy_class() {
+            others.retain(|candidate| {
+                let is_inside = candidate
+                    .path
+                    .ancestors()
+                    .skip(1)
+                    .any(|ancestor| server_folders.iter().any(|path| path == ancestor));
+                !(is_inside && candidate.path.join(NODE_MANIFEST).exists())
             });
         }
         if others.is_empty() {
@@ -104,17 +116,19 @@ impl finder::Finder for Finder {
             let name = harmless::line(&Path::new(".").join(name).to_string_lossy());
             format!("the untouched starter in `{name}` is not graded")
         };
-        // An invalid manifest counts as work, so that the student sees its error.
-        let is_work = |one: &Found<Source>| match &one.package {
+        // Treat a package with an invalid manifest as the student's work, so that the student sees
+        // the manifest error.
+        let is_work = |candidate: &Found<Source>| match &candidate.package {
             Ok(source) => !self.is_partial(source),
-            Err(_) => has_manifest(&one.path) && self.lab.course().is_none(),
+            Err(_) => has_manifest(&candidate.path) && self.kind.go_course().is_none(),
         };
         let is_work = others.iter().any(is_work);
         let mut notes: Vec<String> = starters.iter().map(note).collect();
-        let is_below = |one: &Found<Source>| {
-            matches!(&one.package, Ok(it) if it.go().is_some()) && one.path != folder
+        let is_nested_go_lab = |candidate: &Found<Source>| {
+            matches!(&candidate.package, Ok(source) if source.go_package().is_some())
+                && candidate.path != folder
         };
-        if others.iter().all(is_below) && handed_in::is_package(folder) {
+        if others.iter().all(is_nested_go_lab) && handed_in::is_package(folder) {
             notes.push(
                 "the Go files at the top are not graded, but those in the lab's folder".into(),
             );
@@ -123,28 +137,30 @@ impl finder::Finder for Finder {
     }
 
     fn digest(&self, source: &Source) -> String {
-        self.digests.of(source)
+        self.digests.digest(source)
     }
 
     fn tested(&self, source: &Source) -> Vec<PathBuf> {
-        strays::tested(source)
+        tested_files::tested_paths(source)
     }
 
     fn overwritten(&self, source: &Source) -> Vec<PathBuf> {
-        strays::overwritten(source)
+        tested_files::overwritten_paths(source)
     }
 
     fn is_auxiliary(&self, file: &Path, top: &Path) -> bool {
-        strays::is_auxiliary(file, top)
+        tested_files::is_auxiliary(file, top)
     }
 
     fn is_given(&self, file: &Path, top: &Path) -> bool {
-        let above = file.ancestors().skip(1).take_while(|up| up.starts_with(top));
-        let found = above.flat_map(|up| self.any(up, top, 1));
-        let mut starters =
-            found.filter_map(|one| one.package.ok()).filter(|one| self.starters.is_untouched(one));
-        self.starters.has_copy(file)
-            || starters.any(|starter| strays::tested(&starter).iter().any(|own| own == file))
+        let ancestors = file.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(top));
+        let found = ancestors.flat_map(|ancestor| self.search_with_backends(ancestor, top, 1));
+        let mut starters = found
+            .filter_map(|candidate| candidate.package.ok())
+            .filter(|candidate| self.starters.is_untouched(candidate));
+        self.starters.is_provided_file(file)
+            || starters
+                .any(|starter| tested_files::tested_paths(&starter).iter().any(|path| path == file))
     }
 
     fn laid_over_starter(
@@ -153,9 +169,12 @@ impl finder::Finder for Finder {
         finds: &Finds<Source>,
         workspace: &Workspace,
     ) -> grader_intake::Result<Option<Finds<Source>>> {
-        let laid = self.overlay(folder, finds).map(|it| it.write(workspace)).transpose()?;
-        Ok(laid.map(|(folder, note)| Finds {
-            found: self.any(&folder, &folder, 1),
+        let combined = self
+            .combine_with_starter(folder, finds)
+            .map(|overlay| overlay.write(workspace))
+            .transpose()?;
+        Ok(combined.map(|(folder, note)| Finds {
+            found: self.search_with_backends(&folder, &folder, 1),
             is_work: true,
             notes: vec![note],
             guesses: Vec::new(),
@@ -164,62 +183,70 @@ impl finder::Finder for Finder {
 }
 
 impl Finder {
-    /// Whether `source` is a starter in which no source file was changed.
+    /// Returns whether `source` is a starter in which no source file was changed.
     pub fn is_starter(&self, source: &Source) -> bool {
         self.starters.is_untouched(source)
     }
 
-    fn any(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
-        let mut all: Vec<Found<Source>> = Vec::new();
-        for backend in self.lab.backends() {
-            let is_new = |one: &Found<Source>| all.iter().all(|other| other.path != one.path);
+    fn search_with_backends(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<Source>> {
+        let mut submissions: Vec<Found<Source>> = Vec::new();
+        for backend in self.kind.backends() {
+            let is_new = |candidate: &Found<Source>| {
+                submissions.iter().all(|other| other.path != candidate.path)
+            };
             let mut found = backend.all(folder, root, depth);
-            found.retain(|one| all.is_empty() || (one.package.is_ok() && is_new(one)));
-            all.extend(found);
+            found.retain(|candidate| {
+                submissions.is_empty() || (candidate.package.is_ok() && is_new(candidate))
+            });
+            submissions.extend(found);
         }
-        all
+        submissions
     }
 
-    /// The package that the files in `folder` make with a starter, if `finds` there has no whole
-    /// package of the student's.
-    fn overlay(&self, folder: &Path, finds: &Finds<Source>) -> Option<Overlay> {
+    /// Combines the student's files in `folder` with a starter, to form a complete package. `finds`
+    /// is the result of searching `folder`. Returns `None` if `finds` already contains a complete
+    /// package by the student, or if no starter fits.
+    fn combine_with_starter(&self, folder: &Path, finds: &Finds<Source>) -> Option<Overlay> {
         let untouched: Vec<&Path> = match &finds.found[..] {
             _ if folder.is_symlink() || finds.is_work => return None,
             [Found { package: Ok(source), path }] if self.is_partial(source) => {
-                let in_rust = || modules::of_files(path, &[], &self.starters);
-                return self.completed(source).or_else(in_rust);
+                let rust_overlay = || modules::combine_with_starter(path, &[], &self.starters);
+                return self.add_missing_files(source).or_else(rust_overlay);
             }
-            _ if self.lab.course().is_some() => return None,
+            _ if self.kind.go_course().is_some() => return None,
             [Found { package: Err(_), path }] if path.join(Manifest::FILE).exists() => return None,
             [Found { package: Err(_), .. }] => Vec::new(),
-            all => all.iter().map(|one| one.path.as_path()).collect(),
+            candidates => candidates.iter().map(|candidate| candidate.path.as_path()).collect(),
         };
-        let in_any = || overlay::of_files(folder, &untouched, &self.starters);
-        modules::of_files(folder, &untouched, &self.starters)
-            .or_else(|| (self.lab == Lab::Any).then(in_any)?)
+        let server_overlay = || overlay::combine_with_starter(folder, &untouched, &self.starters);
+        modules::combine_with_starter(folder, &untouched, &self.starters)
+            .or_else(|| (self.kind == SubmissionKind::Any).then(server_overlay)?)
     }
 
-    /// `source` with the files that it lacks, where it is not in Rust and lacks any.
-    fn completed(&self, source: &Source) -> Option<Overlay> {
+    /// Adds the missing starter files to `source`. Returns `None` if `source` is a Rust package or
+    /// lacks no file.
+    fn add_missing_files(&self, source: &Source) -> Option<Overlay> {
         match source {
-            Source::Command(servers) if servers.is_own => {
-                overlay::complete(servers, &self.starters)
+            Source::Command(servers) if servers.is_from_manifest => {
+                overlay::complete_servers(servers, &self.starters)
             }
-            Source::Go(package) => overlay::of_go_lab(package, self.starters.of_go_lab()?),
+            Source::Go(package) => {
+                overlay::complete_go_lab(package, self.starters.go_lab_starter()?)
+            }
             _ => None,
         }
     }
 
-    /// Whether `source` lacks files which the starter has.
+    /// Returns whether `source` lacks files that the starter provides.
     pub(super) fn is_partial(&self, source: &Source) -> bool {
         match source.package() {
             Some(package) => modules::is_partial(&package.path, &self.starters),
-            None => self.completed(source).is_some(),
+            None => self.add_missing_files(source).is_some(),
         }
     }
 }
 
-/// Whether `folder` has the manifest of a submission, be it valid or not.
+/// Returns whether `folder` contains the manifest of a submission, even an invalid one.
 fn has_manifest(folder: &Path) -> bool {
-    package::may_be_submission(folder) || folder.join(SERVERS).symlink_metadata().is_ok()
+    package::may_be_submission(folder) || folder.join(NODE_MANIFEST).symlink_metadata().is_ok()
 }

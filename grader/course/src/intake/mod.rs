@@ -1,25 +1,26 @@
-//! The submissions in what a student handed in. The crate `grader-intake` reads downloads, archives
-//! and repositories, and asks the [`finder`] what a submission is.
+//! Finds the submissions in a student's upload. The crate `grader-intake` reads downloads, archives
+//! and repositories, and calls the [`finder`] to identify the submissions in them.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`finder`] | the submissions in a folder |
-//! | [`starter`] | the files that students begin with |
-//! | `flattened` | the folders that a platform has dropped |
-//! | `modules`, `overlay` | a student's files laid over them, in Rust and in other languages |
-//! | [`strays`] | the files that are tested, and those that are no solution |
-//! | [`digests`] | the hashes by which a class knows its submissions |
-//! | [`doubts`] | failures that may come from a difference between machines |
-//! | `named` | the one submission that `-S` names |
+//! | [`finder`] | finds the submissions in a folder |
+//! | [`starter`] | loads the starters, and compares a student's files with them |
+//! | `flattened` | restores the folders that a platform removed from an upload |
+//! | `modules` | combines a student's Rust files with a starter |
+//! | `overlay` | combines a student's files in other languages with a starter |
+//! | [`tested_files`] | determines which files are tested, and which cannot be a solution |
+//! | [`digests`] | computes the hashes that identify the submissions of a class |
+//! | [`failure_causes`] | detects failures that may be caused by a difference between machines |
+//! | `resolve` | resolves the `-S` flag to one submission |
 
 pub mod digests;
-pub mod doubts;
+pub mod failure_causes;
 pub mod finder;
 mod flattened;
 mod modules;
-mod named;
 mod overlay;
+mod resolve;
 pub mod starter;
-pub mod strays;
+pub mod tested_files;
 
-pub use named::{noted_source, source};
+pub use resolve::{resolve_source, resolve_source_with_notes};

@@ -1,4 +1,5 @@
-//! Lays single Rust files over a starter, along the `mod` lines.
+//! Combines a student's loose Rust files with a starter. The `mod` declarations determine the path
+//! of each file.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -8,43 +9,46 @@ use backend::work::{File, Files, Rules, is_clutter};
 use confine::walk::Entry;
 use regex_lite::Regex;
 
-use super::overlay::latest;
-use super::starter::{Overlay, Starters, has, listed};
+use super::overlay::newest_copies;
+use super::starter::{Overlay, Starters, is_file_unchanged, list_paths};
 use crate::build::manifest::{Manifest, inherited_edition};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::lab::{Lab, Labs};
-use crate::language::reach::Texts;
+use crate::language::reach::TextFiles;
 use crate::package::Package;
-use crate::scaffold::draft::Draft;
+use crate::scaffold::draft::PackageSpec;
 
-const LIBRARY: &str = "src/lib.rs";
+const LIBRARY_ROOT: &str = "src/lib.rs";
 
-/// The most single files.
+/// Maximum number of loose files that are read from one upload.
 const MAX_FILES: usize = 200;
 
-static MODULE: LazyLock<Regex> = LazyLock::new(|| {
+static MOD_DECLARATION: LazyLock<Regex> = LazyLock::new(|| {
     let declaration = r"(?m)^[ \t]*(?:#\[.*\][ \t]*)?(?:pub(?:\(\w+\))?\s+)?mod\s+(\w+)\s*;";
     Regex::new(declaration).expect("a valid pattern")
 });
 
-/// Whether `package` is a starter in which no source file was changed.
+/// Returns whether `package` is a starter in which no source file was changed.
 pub(super) fn is_untouched(package: &Package, starters: &Starters) -> bool {
-    let has_sources = |files: &Texts| {
+    let has_sources = |files: &TextFiles| {
         let mut sources = files.iter().filter(|(file, _)| is_rust(file));
-        sources.all(|(file, text)| has(&package.path.join(file), text))
+        sources.all(|(file, text)| is_file_unchanged(&package.path.join(file), text))
     };
-    let is_ours = |labs: Labs| {
-        // Templates are filled in only when the plain files fit.
-        let mut files = labs.each().flat_map(Lab::starter_files);
-        let fits = files.all(|(path, text)| has(&package.path.join(path), text));
-        fits && has_sources(&ours(labs, &package.name))
+    let is_toolkit_starter = |labs: Labs| {
+        // Compare the plain starter files first, so that the templates are rendered only if those
+        // files match.
+        let mut files = labs.iter().flat_map(Lab::starter_files);
+        let plain_files_match =
+            files.all(|(path, text)| is_file_unchanged(&package.path.join(path), text));
+        plain_files_match && has_sources(&toolkit_starter(labs, &package.name))
     };
-    starters.in_rust.as_ref().is_some_and(|(files, _)| has_sources(files))
-        || Labs::singly().chain([Labs::built_in()]).any(is_ours)
+    starters.rust_package.as_ref().is_some_and(|(files, _)| has_sources(files))
+        || Labs::single_labs().chain([Labs::built_in()]).any(is_toolkit_starter)
 }
 
-/// Whether the package in `folder` lacks its library, or a starter's module that it declares: a
-/// platform has flattened the folders, or only some files were handed in.
+/// Returns whether the package in `folder` lacks its library root, or declares a starter module
+/// whose file is missing. This happens if a platform flattened the folders, or if the student
+/// uploaded only some files.
 pub(super) fn is_partial(folder: &Path, starters: &Starters) -> bool {
     let text = files::text(&folder.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
     let manifest = Manifest::parse(&text.unwrap_or_default(), inherited_edition(folder));
@@ -61,7 +65,7 @@ fn has_missing_module(folder: &Path, starters: &Starters) -> bool {
         };
         let files = |module: &Path| {
             ["mod.rs", "lib.rs"]
-                .map(|it| module.join(it))
+                .map(|name| module.join(name))
                 .into_iter()
                 .chain([module.with_extension("rs")])
         };
@@ -71,94 +75,106 @@ fn has_missing_module(folder: &Path, starters: &Starters) -> bool {
             let text = files::text(&file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
             text.lines().any(|line| line.trim_start_matches("pub ").trim_end() == declaration)
         };
-        files(&module).all(|it| it.symlink_metadata().is_err())
+        files(&module).all(|path| path.symlink_metadata().is_err())
             && files(module.parent().unwrap_or(folder)).any(declares)
     };
-    match &starters.in_rust {
-        Some((files, _)) => files.keys().filter(|it| is_rust(it)).any(|it| is_missing(it)),
+    match &starters.rust_package {
+        Some((files, _)) => files.keys().filter(|path| is_rust(path)).any(|path| is_missing(path)),
         None => Labs::all()
-            .each()
+            .iter()
             .flat_map(Lab::starter_files)
             .any(|(path, _)| is_missing(path.as_ref())),
     }
 }
 
-/// Lays the Rust files in `folder` over the starter. The folders `untouched` have nobody's work.
-/// Returns none if no file has a place there.
-pub(super) fn of_files(folder: &Path, untouched: &[&Path], starters: &Starters) -> Option<Overlay> {
-    let written = &Some(rust_files(folder, untouched)).filter(|files| !files.is_empty())?;
-    let (starter, library, whose) = if let Some((files, library)) = &starters.in_rust {
+/// Combines the Rust files in `folder` with the starter. `untouched` lists the folders of
+/// unmodified starters, whose sources are ignored. Returns `None` if none of the student's files
+/// fits into the package.
+pub(super) fn combine_with_starter(
+    folder: &Path,
+    untouched: &[&Path],
+    starters: &Starters,
+) -> Option<Overlay> {
+    let student_files =
+        &Some(read_rust_files(folder, untouched)).filter(|files| !files.is_empty())?;
+    let (starter, library, starter_name) = if let Some((files, library)) = &starters.rust_package {
         (files.clone(), library.clone(), "the course's starter".into())
     } else {
-        let labs = likeliest(written);
-        let whose = format!("the starter of `grader new {}`", labs.name());
-        (ours(labs, &format!("my-{}", labs.name())), LIBRARY.into(), whose)
+        let labs = most_likely_lab(student_files);
+        let starter_name = format!("the starter of `grader new {}`", labs.name());
+        (toolkit_starter(labs, &format!("my-{}", labs.name())), LIBRARY_ROOT.into(), starter_name)
     };
     let mut package = starter.clone();
     package.retain(|file, _| !is_rust(file));
     let manifest = files::text(&folder.join(Manifest::FILE), SETTINGS_CAP, Links::Refused);
     package.extend(manifest.ok().map(|text| (Manifest::FILE.into(), text)));
-    let mut tree = Tree { starter: &starter, left: written.clone(), package };
-    let own = tree.take(|file| file.ends_with("lib.rs"), &library);
-    tree.add(library, own);
-    let Tree { left, package, .. } = tree;
-    let used = written.keys().filter(|file| !left.contains_key(*file));
-    let used = listed(used)?;
-    let unused = listed(left.keys()).map(|files| format!("; no module is in {files}"));
-    let note = format!("combined with {whose}: {used}{}", unused.unwrap_or_default());
-    let is_ours = |(path, text): &(&PathBuf, &String)| {
-        starters.in_rust.is_none()
+    let mut tree = ModuleTree { starter: &starter, unplaced: student_files.clone(), package };
+    let student_text = tree.take_best_match(|file| file.ends_with("lib.rs"), &library);
+    tree.add_module(library, student_text);
+    let ModuleTree { unplaced: left, package, .. } = tree;
+    let used = student_files.keys().filter(|file| !left.contains_key(*file));
+    let used = list_paths(used)?;
+    let unused = list_paths(left.keys()).map(|files| format!("; no module is in {files}"));
+    let note = format!("combined with {starter_name}: {used}{}", unused.unwrap_or_default());
+    let is_from_toolkit = |(path, text): &(&PathBuf, &String)| {
+        starters.rust_package.is_none()
             && starter.get(*path) == Some(text)
-            && !written.values().any(|own| own == *text)
+            && !student_files.values().any(|student_text| student_text == *text)
     };
-    let ours = package.iter().filter(is_ours).map(|(path, _)| path.clone()).collect();
+    let toolkit_files =
+        package.iter().filter(is_from_toolkit).map(|(path, _)| path.clone()).collect();
     let files = package.into_iter().map(|(path, text)| (path, File::new(text))).collect();
-    Some(Overlay { files, ours, note })
+    Some(Overlay { files, toolkit_files, note })
 }
 
-/// A package that is put together along its `mod` lines. So a file finds its place even if the
-/// platform has dropped its folder.
-struct Tree<'a> {
-    starter: &'a Texts,
-    /// The student's files that have no place yet.
-    left: Texts,
-    package: Texts,
+/// Assembles a Rust package by following its `mod` declarations. Each file gets the correct path
+/// even if the platform removed the file's folder from the upload.
+struct ModuleTree<'a> {
+    starter: &'a TextFiles,
+    /// The student's files that have not been added to the package yet.
+    unplaced: TextFiles,
+    package: TextFiles,
 }
 
-impl Tree<'_> {
-    /// Takes the student's file that `fits` and whose path is most like `place`.
-    fn take(&mut self, fits: impl Fn(&Path) -> bool, place: &Path) -> Option<String> {
-        let folder = place.parent().unwrap_or(place);
-        let likeness = |file: &&PathBuf| {
+impl ModuleTree<'_> {
+    /// Removes one of the student's unplaced files and returns its text. Among the files that
+    /// satisfy `fits`, chooses the file whose folder is most similar to the folder of `target`.
+    fn take_best_match(&mut self, fits: impl Fn(&Path) -> bool, target: &Path) -> Option<String> {
+        let folder = target.parent().unwrap_or(target);
+        let similarity = |file: &&PathBuf| {
             let pairs = file.iter().rev().skip(1).zip(folder.iter().rev());
             (pairs.take_while(|(a, b)| a == b).count(), usize::MAX - file.iter().count())
         };
-        let file = self.left.keys().filter(|file| fits(file)).max_by_key(likeness)?.clone();
-        self.left.remove(&file)
+        let file = self.unplaced.keys().filter(|file| fits(file)).max_by_key(similarity)?.clone();
+        self.unplaced.remove(&file)
     }
 
-    /// Adds `file`, with the student's `own` text or the starter's, and the modules that it names.
-    fn add(&mut self, file: PathBuf, own: Option<String>) {
-        let Some(text) = own.or_else(|| self.starter.get(&file).cloned()) else { return };
+    /// Adds `file` to the package, and recursively adds the modules that it declares. Uses the
+    /// starter's text for the file if `student_text` is `None`.
+    fn add_module(&mut self, file: PathBuf, student_text: Option<String>) {
+        let Some(text) = student_text.or_else(|| self.starter.get(&file).cloned()) else { return };
         let is_root = file.ends_with("mod.rs") || file.ends_with("lib.rs");
         let folder = if is_root { file.with_file_name("") } else { file.with_extension("") };
-        let names: Vec<String> = MODULE.captures_iter(&text).map(|it| it[1].to_owned()).collect();
+        let names: Vec<String> =
+            MOD_DECLARATION.captures_iter(&text).map(|captures| captures[1].to_owned()).collect();
         if self.package.insert(file, text).is_some() {
             return;
         }
         for name in names.iter().filter(|name| name.len() < 200) {
             let (flat, nested) = (format!("{name}.rs"), format!("{name}/mod.rs"));
             let has_folder = self.starter.contains_key(&folder.join(&nested));
-            let place = folder.join(if has_folder { &nested } else { &flat });
-            let own = self.take(|file| file.ends_with(&flat) || file.ends_with(&nested), &place);
-            let is_bare = |file: &Path| file.ends_with("mod.rs") && !is_in_sources(file);
-            let own = own.or_else(|| self.take(|file| has_folder && is_bare(file), &place));
-            self.add(place, own);
+            let target = folder.join(if has_folder { &nested } else { &flat });
+            let student_text = self
+                .take_best_match(|file| file.ends_with(&flat) || file.ends_with(&nested), &target);
+            let is_bare = |file: &Path| file.ends_with("mod.rs") && !is_in_src_subfolder(file);
+            let student_text = student_text
+                .or_else(|| self.take_best_match(|file| has_folder && is_bare(file), &target));
+            self.add_module(target, student_text);
         }
     }
 }
 
-fn is_in_sources(file: &Path) -> bool {
+fn is_in_src_subfolder(file: &Path) -> bool {
     file.iter().rev().skip(2).any(|part| part == "src")
 }
 
@@ -166,49 +182,58 @@ fn is_rust(file: &Path) -> bool {
     file.extension().is_some_and(|kind| kind == "rs")
 }
 
-/// The manifest and the sources that `grader new` writes.
-fn ours(labs: Labs, name: &str) -> Texts {
-    let files =
-        Draft { labs, name, lock: &[], language: None, has_tests: true }.files().into_iter();
+/// Returns the manifest and the source files that `grader new` generates for `labs`.
+fn toolkit_starter(labs: Labs, name: &str) -> TextFiles {
+    let files = PackageSpec { labs, name, lock_file: &[], language: None, has_tests: true }
+        .rust_files()
+        .into_iter();
     let files = files.filter(|file| file.path == Manifest::FILE || file.path.starts_with("src/"));
     files.map(|file| (file.path.into(), String::from_utf8_lossy(&file.contents).into())).collect()
 }
 
-/// The lab whose starter shares most lines and names with `written`.
-fn likeliest(written: &Texts) -> Labs {
-    let lines: BTreeSet<&str> = written.values().flat_map(|it| it.lines().map(str::trim)).collect();
-    let likeness = |labs: &Labs| {
-        let files = || labs.each().flat_map(|lab| &lab.starter.files);
-        let own: BTreeSet<&str> = files().flat_map(|(_, it)| it.lines().map(str::trim)).collect();
-        let named = files().filter(|(name, _)| written.keys().any(|file| file.ends_with(name)));
-        let mentions = written.iter().map(|(file, text)| {
+/// Returns the lab whose starter is most similar to `student_files`, judging by shared lines,
+/// shared file names and mentions of the lab's name.
+fn most_likely_lab(student_files: &TextFiles) -> Labs {
+    let lines: BTreeSet<&str> =
+        student_files.values().flat_map(|text| text.lines().map(str::trim)).collect();
+    let similarity = |labs: &Labs| {
+        let files = || labs.iter().flat_map(|lab| &lab.starter.files);
+        let starter_lines: BTreeSet<&str> =
+            files().flat_map(|(_, text)| text.lines().map(str::trim)).collect();
+        let same_names =
+            files().filter(|(name, _)| student_files.keys().any(|file| file.ends_with(name)));
+        let mentions = student_files.iter().map(|(file, text)| {
             format!("{} {text}", file.display()).to_lowercase().matches(labs.name()).count()
         });
-        own.intersection(&lines).filter(|line| line.len() > 20).count()
-            + 5 * (named.count() + mentions.sum::<usize>())
+        starter_lines.intersection(&lines).filter(|line| line.len() > 20).count()
+            + 5 * (same_names.count() + mentions.sum::<usize>())
     };
-    Labs::singly().rev().max_by_key(likeness).unwrap_or_else(Labs::built_in)
+    Labs::single_labs().rev().max_by_key(similarity).unwrap_or_else(Labs::built_in)
 }
 
-/// The Rust files in `folder` that are no sources of the `starters` there; of `raft.rs` and
-/// `raft (1).rs`, the later one.
-fn rust_files(folder: &Path, starters: &[&Path]) -> Texts {
-    let is_given = |file: &Path| {
-        let is_in =
-            |starter: &&Path| ["src", "tests"].iter().any(|it| file.starts_with(starter.join(it)));
-        // The package of a course's lab has copies of the lab's two crates.
-        let is_copy = |it: &Path| {
-            (it.ends_with("api") || it.ends_with("suite")) && it.join(Manifest::FILE).is_file()
+/// Reads the Rust files in `folder`, except the sources and tests of the starters at the paths
+/// `starters`. If there are numbered copies, such as `raft.rs` and `raft (1).rs`, only the newest
+/// copy is returned.
+fn read_rust_files(folder: &Path, starters: &[&Path]) -> TextFiles {
+    let is_provided = |file: &Path| {
+        let is_in_starter = |starter: &&Path| {
+            ["src", "tests"].iter().any(|dir| file.starts_with(starter.join(dir)))
         };
-        starters.iter().any(is_in) || file.ancestors().take_while(|it| *it != folder).any(is_copy)
+        // The starter of a course-defined lab contains copies of the lab's `api` and `suite`
+        // crates, which are not the student's work.
+        let is_copy = |dir: &Path| {
+            (dir.ends_with("api") || dir.ends_with("suite")) && dir.join(Manifest::FILE).is_file()
+        };
+        starters.iter().any(is_in_starter)
+            || file.ancestors().take_while(|dir| *dir != folder).any(is_copy)
     };
-    let takes = |entry: &Entry| {
-        let is_wanted = entry.kind.is_dir() || (is_rust(&entry.path) && !is_given(&entry.path));
+    let should_read = |entry: &Entry| {
+        let is_wanted = entry.kind.is_dir() || (is_rust(&entry.path) && !is_provided(&entry.path));
         is_wanted && !entry.is_hidden() && !is_clutter(entry)
     };
     let mut rules = Rules::default();
-    (rules.takes, rules.links) = (&takes, Links::Refused);
+    (rules.takes, rules.links) = (&should_read, Links::Refused);
     (rules.files, rules.bytes) = (MAX_FILES, 8 * SETTINGS_CAP);
     let text = |(path, file): (PathBuf, File)| Some((path, String::from_utf8(file.bytes).ok()?));
-    latest(Files::read(folder, rules).taken).into_iter().filter_map(text).collect()
+    newest_copies(Files::read(folder, rules).taken).into_iter().filter_map(text).collect()
 }

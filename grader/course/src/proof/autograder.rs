@@ -1,4 +1,5 @@
-//! The proof for an autograder. It is made with the autograder, which gets no reference.
+//! Checks the course's reference and starter for an autograder. The check runs when the autograder
+//! is generated, because the autograder itself does not contain the reference solution.
 
 use std::time::Duration;
 
@@ -10,72 +11,85 @@ use crate::build::sources::Sources;
 use crate::cli::TestArgs;
 use crate::exit::{Defect, MACHINE, Result, Stop};
 use crate::lab::Labs;
-use crate::plan::marking::Marking;
+use crate::plan::marking::ScoringRules;
 use crate::plan::submission::Source;
-use crate::plan::{Base, TestPlan};
+use crate::plan::{BaseConfig, TestPlan};
 use crate::settings::Settings;
 use crate::signals::Interrupt;
 use crate::workers::environment::Environment;
 use crate::{build, machine, terminal};
 
-/// Wall time for the tests of a submission in an autograder whose settings name none.
-const AUTOGRADER_TIME: Duration = Duration::from_mins(10);
+/// Default wall-clock time limit for all tests of one submission in an autograder.
+const DEFAULT_TIME_LIMIT: Duration = Duration::from_mins(10);
 
-/// Refuses the `settings` of an autograder with which it could grade nobody, and makes the proof
-/// under them. Returns the autograder's plan.
-pub fn check(
+/// Validates the `settings` of an autograder, and checks the course's reference and starter under
+/// those settings. Returns the autograder's test plan.
+pub fn check_settings(
     environment: &Environment<'_>,
     catalogue: &Catalogue,
     settings: &Settings,
 ) -> Result<TestPlan> {
     let mut tests = TestPlan::new(TestArgs::default(), settings)?;
-    tests.selection.whole_labs = true;
-    tests.check_whole()?;
+    tests.selection.selects_whole_labs = true;
+    tests.reject_fail_fast()?;
     tests.world.limits.check(catalogue)?;
-    let marking = Marking::new(settings)?;
+    let marking = ScoringRules::new(settings)?;
     marking.check(catalogue)?;
-    marking.check_count(tests.count)?;
-    let time = settings.session_time.map_or(AUTOGRADER_TIME, |time| time.0);
-    Proof { environment, catalogue, tests: &tests, scheme: &marking.scheme, time }.check()?;
+    marking.check_run_count(tests.count)?;
+    let time = settings.session_time.map_or(DEFAULT_TIME_LIMIT, |time| time.0);
+    Proof { environment, catalogue, tests: &tests, scheme: &marking.scheme, time_limit: time }
+        .check()?;
     Ok(tests)
 }
 
-/// Returns `stop`, unless it blames the build of `source` and the starter of the course's lab does
-/// not build either. Loose files are laid over that starter, so its mistake would be everybody's.
-pub fn blame(stop: Stop, source: &Source, base: &Base, interrupt: &Interrupt) -> Stop {
+/// Checks whether the build error `stop` of `source` is the course's fault. If the starter of the
+/// course's lab does not build either, returns the starter's error. Otherwise returns `stop`. Loose
+/// files are combined with that starter, so a broken starter would fail all such submissions.
+pub fn attribute_build_error(
+    stop: Stop,
+    source: &Source,
+    base: &BaseConfig,
+    interrupt: &Interrupt,
+) -> Stop {
     let is_suspect = stop.defect().is_some_and(Defect::is_of_build)
         && source.package().is_some()
         && base.settings.starter.is_none();
     let Some(sources) = is_suspect.then(|| Sources::read(source.path()).ok()).flatten() else {
         return stop;
     };
-    let uses = |name: &str| sources.manifest.dependencies.iter().any(|it| it.package == name);
-    let is_used = |labs: &Labs| labs.each().flat_map(|lab| &lab.crates).any(|own| uses(&own.name));
-    let build = |labs| with_starter(labs, base, interrupt, |_, _| Ok(()));
-    Labs::singly().filter(is_used).try_for_each(build).err().unwrap_or(stop)
+    let uses = |name: &str| {
+        sources.manifest.dependencies.iter().any(|dependency| dependency.package == name)
+    };
+    let is_used = |labs: &Labs| {
+        labs.iter().flat_map(|lab| &lab.crates).any(|lab_crate| uses(&lab_crate.name))
+    };
+    let build = |labs| build_starter(labs, base, interrupt, |_, _| Ok(()));
+    Labs::single_labs().filter(is_used).try_for_each(build).err().unwrap_or(stop)
 }
 
-/// Refuses the starter of a course's lab that does not build, or implements nothing of the lab. A
-/// machine that cannot build gets a warning, since it can still write the starter.
-pub fn check_starter(labs: Labs, base: &Base) -> Result<()> {
-    match with_starter(labs, base, &Interrupt::listen()?, verdict::judge_calls) {
+/// Returns an error if the starter of a course-defined lab does not build, or implements nothing of
+/// the lab. If this machine cannot build at all, prints only a warning, because the starter can
+/// still be generated.
+pub fn check_starter(labs: Labs, base: &BaseConfig) -> Result<()> {
+    match build_starter(labs, base, &Interrupt::listen()?, verdict::check_starter_implements_lab) {
         Err(stop) if stop.code == MACHINE => {
             terminal::warn(&format!("the starter is not checked: {}", stop.message));
             Ok(())
         }
-        checked => checked,
+        result => result,
     }
 }
 
-/// Builds the starter of a course's lab, and lets `judge` see its suites. Ours are not built.
-fn with_starter(
+/// Builds the starter of a course-defined lab, and passes its test catalogue to `validate`. Does
+/// nothing for the toolkit's own labs.
+fn build_starter(
     labs: Labs,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
-    judge: fn(&Control, &Catalogue) -> Result<()>,
+    validate: fn(&Control, &Catalogue) -> Result<()>,
 ) -> Result<()> {
-    let stage = tempfile::tempdir().map_err(|error| machine::fault("cannot build", error))?;
-    let Some(starter) = controls::starter_of(labs, stage.path())? else { return Ok(()) };
+    let temp_dir = tempfile::tempdir().map_err(|error| machine::fault("cannot build", error))?;
+    let Some(starter) = controls::generate_starter(labs, temp_dir.path())? else { return Ok(()) };
     let built = build::harness(&starter.source, base, interrupt);
-    judge(&starter, &built.map_err(|stop| verdict::unbuilt(&starter, stop))?.catalogue)
+    validate(&starter, &built.map_err(|stop| verdict::build_error(&starter, stop))?.catalogue)
 }

@@ -1,25 +1,26 @@
-//! A course proves itself before it grades: its reference passes the tests that students get, under
-//! the same limits, and its untouched starter builds and earns less.
+//! Checks a course's setup before any student is graded. This check is called the *proof*. The
+//! course's reference solution must pass the students' tests under the same limits. The unmodified
+//! starter must build and must not earn full points.
 //!
 //! ```text
-//! tests ─► excused? ─► references, starters ─► known already? ─► graded ─► kept
+//! select tests ─► find references and starters ─► grade, unless cached ─► cache result
 //! ```
 //!
-//! Our own labs, tests and limits are proven by our tests, so a course that changes none of them
-//! has nothing to run here.
+//! Tests that the setting `excused` lists are skipped. The toolkit's own labs, tests and limits are
+//! covered by the toolkit's test suite, so nothing is run for a course that changes none of them.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`autograder`] | the proof when an autograder is made, and the part that it can repeat |
+//! | [`autograder`] | runs the proof for an autograder, which can repeat only the starter's build |
 //! | `controls` | finds the course's references and starters |
-//! | `verdict` | judges their reports, and says what is wrong |
-//! | `culprit` | finds the course's file that a test comes from |
-//! | `record` | what is kept of a proof |
+//! | `verdict` | checks their reports, and writes the error messages |
+//! | `test_origin` | finds the course's file that defines a test |
+//! | `record` | caches the result of a proof |
 
 pub mod autograder;
 mod controls;
-mod culprit;
 mod record;
+mod test_origin;
 mod verdict;
 
 use std::collections::BTreeSet;
@@ -37,76 +38,82 @@ use crate::lab::{self, Labs};
 use crate::machine;
 use crate::plan::TestPlan;
 use crate::plan::select::Selection;
-use crate::session::queue::Order;
-use crate::settings::{FILE, Settings};
+use crate::session::queue::RunOrder;
+use crate::settings::{FILE_NAME, Settings};
 use crate::suggest::hint;
 use crate::terminal::{self, Activity};
 use crate::workers::environment::{Environment, GradeOptions};
-use crate::workers::{self, Message, Turn, WorkerPool};
+use crate::workers::{self, Message, TaskContext, WorkerPool};
 use controls::{Control, Role};
-use record::{Record, Runs};
+use record::{ResultCache, RunParams};
 
-/// The conditions under which submissions are going to be graded.
+/// A check of a course's reference and starter, under the conditions in which submissions will be
+/// graded.
 pub struct Proof<'a> {
-    /// How submissions are built and run.
+    /// The environment in which submissions are built and run.
     pub environment: &'a Environment<'a>,
-    /// All suites that there are.
+    /// The catalogue of all available suites.
     pub catalogue: &'a Catalogue,
-    /// Which of their tests are run, how often and under which limits.
+    /// The tests to run, with their iteration count and their limits.
     pub tests: &'a TestPlan,
-    /// How points are given.
+    /// The scoring scheme, which assigns points to the tests.
     pub scheme: &'a Scheme,
-    /// Wall time for the tests of one submission.
-    pub time: Duration,
+    /// Maximum wall-clock time for all tests of one submission.
+    pub time_limit: Duration,
 }
 
 impl Proof<'_> {
-    /// Makes the proof, unless it was made before under the same conditions.
+    /// Grades the course's references and starters, unless they have already passed this check
+    /// under the same conditions.
     ///
     /// # Errors
-    /// With [`AUDIT_FAILED`](crate::exit::AUDIT_FAILED) and the course's file when the proof fails.
-    /// Other errors are the machine's or those of the settings.
+    /// If the check fails, the error has the exit code [`AUDIT_FAILED`](crate::exit::AUDIT_FAILED)
+    /// and points to the responsible file of the course. Other errors are caused by the machine or
+    /// by the settings.
     pub fn check(&self) -> Result<()> {
-        let suites = self.suites()?;
-        let stage = tempfile::tempdir().map_err(|error| machine::fault("cannot prove", error))?;
-        let controls = controls::find(self.environment, &suites, stage.path())?;
-        if let Some(warning) = self.without_reference(&suites, &controls) {
+        let suites = self.suites_to_check()?;
+        let temp_dir =
+            tempfile::tempdir().map_err(|error| machine::fault("cannot prove", error))?;
+        let controls = controls::find(self.environment, &suites, temp_dir.path())?;
+        if let Some(warning) = self.missing_reference_warning(&suites, &controls) {
             terminal::warn(&warning);
         }
         if controls.is_empty() {
             return Ok(());
         }
-        let record = Record::open(self, &suites, &controls)?;
-        let prove = |runs| self.run_all(&controls, &suites, runs, &record, stage.path());
-        // A reference that fails now and then must not get through by a second try.
+        let record = ResultCache::open(self, &suites, &controls)?;
+        let prove = |runs| self.grade_controls(&controls, &suites, runs, &record, temp_dir.path());
+        // Repeat the runs that failed earlier, so that a flaky reference cannot pass simply because
+        // the command is run again.
         record.failures().into_iter().try_for_each(prove)?;
         let TestPlan { seed, count, .. } = *self.tests;
-        if record.is_proven(count) { Ok(()) } else { prove(Runs { seed, count }) }
+        if record.is_proven(count) { Ok(()) } else { prove(RunParams { seed, count }) }
     }
 
     fn settings(&self) -> &Settings {
         &self.environment.base.settings
     }
 
-    /// The name of the settings file, for messages.
+    /// Returns the path of the settings file, formatted for messages.
     fn settings_file(&self) -> String {
         let file = self.settings().file.as_ref();
-        file.map_or_else(|| FILE.to_owned(), |file| culprit::shown(&file.path))
+        file.map_or_else(|| FILE_NAME.to_owned(), |file| test_origin::display_path(&file.path))
     }
 
-    /// The selected suites, without the tests that are excused. The suite that reads sources is
-    /// left out, since a course cannot change it.
-    fn suites(&self) -> Result<Vec<SuiteInfo>> {
+    /// Returns the selected suites, without the tests that the setting `excused` lists. The suite
+    /// that only reads source code is omitted, because a course cannot change it.
+    fn suites_to_check(&self) -> Result<Vec<SuiteInfo>> {
         let excused = &self.settings().proof.excused;
-        let all = &self.catalogue.suites;
-        let tests = all.iter().flat_map(|suite| &suite.tests).map(|test| test.id.as_str());
-        let known: Vec<&str> = all.iter().map(|suite| suite.id.as_str()).chain(tests).collect();
-        if let Some(name) = excused.iter().find(|name| !known.contains(&name.as_str())) {
+        let all_suites = &self.catalogue.suites;
+        let tests = all_suites.iter().flat_map(|suite| &suite.tests).map(|test| test.id.as_str());
+        let known_ids: Vec<&str> =
+            all_suites.iter().map(|suite| suite.id.as_str()).chain(tests).collect();
+        if let Some(name) = excused.iter().find(|name| !known_ids.contains(&name.as_str())) {
             return Err(Stop::usage(format!(
                 "{}: `excused` has `{}`, which is no suite and no test{}",
                 self.settings_file(),
                 name.escape_debug(),
-                hint(name, known.iter().copied())
+                hint(name, known_ids.iter().copied())
             )));
         }
         let mut suites = self.tests.selection.apply(self.catalogue)?;
@@ -117,16 +124,21 @@ impl Proof<'_> {
         Ok(suites)
     }
 
-    /// The warning about those of `suites` that the course has written or changed, and for which
-    /// it has no reference.
-    fn without_reference(&self, suites: &[SuiteInfo], controls: &[Control]) -> Option<String> {
+    /// Returns a warning about the `suites` that the course wrote or changed but has no reference
+    /// solution for. Returns `None` if there are no such suites.
+    fn missing_reference_warning(
+        &self,
+        suites: &[SuiteInfo],
+        controls: &[Control],
+    ) -> Option<String> {
         let references = || controls.iter().filter(|control| control.role == Role::Reference);
-        let is_open = |suite: &&SuiteInfo| {
+        let lacks_reference = |suite: &&SuiteInfo| {
             suite.kind == SuiteKind::Runs
-                && !references().any(|reference| reference.is_for(suite))
-                && self.is_the_courses(suite)
+                && !references().any(|reference| reference.is_graded_by(suite))
+                && self.is_customized(suite)
         };
-        let ids: Vec<&str> = suites.iter().filter(is_open).map(|suite| &*suite.id).collect();
+        let ids: Vec<&str> =
+            suites.iter().filter(lacks_reference).map(|suite| &*suite.id).collect();
         Some(format!(
             "the course has no reference for {}, so a mistake in its tests or limits would cost \
              students points; name a solution's folder with `reference` below [proof] in {}",
@@ -135,49 +147,62 @@ impl Proof<'_> {
         ))
     }
 
-    /// Whether the course has written `suite`, may have added to it, or has changed its limits.
-    fn is_the_courses(&self, suite: &SuiteInfo) -> bool {
+    /// Returns whether the course wrote `suite`, may have added tests to it, or changed its limits.
+    fn is_customized(&self, suite: &SuiteInfo) -> bool {
         let folders = self.settings().build.labs.iter();
         let mut crates = folders
-            .filter(|folder| !folder.join(lab::FILE).is_file())
-            .flat_map(|folder| lab::course::crates(folder).unwrap_or_default());
+            .filter(|folder| !folder.join(lab::LAB_FILE).is_file())
+            .flat_map(|folder| lab::course::read_crates(folder).unwrap_or_default());
         self.environment.builder.folder().is_some()
-            || Labs::all().each().any(|lab| lab.folder.is_some() && lab.has(suite))
-            || crates.any(|own| !own.is_api)
-            || suite.tests.iter().any(|test| self.is_changed(suite, &test.id))
-            || self.tests.world.limits.in_force(suite.clone()).together != suite.together
+            || Labs::all().iter().any(|lab| lab.folder.is_some() && lab.has_suite(suite))
+            || crates.any(|lab_crate| !lab_crate.is_api)
+            || suite.tests.iter().any(|test| self.is_test_customized(suite, &test.id))
+            || self.tests.world.limits.apply_to_suite(suite.clone()).together != suite.together
     }
 
-    /// Whether the settings or the flags define the test with this full id, or set a limit for it.
-    fn is_changed(&self, suite: &SuiteInfo, test: &str) -> bool {
+    /// Returns whether the settings or the flags define `test` or override one of its limits.
+    /// `test` is the full test ID.
+    fn is_test_customized(&self, suite: &SuiteInfo, test: &str) -> bool {
         let changes = &self.settings().build.changes;
         changes.contains_key(&suite.id)
             || changes.contains_key(test)
             || self.tests.world.limits.overrides(test) != protocol::Limits::default()
     }
 
-    /// Grades all `controls` side by side, and keeps the result in `record`. Their logs go below
-    /// `stage`.
-    fn run_all(
+    /// Grades all `controls` (references and starters) concurrently, and stores the result in
+    /// `record`. The logs are written to subfolders of `temp_dir`.
+    fn grade_controls(
         &self,
         controls: &[Control],
         suites: &[SuiteInfo],
-        runs: Runs,
-        record: &Record,
-        stage: &Path,
+        runs: RunParams,
+        record: &ResultCache,
+        temp_dir: &Path,
     ) -> Result<()> {
         let mut activity = Activity::new("proving the course".to_owned());
         activity.at("grading its own solutions");
         let interrupt = self.environment.interrupt;
-        let shares = &Shares::new(self.tests.jobs.shares());
-        let (time, at_once) = (self.time, workers::at_once(self.tests.jobs));
-        let workers = WorkerPool { interrupt, shares, time, at_once, deadline: None };
+        let shares = &Shares::new(self.tests.jobs.total_shares());
+        let (time, at_once) = (self.time_limit, workers::concurrency(self.tests.jobs));
+        let workers = WorkerPool {
+            interrupt,
+            shares,
+            time_limit: time,
+            max_concurrent: at_once,
+            deadline: None,
+        };
         let numbered: Vec<_> = controls.iter().enumerate().collect();
-        let run = |(number, control): &(usize, &Control), turn: Turn<'_>| {
-            self.run(control, suites, runs, &stage.join(format!("logs-{number}")), turn)
+        let run = |(number, control): &(usize, &Control), task: TaskContext<'_>| {
+            self.grade_control(
+                control,
+                suites,
+                runs,
+                &temp_dir.join(format!("logs-{number}")),
+                task,
+            )
         };
         let mut outcomes = Vec::new();
-        workers.each(&numbered, run, |message| {
+        workers.run_each(&numbered, run, |message| {
             if let Message::Finished((number, _), outcome) = message {
                 outcomes.push((*number, *outcome));
             }
@@ -189,78 +214,83 @@ impl Proof<'_> {
         outcomes.sort_by_key(|(number, _)| *number);
         let passed: Result<Vec<_>> = outcomes.into_iter().map(|(_, outcome)| outcome).collect();
         if passed.as_ref().is_err_and(verdict::is_failure) {
-            record.keep_failure(runs);
+            record.record_failure(runs);
         }
-        // A lack of time is not kept, since a lower count is its remedy.
+        // Do not record a timeout as a failure. Its remedy is a lower iteration count, but a
+        // recorded failure would be repeated with the old count.
         let finished =
-            |(passed, control): (Option<_>, _)| passed.ok_or_else(|| self.out_of_time(control));
+            |(passed, control): (Option<_>, _)| passed.ok_or_else(|| self.timeout_error(control));
         let passed = passed?.into_iter().zip(controls).map(finished).collect::<Result<Vec<_>>>()?;
-        self.judge_coverage(controls, suites, &passed.into_iter().flatten().collect())?;
-        record.keep_success(runs);
-        terminal::tell(&verdict::success(controls));
+        self.check_coverage(controls, suites, &passed.into_iter().flatten().collect())?;
+        record.record_success(runs);
+        terminal::tell(&verdict::success_message(controls));
         Ok(())
     }
 
-    /// Grades and judges one `control` on its part of `suites`. Returns the ids of the suites that
-    /// it has passed as a reference, or `None` if it ran out of time before any run failed.
-    fn run(
+    /// Grades one reference or starter with the `suites` that apply to it, and checks the result.
+    /// Returns the IDs of the suites that a reference passed, or an empty set for a starter.
+    /// Returns `None` if a reference ran out of time before any run failed.
+    fn grade_control(
         &self,
         control: &Control,
         suites: &[SuiteInfo],
-        runs: Runs,
+        runs: RunParams,
         logs: &Path,
-        turn: Turn<'_>,
+        task: TaskContext<'_>,
     ) -> Result<Option<BTreeSet<String>>> {
-        let core = turn.holder.take_untimed(Load::Core);
+        let core = task.holder.take_untimed(Load::Core);
         let harness =
-            self.build(control, suites).map_err(|stop| verdict::unbuilt(control, stop))?;
+            self.build(control, suites).map_err(|stop| verdict::build_error(control, stop))?;
         drop(core);
         let is_implemented = |suite: &&SuiteInfo| {
-            harness.catalogue.suites.iter().any(|own| own.id == suite.id && own.implemented)
+            harness.catalogue.suites.iter().any(|built| built.id == suite.id && built.implemented)
         };
-        let meant: Vec<_> = suites.iter().filter(|suite| control.is_for(suite)).collect();
-        let own: Vec<_> = meant.iter().copied().filter(is_implemented).collect();
+        let applicable: Vec<_> =
+            suites.iter().filter(|suite| control.is_graded_by(suite)).collect();
+        let implemented: Vec<_> = applicable.iter().copied().filter(is_implemented).collect();
         let is_starter = control.role == Role::Starter;
         if is_starter {
-            verdict::judge_calls(control, &harness.catalogue)?;
+            verdict::check_starter_implements_lab(control, &harness.catalogue)?;
         }
-        let tests = own.iter().flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
+        let tests =
+            implemented.iter().flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)));
         let tests = tests.filter(|(suite, test)| !is_starter || self.gives_points(suite, test));
         let tests: BTreeSet<String> = tests.map(|(_, test)| test.id.clone()).collect();
-        if tests.is_empty() || (is_starter && own.len() < meant.len()) {
+        if tests.is_empty() || (is_starter && implemented.len() < applicable.len()) {
             return Ok(Some(BTreeSet::new()));
         }
         let selection = Selection {
-            suites: own.iter().map(|suite| suite.id.clone()).collect(),
-            only: Some(tests),
+            suites: implemented.iter().map(|suite| suite.id.clone()).collect(),
+            only_ids: Some(tests),
             ..Selection::default()
         };
-        let Runs { seed, count } = runs;
-        // One failure of the starter is all that is asked.
+        let RunParams { seed, count } = runs;
+        // Stop grading a starter at its first failure, which is enough to show that it does not
+        // earn full points.
         let plan = TestPlan { selection, seed, count, fail_fast: is_starter, ..self.tests.clone() };
-        let order = if is_starter { Order::InTurns } else { Order::TestByTest };
+        let order = if is_starter { RunOrder::RoundRobin } else { RunOrder::TestByTest };
         let options = GradeOptions { order, is_for_points: true, ..GradeOptions::default() };
         let (source, logs) = (&control.source, logs.to_owned());
-        let mut report = self.environment.run(source, &harness, &plan, options, logs, turn)?;
+        let mut report = self.environment.run(source, &harness, &plan, options, logs, task)?;
         self.scheme.mark(&mut report);
         if is_starter {
-            verdict::judge_starter(control, &report).map(|()| Some(BTreeSet::new()))
+            verdict::check_starter_fails(control, &report).map(|()| Some(BTreeSet::new()))
         } else if verdict::is_unfinished(&report) {
             Ok(None)
         } else {
-            self.judge_reference(control, &report)?;
+            self.check_reference(control, &report)?;
             Ok(Some(plan.selection.suites.into_iter().collect()))
         }
     }
 
-    /// Whether `test` of `suite` is worth anything.
+    /// Returns whether `test` of `suite` is worth more than 0 points.
     fn gives_points(&self, suite: &SuiteInfo, test: &TestInfo) -> bool {
         let is_weighed = test.points > 0 && self.scheme.suites.get(&suite.id) != Some(&0.0);
         self.scheme.tests.get(&test.id).map_or(is_weighed, |points| *points > 0.0)
     }
 
-    /// Builds `control` as a submission is built. The toolkit's own solutions, which a course may
-    /// name, have a build of their own.
+    /// Builds the reference or starter `control` like a submission. If the course uses one of the
+    /// toolkit's own reference solutions, that solution is built in its own way.
     fn build(&self, control: &Control, suites: &[SuiteInfo]) -> Result<Harness> {
         let Environment { base, interrupt, .. } = self.environment;
         let ids = |_: &Catalogue| suites.iter().map(|suite| suite.id.clone()).collect();

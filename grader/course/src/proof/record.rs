@@ -1,4 +1,5 @@
-//! What is kept of a course's proofs, under a hash of all that their runs depend on.
+//! Caches the results of checking a course's references and starters. The cache key is a hash of
+//! everything that the runs depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -17,38 +18,41 @@ use crate::files::write_if_changed;
 use crate::plan::TestPlan;
 use crate::terminal;
 
-/// The version of the keys and of the file.
+/// Version of the format of the cache keys and the cache file.
 const SCHEMA: &str = "proof-1";
 
-/// The runs of each test that a proof makes.
+/// The base seed and the number of runs per test with which a course's references and starters are
+/// graded.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Runs {
-    /// The base seed.
+pub(super) struct RunParams {
+    /// The base seed, from which the seed of each run is derived.
     pub(super) seed: u64,
     pub(super) count: u64,
 }
 
-/// One proof's access to the file of its course.
-pub(super) struct Record {
+/// A handle to the file that caches the results of checking one course's references and starters.
+pub(super) struct ResultCache {
     file: PathBuf,
-    /// A hash of the proof's tests, points and time.
-    conditions: String,
-    /// The ids of its tests.
-    tests: Vec<String>,
+    /// A hash of the selected tests, the scoring scheme and the time limit.
+    conditions_hash: String,
+    /// The IDs of the selected tests.
+    test_ids: Vec<String>,
 }
 
 #[derive(Default, Serialize, Deserialize)]
-struct Known {
-    /// The most runs of each test with which a proof has succeeded, by its conditions.
+struct CachedResults {
+    /// The highest number of runs per test with which the check has passed, keyed by the hash of
+    /// the tests, points and time limit.
     proven: BTreeMap<String, u64>,
-    /// The runs of a failed proof, by the ids of its tests. Other points, or another selection of
-    /// tests, must not give a flaky reference a second try.
-    failed: BTreeMap<String, Runs>,
+    /// The seed and run count of each failed check, keyed by test ID. The key includes nothing
+    /// else, so that a change of the points or of the test selection does not give a flaky
+    /// reference a second try.
+    failed: BTreeMap<String, RunParams>,
 }
 
-impl Record {
-    /// Opens the record of `proof` for these `suites` and `controls`. The seed is no part of its
-    /// key, so that a course with several classes is proven once.
+impl ResultCache {
+    /// Opens the cache for `proof` with these `suites` and `controls`. The seed is not part of the
+    /// cache key, so that a course with several classes is checked only once.
     pub(super) fn open(
         proof: &Proof<'_>,
         suites: &[SuiteInfo],
@@ -74,53 +78,56 @@ impl Record {
             "suites": suites,
             "explore": explore.map(|extent| extent.to_string()),
             "points": proof.scheme,
-            "time": proof.time,
+            "time": proof.time_limit,
         }));
         let file =
-            environment.base.toolkit()?.target().join(format!("grader/proofs/{course}.json"));
+            environment.base.toolkit()?.target_dir().join(format!("grader/proofs/{course}.json"));
         let tests = suites.iter().flat_map(|suite| &suite.tests).map(|test| test.id.clone());
-        Ok(Self { file, conditions, tests: tests.collect() })
+        Ok(Self { file, conditions_hash: conditions, test_ids: tests.collect() })
     }
 
-    /// Whether the proof has succeeded with at least `count` runs of each test.
+    /// Returns whether the check has already passed with at least `count` runs of each test.
     pub(super) fn is_proven(&self, count: u64) -> bool {
-        self.read().proven.get(&self.conditions).is_some_and(|proven| *proven >= count)
+        self.read().proven.get(&self.conditions_hash).is_some_and(|proven| *proven >= count)
     }
 
-    /// The runs of the failed proofs that had one of this proof's tests.
-    pub(super) fn failures(&self) -> BTreeSet<Runs> {
+    /// Returns the seed and run count of each earlier failed check that included one of the
+    /// selected tests.
+    pub(super) fn failures(&self) -> BTreeSet<RunParams> {
         let failed = self.read().failed;
-        self.tests.iter().filter_map(|test| failed.get(test).copied()).collect()
+        self.test_ids.iter().filter_map(|test| failed.get(test).copied()).collect()
     }
 
-    /// Records that `runs` have passed. A failure of other runs stays.
-    pub(super) fn keep_success(&self, runs: Runs) {
-        let mut known = self.read();
-        known.failed.retain(|test, failed| *failed != runs || !self.tests.contains(test));
-        let proven = known.proven.entry(self.conditions.clone()).or_default();
+    /// Records that the check passed with `runs`. Recorded failures with another seed or run count
+    /// are retained.
+    pub(super) fn record_success(&self, runs: RunParams) {
+        let mut results = self.read();
+        results.failed.retain(|test, failed| *failed != runs || !self.test_ids.contains(test));
+        let proven = results.proven.entry(self.conditions_hash.clone()).or_default();
         *proven = runs.count.max(*proven);
-        self.keep(&known);
+        self.write(&results);
     }
 
-    /// Records that `runs` have failed.
-    pub(super) fn keep_failure(&self, runs: Runs) {
-        let mut known = self.read();
-        for test in &self.tests {
-            known.failed.entry(test.clone()).or_insert(runs);
+    /// Records that the check failed with `runs`.
+    pub(super) fn record_failure(&self, runs: RunParams) {
+        let mut results = self.read();
+        for test in &self.test_ids {
+            results.failed.entry(test.clone()).or_insert(runs);
         }
-        self.keep(&known);
+        self.write(&results);
     }
 
-    /// Reads the file anew, since another class may have been proven meanwhile.
-    fn read(&self) -> Known {
+    /// Reads the cache file. It is read on every access, because a command for another class may
+    /// have updated it in the meantime.
+    fn read(&self) -> CachedResults {
         let bytes = fs::read(&self.file).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
-    fn keep(&self, known: &Known) {
+    fn write(&self, results: &CachedResults) {
         let write = || {
             fs::create_dir_all(self.file.parent().unwrap_or(&self.file))?;
-            write_if_changed(&self.file, serde_json::to_vec(known)?)
+            write_if_changed(&self.file, serde_json::to_vec(results)?)
         };
         if let Err(error) = write() {
             let file = self.file.display();

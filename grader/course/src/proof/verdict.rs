@@ -1,4 +1,5 @@
-//! Judges the reports on a course's references and starters, and says what is wrong.
+//! Checks the reports of a course's references and starters, and creates the error messages if a
+//! result is not as expected.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -11,68 +12,74 @@ use reports::units::plural;
 
 use super::Proof;
 use super::controls::{Control, Role};
-use super::culprit::shown;
+use super::test_origin::display_path;
 use crate::exit::{AUDIT_FAILED, Result, Stop};
 use crate::lab;
 
-/// Most failed tests that are described.
-const TESTS_SHOWN: usize = 5;
+/// Maximum number of failed tests that an error message describes in detail.
+const MAX_TESTS_SHOWN: usize = 5;
 
 impl Proof<'_> {
-    /// Refuses a marked `report` in which `reference` has lost points or exceeded a limit.
-    pub(super) fn judge_reference(&self, reference: &Control, report: &Report) -> Result<()> {
-        let (folder, settings) = (shown(&reference.folder), self.settings_file());
+    /// Returns an error if `reference` lost points or exceeded a time limit. `report` must already
+    /// be scored.
+    pub(super) fn check_reference(&self, reference: &Control, report: &Report) -> Result<()> {
+        let (folder, settings) = (display_path(&reference.folder), self.settings_file());
         let failed: Vec<&TestReport> = report.tests().filter(|test| !is_passed(test)).collect();
-        // Tests that were not reached say nothing of the cause.
-        let (seen, unseen): (Vec<_>, Vec<_>) =
+        // Prefer tests with a recorded failure, because a test that was never reached does not show
+        // the cause.
+        let (with_failures, without_failures): (Vec<_>, Vec<_>) =
             failed.into_iter().partition(|test| !test.failures.is_empty());
-        let failed = if seen.is_empty() { unseen } else { seen };
+        let failed = if with_failures.is_empty() { without_failures } else { with_failures };
         let ids: Vec<&str> = failed.iter().map(|test| test.id.as_str()).collect();
-        if let Some(all) = listed(&ids) {
+        if let Some(test_list) = listed(&ids) {
             let message = format!(
-                "its reference in {folder} does not pass {all}; correct {} or the reference, or {}",
-                self.culprit(failed[0]),
+                "its reference in {folder} does not pass {test_list}; correct {} or the reference, \
+                 or {}",
+                self.describe_origin(failed[0]),
                 self.how_to_excuse(ids[0])
             );
-            let details = failed.into_iter().take(TESTS_SHOWN).map(describe).collect();
-            return Err(failure(&message).with_details(details));
+            let details = failed.into_iter().take(MAX_TESTS_SHOWN).map(describe_failure).collect();
+            return Err(proof_failure(&message).with_details(details));
         }
         match report.overruns().first() {
             None => Ok(()),
-            Some(overrun) => Err(failure(&format!(
+            Some(overrun) => Err(proof_failure(&format!(
                 "its reference in {folder} is too slow: {overrun}; raise `suite-time-limit` in \
                  {settings}"
             ))),
         }
     }
 
-    /// The error for a `reference` whose report [`is_unfinished`].
-    pub(super) fn out_of_time(&self, reference: &Control) -> Stop {
-        failure(&format!(
+    /// Returns the error for a `reference` whose report [`is_unfinished`] because it ran out of
+    /// time.
+    pub(super) fn timeout_error(&self, reference: &Control) -> Stop {
+        proof_failure(&format!(
             "its reference in {} has not finished the tests after {}; lower `count`, or raise the \
              time for a submission, in {}",
-            shown(&reference.folder),
-            humantime::format_duration(self.time),
+            display_path(&reference.folder),
+            humantime::format_duration(self.time_limit),
             self.settings_file()
         ))
     }
 
-    /// Refuses `suites` that have a reference among `controls`, but that none of them implements.
-    /// `passed` has the ids of those that one has passed.
-    pub(super) fn judge_coverage(
+    /// Returns an error if `controls` has a reference for one of `suites`, but no reference
+    /// implements that suite. `passed` contains the IDs of the suites that a reference has passed.
+    pub(super) fn check_coverage(
         &self,
         controls: &[Control],
         suites: &[SuiteInfo],
         passed: &BTreeSet<String>,
     ) -> Result<()> {
-        let open =
-            suites.iter().filter(|it| it.kind == SuiteKind::Runs && !passed.contains(&it.id));
-        for suite in open {
-            let is_meant = |it: &&Control| it.role == Role::Reference && it.is_for(suite);
-            if let Some(reference) = controls.iter().find(is_meant) {
-                return Err(failure(&format!(
+        let uncovered = suites
+            .iter()
+            .filter(|suite| suite.kind == SuiteKind::Runs && !passed.contains(&suite.id));
+        for suite in uncovered {
+            let is_its_reference =
+                |control: &&Control| control.role == Role::Reference && control.is_graded_by(suite);
+            if let Some(reference) = controls.iter().find(is_its_reference) {
+                return Err(proof_failure(&format!(
                     "its reference in {} does not implement what {} tests; complete it, or {}",
-                    shown(&reference.folder),
+                    display_path(&reference.folder),
                     suite.id,
                     self.how_to_excuse(&suite.id)
                 )));
@@ -86,25 +93,26 @@ impl Proof<'_> {
     }
 }
 
-/// Whether the time for a marked `report` ran out before a failure cost any points.
+/// Returns whether the scored `report` ran out of time before any failure cost points.
 pub(super) fn is_unfinished(report: &Report) -> bool {
     report.interrupted && report.tests().all(|test| is_passed(test) || test.failures.is_empty())
 }
 
-/// Whether a marked `test` has earned all of its points, without an error of the suite in any run.
+/// Returns whether the scored `test` earned full points, and none of its runs hit an error in the
+/// suite itself.
 fn is_passed(test: &TestReport) -> bool {
-    let has_all = match test.score.map(reports::score::Score::rounded) {
+    let has_full_points = match test.score.map(reports::score::Score::rounded) {
         Some(score) if score.of > 0.0 => score.points >= score.of,
         _ => test.is_passed(),
     };
-    has_all && (test.errors == 0 || test.lacks_verdicts())
+    has_full_points && (test.errors == 0 || test.lacks_verdicts())
 }
 
-/// The lines that say how `test` has failed, and how to see it again.
-fn describe(test: &TestReport) -> String {
+/// Returns lines of text that describe how `test` failed and how to replay the failure.
+fn describe_failure(test: &TestReport) -> String {
     let Some(failure) = test.failures.first() else {
-        let why = if test.is_passed() { "its points are withheld" } else { test.words() };
-        return format!("{}: {why}\n", test.id);
+        let reason = if test.is_passed() { "its points are withheld" } else { test.words() };
+        return format!("{}: {reason}\n", test.id);
     };
     let runs = plural(test.runs + test.errors, "run");
     let mut text = format!("{}, in {} of {runs}: {}\n", test.id, failure.runs, failure.message);
@@ -117,74 +125,78 @@ fn describe(test: &TestReport) -> String {
     text + &format!("  replay: {}\n", failure.replay)
 }
 
-/// Refuses a marked `report` in which `starter` has earned all points.
-pub(super) fn judge_starter(starter: &Control, report: &Report) -> Result<()> {
+/// Returns an error if `starter` passed all tests in `report`, and thus earned full points.
+pub(super) fn check_starter_fails(starter: &Control, report: &Report) -> Result<()> {
     if !report.tests().all(TestReport::is_passed) || report.interrupted {
         return Ok(());
     }
     let ids: Vec<&str> = report.tests().map(|test| test.id.as_str()).collect();
-    Err(failure(&format!(
+    Err(proof_failure(&format!(
         "its untouched starter in {} passes all tests ({}); take the solution out of it, or add a \
          test that it fails",
-        shown(&starter.folder),
+        display_path(&starter.folder),
         listed(&ids).unwrap_or_default()
     )))
 }
 
-/// The error for a `control` that has not been built because of `stop`. A fault of the machine
-/// stays one.
-pub(super) fn unbuilt(control: &Control, stop: Stop) -> Stop {
+/// Converts `stop`, the build error of a reference or starter, into an error that blames the
+/// course. An error that is not caused by the code, such as a machine fault, is returned unchanged.
+pub(super) fn build_error(control: &Control, stop: Stop) -> Stop {
     if stop.defect().is_none() {
         return stop;
     }
     let message = match control.lab.and_then(|lab| lab.folder.as_ref()) {
-        // The package that was built is a temporary one, so its path would help nobody.
+        // Point to the lab's starter files, because the package that was built is in a temporary
+        // folder.
         Some(lab) if control.role == Role::Starter => format!(
             "its untouched starter does not build: {}; correct {}, or [starter] in {}",
             stop.mistakes.first().map_or(&stop.message, |mistake| &mistake.what),
-            shown(&control.folder),
-            shown(&lab.join(lab::FILE))
+            display_path(&control.folder),
+            display_path(&lab.join(lab::LAB_FILE))
         ),
         _ => {
-            let (role, folder) = (control.role.name(), shown(&control.folder));
+            let (role, folder) = (control.role.name(), display_path(&control.folder));
             format!("its {role} in {folder} cannot be graded: {}", stop.message)
         }
     };
-    failure(&message).with_details(stop.details)
+    proof_failure(&message).with_details(stop.details)
 }
 
-/// Refuses the `starter` of a course's own lab if its `catalogue` has nothing of that lab. The
-/// files of a correct student would then earn nothing in it.
-pub(super) fn judge_calls(starter: &Control, catalogue: &Catalogue) -> Result<()> {
+/// Returns an error if the `starter` of a course-defined lab implements none of that lab's suites,
+/// according to its `catalogue`. A student's correct files would earn no points when combined with
+/// such a starter.
+pub(super) fn check_starter_implements_lab(starter: &Control, catalogue: &Catalogue) -> Result<()> {
     let Some((lab, folder)) = starter.lab.and_then(|lab| Some((lab, lab.folder.as_ref()?))) else {
         return Ok(());
     };
-    if catalogue.suites.iter().any(|suite| lab.has(suite) && suite.implemented) {
+    if catalogue.suites.iter().any(|suite| lab.has_suite(suite) && suite.implemented) {
         return Ok(());
     }
-    Err(failure(&format!(
+    Err(proof_failure(&format!(
         "its untouched starter implements no contract of the lab; correct `calls` in {}",
-        shown(&folder.join(lab::FILE))
+        display_path(&folder.join(lab::LAB_FILE))
     )))
 }
 
-/// The line that says what `controls` have shown.
-pub(super) fn success(controls: &[Control]) -> String {
+/// Returns the message that is printed when the references and starters in `controls` have passed
+/// the check.
+pub(super) fn success_message(controls: &[Control]) -> String {
     let has = |role| controls.iter().any(|control| control.role == role);
-    let shown = match (has(Role::Reference), has(Role::Starter)) {
+    let summary = match (has(Role::Reference), has(Role::Starter)) {
         (true, true) => "reference passes, and its starter builds and earns less",
         (true, false) => "reference passes; no starter is named below [proof], so none was tried",
         (false, _) => "starter builds and does not earn all points",
     };
-    format!("the course's {shown}\n")
+    format!("the course's {summary}\n")
 }
 
-/// Whether `stop` says that the proof has failed, and not that it could not be made.
+/// Returns whether `stop` means that the course failed the check, as opposed to an error that
+/// prevented the check.
 pub(super) fn is_failure(stop: &Stop) -> bool {
     stop.code == AUDIT_FAILED
 }
 
-fn failure(why: &str) -> Stop {
-    let message = format!("the course cannot grade anybody: {why}");
+fn proof_failure(reason: &str) -> Stop {
+    let message = format!("the course cannot grade anybody: {reason}");
     Stop { code: AUDIT_FAILED, ..Stop::of_course(message) }
 }

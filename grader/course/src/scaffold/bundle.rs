@@ -1,4 +1,5 @@
-//! The archive from which another machine gets the grader: see `grader/build/all.sh`.
+//! Builds the archive from which another machine installs the grader. See also
+//! `grader/build/all.sh`.
 
 use std::io;
 use std::path::Path;
@@ -10,41 +11,46 @@ use crate::build::packaged;
 use crate::plan::embedded;
 use crate::{cli, terminal};
 
-/// Whether this command is packaged or static, and so made for other machines.
+/// Returns whether the running executable is a packaged release or statically linked, and can
+/// therefore run on other machines.
 pub(super) fn is_portable() -> bool {
-    !packaged::warn_if_lost() && (cfg!(target_feature = "crt-static") || packaged::is_present())
+    !packaged::warn_if_judge_lost()
+        && (cfg!(target_feature = "crt-static") || packaged::has_packaged_judge())
 }
 
-/// The toolkit's sources and their commit.
-pub(super) fn sources() -> Vec<u8> {
-    archive(None).expect("the embedded archive is whole")
+/// Returns an archive that contains the toolkit's sources and their commit ID.
+pub(super) fn source_archive() -> Vec<u8> {
+    build_archive(None).expect("the embedded archive is whole")
 }
 
-/// Like [`sources`], with this command if it is portable. Its crates would not fit into a starter.
-pub(super) fn with_command() -> Vec<u8> {
+/// Returns an archive like [`source_archive`], which also contains the running executable if that
+/// is portable. The executable's precompiled crates are omitted, because they are too large for a
+/// starter.
+pub(super) fn archive_with_executable() -> Vec<u8> {
     if !is_portable() {
-        return sources();
+        return source_archive();
     }
-    packaged::write::without_crates().and_then(|command| archive(Some(command))).unwrap_or_else(
-        |error| {
+    packaged::write::without_crates()
+        .and_then(|command| build_archive(Some(command)))
+        .unwrap_or_else(|error| {
             terminal::warn(&format!(
                 "cannot copy this command, so other machines build it: {error}"
             ));
-            sources()
-        },
-    )
+            source_archive()
+        })
 }
 
-fn archive(command: Option<Vec<u8>>) -> io::Result<Vec<u8>> {
+fn build_archive(command: Option<Vec<u8>>) -> io::Result<Vec<u8>> {
     let commit = cli::commit().map(|commit| ("grader/COMMIT".into(), commit.into()));
     let files: Vec<_> = embedded::files()?.into_iter().chain(commit).collect();
     let sources = files.iter().map(|(path, contents)| (path.as_path(), &contents[..], 0o644));
     let command = command.as_deref().map(|bytes| (Path::new("bin/grader"), bytes, 0o755));
-    packed(sources.chain(command))
+    pack_tar_gz(sources.chain(command))
 }
 
-/// A compressed tar of files, each with its path, its contents and its mode.
-pub(super) fn packed<'a>(
+/// Packs `files` into a gzip-compressed tar archive. Each file is given as its path, its contents
+/// and its Unix mode.
+pub(super) fn pack_tar_gz<'a>(
     files: impl Iterator<Item = (&'a Path, &'a [u8], u32)>,
 ) -> io::Result<Vec<u8>> {
     let mut tar = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::new(2)));

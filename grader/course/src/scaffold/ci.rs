@@ -1,4 +1,5 @@
-//! Files for a course's machines, where nobody has installed the grader.
+//! Generates CI workflows and autograders. They run on machines on which the grader is not
+//! installed yet.
 
 use std::path::Path;
 
@@ -7,36 +8,40 @@ use reports::units;
 
 use super::draft::File;
 use super::installer::Installer;
-use super::project::{Kind, Project};
+use super::project::{Project, ProjectKind};
 use super::template::render;
-use super::{bundle, course, devcontainer, gradescope, renewal};
-use crate::cli::Ci;
+use super::{bundle, course, devcontainer, gradescope, update};
+use crate::cli::CiService;
 use crate::exit::{Result, Stop};
-use crate::settings::{FILE, ProofSettings, Settings};
+use crate::settings::{FILE_NAME, ProofSettings, Settings};
 
-/// Where the workflows of GitHub and GitLab look for the toolkit.
-pub const ARCHIVE: &str = "ci/grader.tar.gz";
+/// Path of the toolkit archive that the GitHub and GitLab workflows install.
+pub const ARCHIVE_PATH: &str = "ci/grader.tar.gz";
 
-/// The script beside it. Many repositories have a `ci/install.sh` of their own.
-const SCRIPT: &str = "ci/install-grader.sh";
+/// Path of the script that installs the grader. It is not called `ci/install.sh`, because many
+/// repositories already have a file with that name.
+const INSTALL_SCRIPT_PATH: &str = "ci/install-grader.sh";
 
-/// The folders with copies of the course's tests, in which every file counts.
-pub(super) const COPIES: [&str; 2] = ["classroom50/", "ci/course/"];
+/// The folders that contain copies of the course's tests. Stale files must be removed from these
+/// folders, because they would still be compiled.
+pub(super) const COURSE_COPY_FOLDERS: [&str; 2] = ["classroom50/", "ci/course/"];
 
-/// The beginning of a job on GitHub, and on GitLab: it has the grader afterwards.
-pub(super) const GITHUB: &str = include_str!("../../../templates/ci/github-grader.yml");
-pub(super) const GITLAB: &str = include_str!("../../../templates/ci/gitlab-grader.yml");
+/// The first steps of a GitHub job, which install the grader.
+pub(super) const GITHUB_SETUP_STEPS: &str = include_str!("../../../templates/ci/github-grader.yml");
+/// The first steps of a GitLab job, which install the grader.
+pub(super) const GITLAB_SETUP_STEPS: &str = include_str!("../../../templates/ci/gitlab-grader.yml");
 
-/// Refuses `files` that `service` would not take.
-fn check_size(service: Ci, files: &[File]) -> Result<()> {
+/// Returns an error if `files` exceed the size limit of `service`.
+fn check_size(service: CiService, files: &[File]) -> Result<()> {
     let largest = || files.iter().map(|file| file.contents.len()).max().unwrap_or_default();
-    let (what, size, limit) = match service {
-        Ci::GitHub => ("a file on GitHub", largest(), 100 << 20),
-        Ci::GitLab => ("a file on GitLab", largest(), 100 << 20),
-        Ci::Gradescope => ("an upload to Gradescope", largest(), 100_000_000),
-        Ci::Classroom50 => {
-            let all = files.iter().map(|it| (Path::new(&it.path), &it.contents[..], 0o644));
-            let packed = bundle::packed(all).map_err(Stop::usage)?;
+    let (subject, size, limit) = match service {
+        CiService::GitHub => ("a file on GitHub", largest(), 100 << 20),
+        CiService::GitLab => ("a file on GitLab", largest(), 100 << 20),
+        CiService::Gradescope => ("an upload to Gradescope", largest(), 100_000_000),
+        CiService::Classroom50 => {
+            let entries =
+                files.iter().map(|file| (Path::new(&file.path), &file.contents[..], 0o644));
+            let packed = bundle::pack_tar_gz(entries).map_err(Stop::usage)?;
             ("a packed autograder on Classroom 50", packed.len(), 10 << 20)
         }
     };
@@ -45,102 +50,132 @@ fn check_size(service: Ci, files: &[File]) -> Result<()> {
     }
     let [size, limit] = [size, limit].map(|bytes| units::bytes(bytes as u64));
     Err(Stop::usage(format!(
-        "{what} must be smaller than {limit}, and this one would have {size}; take large \
+        "{subject} must be smaller than {limit}, and this one would have {size}; take large \
              files out of the course's tests"
     )))
 }
 
-/// The template `text`, with the beginning of its jobs.
-pub(super) fn with_grader(text: &str, setup: &str) -> String {
+/// Returns the workflow template `text`, with the job steps `setup` inserted at each `{{ setup }}`
+/// placeholder.
+pub(super) fn insert_setup_steps(text: &str, setup: &str) -> String {
     text.replace("{{ setup }}\n", setup)
 }
 
-/// The files from which a workflow installs the grader. The script has the path `script`.
-pub(super) fn installation(installer: &Installer<'_>, script: &str) -> [File; 2] {
-    [installer.script(script, context! { archive => "grader.tar.gz" }), installer.archive(ARCHIVE)]
+/// Returns the install script and the toolkit archive, from which a workflow installs the grader.
+/// `script` is the path of the install script.
+pub(super) fn install_files(installer: &Installer<'_>, script: &str) -> [File; 2] {
+    [
+        installer.script(script, context! { archive => "grader.tar.gz" }),
+        installer.archive(ARCHIVE_PATH),
+    ]
 }
 
-/// The settings file of an autograder for a lab of ours or of the course, and the course's labs.
-pub fn graded_by(project: &Project, settings: &Settings) -> Result<Vec<File>> {
-    course::for_autograder(usual_settings(project), settings)
+/// Returns the files that an autograder grades with, which are its settings file and the course's
+/// own labs.
+pub fn grading_files(project: &Project, settings: &Settings) -> Result<Vec<File>> {
+    course::autograder_files(default_settings(project), settings)
 }
 
-/// The settings for `project` that hold unless the course has others.
-fn usual_settings(project: &Project) -> String {
+/// Returns the default autograder settings for `project`, as TOML. The course's settings override
+/// them.
+fn default_settings(project: &Project) -> String {
     let values = context! { suites => project.suites(), source => !project.is_in_rust() };
     render(include_str!("../../../templates/ci/grader.toml"), values)
 }
 
-/// The settings by which services grade `project`. `None` where the course has neither settings for
-/// grades nor a reference of its own, so that nothing can be wrong with them.
-pub fn own_settings(project: &Project, settings: &Settings) -> Result<Option<Settings>> {
+/// Returns the settings with which an autograder grades `project`. Returns `None` if the course has
+/// no grading settings and specifies no reference or starter, because there is then nothing to
+/// check.
+pub fn autograder_settings(project: &Project, settings: &Settings) -> Result<Option<Settings>> {
     let ProofSettings { reference, starter, .. } = &settings.proof;
-    if course::carried(settings)?.is_none() && reference.is_none() && starter.is_none() {
+    if course::grading_settings(settings)?.is_none() && reference.is_none() && starter.is_none() {
         return Ok(None);
     }
-    let files = graded_by(project, settings)?;
-    let file = files.iter().find(|file| file.path == FILE).expect("an autograder has settings");
-    settings.of_autograder(&String::from_utf8_lossy(&file.contents)).map(Some)
+    let files = grading_files(project, settings)?;
+    let file =
+        files.iter().find(|file| file.path == FILE_NAME).expect("an autograder has settings");
+    settings.for_autograder(&String::from_utf8_lossy(&file.contents)).map(Some)
 }
 
-/// The dev container, and the files of `services`. Autograders grade by the files `graded_by`.
-pub fn files(installer: &Installer<'_>, services: &[Ci], graded_by: &[File]) -> Result<Vec<File>> {
+/// Returns the files of the dev container and of all `services`. `grading_files` contains the
+/// settings and tests for the autograders.
+pub fn files(
+    installer: &Installer<'_>,
+    services: &[CiService],
+    grading_files: &[File],
+) -> Result<Vec<File>> {
     let mut files = devcontainer::files(installer);
     for &service in services {
-        let more = of_service(service, installer, graded_by)?;
-        let more: Vec<File> = more.into_iter().filter(|file| !files.contains(file)).collect();
-        files.extend(more);
+        let new_files = service_files(service, installer, grading_files)?;
+        let new_files: Vec<File> =
+            new_files.into_iter().filter(|file| !files.contains(file)).collect();
+        files.extend(new_files);
     }
     Ok(files)
 }
 
-/// The files of one service.
-pub fn of_service(service: Ci, installer: &Installer<'_>, graded_by: &[File]) -> Result<Vec<File>> {
-    let with_starter = || course::with_starter(graded_by, installer.settings);
+/// Returns the workflow or the autograder for one `service`.
+pub fn service_files(
+    service: CiService,
+    installer: &Installer<'_>,
+    grading_files: &[File],
+) -> Result<Vec<File>> {
+    let with_starter = || course::with_starter(grading_files, installer.settings);
     let files = match service {
-        Ci::GitHub => {
-            let text = with_grader(include_str!("../../../templates/ci/github.yml"), GITHUB);
-            workflow(service.file(), &text, installer)?
+        CiService::GitHub => {
+            let text = insert_setup_steps(
+                include_str!("../../../templates/ci/github.yml"),
+                GITHUB_SETUP_STEPS,
+            );
+            workflow_files(service.entry_file(), &text, installer)?
         }
-        Ci::GitLab => {
-            let text = with_grader(include_str!("../../../templates/ci/gitlab.yml"), GITLAB);
-            workflow(service.file(), &text, installer)?
+        CiService::GitLab => {
+            let text = insert_setup_steps(
+                include_str!("../../../templates/ci/gitlab.yml"),
+                GITLAB_SETUP_STEPS,
+            );
+            workflow_files(service.entry_file(), &text, installer)?
         }
-        Ci::Gradescope => {
-            vec![File::new(service.file(), gradescope::zip(installer, &with_starter()))]
+        CiService::Gradescope => {
+            vec![File::new(
+                service.entry_file(),
+                gradescope::autograder_zip(installer, &with_starter()),
+            )]
         }
-        Ci::Classroom50 => classroom50(installer, &with_starter()),
+        CiService::Classroom50 => classroom50_files(installer, &with_starter()),
     };
     check_size(service, &files)?;
     Ok(files)
 }
 
-/// The folder `ci`, which the workflows of both services use.
-pub fn for_workflows(installer: &Installer<'_>) -> Result<Vec<File>> {
+/// Returns the files of the folder `ci`, which the GitHub and GitLab workflows share.
+pub fn shared_workflow_files(installer: &Installer<'_>) -> Result<Vec<File>> {
     let Installer { project, settings, hidden, .. } = installer;
-    let mut files = installation(installer, SCRIPT).to_vec();
-    if has_course(installer) {
+    let mut files = install_files(installer, INSTALL_SCRIPT_PATH).to_vec();
+    if needs_course_copy(installer) {
         hidden.check_workflow(project)?;
         let suites = workflow_suites(installer);
-        let course = course::for_workflow(&usual_settings(project), settings, hidden, &suites)?;
-        files.extend(within("ci/course", &course));
+        let course = course::workflow_files(&default_settings(project), settings, hidden, &suites)?;
+        files.extend(prefix_paths("ci/course", &course));
     }
     Ok(files)
 }
 
-/// Whether the workflows need the course's settings and labs.
-fn has_course(Installer { project, settings, .. }: &Installer<'_>) -> bool {
-    project.kind != Kind::GoCourse && settings.build.has_course()
+/// Returns whether the workflows need a copy of the course's settings and labs.
+fn needs_course_copy(Installer { project, settings, .. }: &Installer<'_>) -> bool {
+    project.kind != ProjectKind::GoCourse && settings.build.has_course_definitions()
 }
 
-/// The starter's suites and those of the course's public scenarios, as far as they are graded.
+/// Returns the suites that the workflows run. These are the starter's suites and the suites of the
+/// course's public scenarios, limited to the suites that the course grades.
 fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
     let mut suites = installer.project.suites();
-    let is_graded = |id: &&str| installer.settings.suite.iter().any(|named| named == id);
+    let is_graded = |id: &&str| installer.settings.suite.iter().any(|graded| graded == id);
     if suites.iter().any(is_graded) {
         suites.retain(is_graded);
     }
-    let public = installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden.has(id));
+    let public =
+        installer.settings.build.scenarios().filter(|(id, _)| !installer.hidden.contains(id));
     for suite in public.filter_map(|(id, _)| id.split('/').next()).filter(is_graded) {
         if !suites.contains(&suite) {
             suites.push(suite);
@@ -149,32 +184,34 @@ fn workflow_suites<'a>(installer: &Installer<'a>) -> Vec<&'a str> {
     suites
 }
 
-fn workflow(path: &str, text: &str, installer: &Installer<'_>) -> Result<Vec<File>> {
-    let config = if has_course(installer) { "--config ci/course/grader.toml " } else { "" };
+fn workflow_files(path: &str, text: &str, installer: &Installer<'_>) -> Result<Vec<File>> {
+    let config = if needs_course_copy(installer) { "--config ci/course/grader.toml " } else { "" };
     let suites = workflow_suites(installer);
     let options = match installer.project.kind {
-        // The student's own tests are run. They are many, and take longer than ours.
-        Kind::GoCourse => "--count 5".to_owned(),
+        // Use a low count, because this workflow runs the Go tests in the student's repository.
+        // There are many of those tests, and they take longer than the toolkit's tests.
+        ProjectKind::GoCourse => "--count 5".to_owned(),
         _ => format!("{config}--suite {} --count 20", suites.join(",")),
     };
-    let values = context! { script => SCRIPT, options, ..installer.values() };
-    Ok([vec![File::new(path, render(text, values))], for_workflows(installer)?].concat())
+    let values = context! { script => INSTALL_SCRIPT_PATH, options, ..installer.template_values() };
+    Ok([vec![File::new(path, render(text, values))], shared_workflow_files(installer)?].concat())
 }
 
-/// The prebuilt `grader` is too large for this platform, so the archive has only sources.
-fn classroom50(installer: &Installer<'_>, graded_by: &[File]) -> Vec<File> {
-    let (sources, of_students) = (bundle::sources(), installer.archive("").contents);
-    let copy = (of_students != sources).then(|| renewal::checksum(&of_students));
+/// Returns the autograder files for Classroom 50. The toolkit archive contains only sources,
+/// because the prebuilt `grader` exceeds the size limit of this platform.
+fn classroom50_files(installer: &Installer<'_>, grading_files: &[File]) -> Vec<File> {
+    let (sources, student_archive) = (bundle::source_archive(), installer.archive("").contents);
+    let copy = (student_archive != sources).then(|| update::checksum(&student_archive));
     let values: Value = context! { archive => "toolkit.tar.gz", copy };
-    let own = [
+    let platform_files = [
         File::new("autograder.py", include_str!("../../../templates/ci/autograder.py")),
         installer.script("install.sh", values),
         File::new("toolkit.tar.gz", sources),
     ];
-    within("classroom50", &[&own, graded_by].concat())
+    prefix_paths("classroom50", &[&platform_files, grading_files].concat())
 }
 
-fn within(folder: &str, files: &[File]) -> Vec<File> {
+fn prefix_paths(folder: &str, files: &[File]) -> Vec<File> {
     let moved = |file: &File| File { path: format!("{folder}/{}", file.path), ..file.clone() };
     files.iter().map(moved).collect()
 }
@@ -186,32 +223,38 @@ mod tests {
     use super::*;
     use crate::lab::Labs;
 
-    /// `.ci/test-archive` asserts that the release archive is smaller.
-    const PACKAGE: usize = 40_000_000;
+    /// Maximum size of the release archive, in bytes. `.ci/test-archive` asserts that the archive
+    /// is smaller.
+    const MAX_RELEASE_BYTES: usize = 40_000_000;
 
-    /// About so many bytes that gzip cannot shrink, since it looks back only 32 KiB.
-    fn noise(bytes: usize) -> Vec<u8> {
-        let block = (0..8192_u64).flat_map(|at| xxh3_64(&at.to_le_bytes()).to_le_bytes());
+    /// Returns about `bytes` bytes that gzip cannot compress. The data repeats every 64 KiB, but
+    /// gzip looks back only 32 KiB.
+    fn incompressible_data(bytes: usize) -> Vec<u8> {
+        let block = (0..8192_u64).flat_map(|index| xxh3_64(&index.to_le_bytes()).to_le_bytes());
         block.collect::<Vec<u8>>().repeat(bytes >> 16)
     }
 
     #[test]
     fn the_files_fit_each_service_with_the_largest_package() {
-        let project = Project { name: "lab".to_owned(), kind: Kind::Rust(Labs::built_in()) };
+        let project = Project { name: "lab".to_owned(), kind: ProjectKind::Rust(Labs::built_in()) };
         let settings = Settings::default();
         let installer = Installer::new(&project, &settings).expect("no addresses");
-        installer.archive.set(noise(PACKAGE)).expect("the first");
-        for service in Ci::all() {
-            of_service(service, &installer, &[]).expect("they fit");
+        installer.archive.set(incompressible_data(MAX_RELEASE_BYTES)).expect("the first");
+        for service in CiService::all() {
+            service_files(service, &installer, &[]).expect("they fit");
         }
     }
 
     #[test]
     fn what_a_service_would_not_take_is_refused() {
-        for service in Ci::all() {
-            let large = noise(if service == Ci::Classroom50 { 10 << 20 } else { 100 << 20 });
-            let refused = check_size(service, &[File::new("large", large)]).expect_err("too large");
-            assert!(refused.message.contains("must be smaller than"), "{}", refused.message);
+        for service in CiService::all() {
+            let large = incompressible_data(if service == CiService::Classroom50 {
+                10 << 20
+            } else {
+                100 << 20
+            });
+            let error = check_size(service, &[File::new("large", large)]).expect_err("too large");
+            assert!(error.message.contains("must be smaller than"), "{}", error.message);
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Files with which several machines share the work of one command.
+//! Generates the scripts and workflows that split one `grader` command into shards, which run on
+//! several machines.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -14,28 +15,28 @@ use super::bundle;
 use super::ci;
 use super::draft::File;
 use super::installer::Installer;
-use super::project::{Kind, Project};
+use super::project::{Project, ProjectKind};
 use super::template::render;
 use crate::cli::values::Seed;
-use crate::cli::{Engine, Typed};
+use crate::cli::{ClusterService, CommandLineParts};
 use crate::exit::{Result, SETUP, Stop};
 use crate::files::{self, Links, current_folder};
 use crate::lab::Labs;
 use crate::settings::Settings;
 
-/// The work that is shared.
+/// A `grader` command whose work is split across several machines.
 #[derive(Debug)]
-pub struct Work {
-    /// The command that would do it on one machine, with a seed.
-    pub typed: Typed,
-    /// Number of shards.
+pub struct ShardedCommand {
+    /// The command line that would do all the work on one machine, including a seed.
+    pub command_line: CommandLineParts,
+    /// Number of shards that the work is split into.
     pub shards: u64,
-    /// Wall time that a shard may take, with a margin.
-    pub time: Duration,
+    /// Maximum wall-clock time for one shard, including a safety margin.
+    pub shard_time_limit: Duration,
 }
 
-/// Files of the folder for Slurm.
-const SLURM: [(&str, &str); 5] = [
+/// Names and templates of the files that are generated for Slurm.
+const SLURM_TEMPLATES: [(&str, &str); 5] = [
     ("settings.sh", include_str!("../../../templates/cluster/slurm/settings.sh")),
     ("submit.sh", include_str!("../../../templates/cluster/slurm/submit.sh")),
     ("build.sh", include_str!("../../../templates/cluster/slurm/build.sh")),
@@ -43,8 +44,8 @@ const SLURM: [(&str, &str); 5] = [
     ("merge.sh", include_str!("../../../templates/cluster/slurm/merge.sh")),
 ];
 
-/// Files of the folder for Kubernetes.
-const KUBERNETES: [(&str, &str); 9] = [
+/// Names and templates of the files that are generated for Kubernetes.
+const KUBERNETES_TEMPLATES: [(&str, &str); 9] = [
     ("settings.sh", include_str!("../../../templates/cluster/kubernetes/settings.sh")),
     ("Containerfile", include_str!("../../../templates/cluster/kubernetes/Containerfile")),
     (
@@ -71,34 +72,37 @@ const KUBERNETES: [(&str, &str); 9] = [
     ("submit.sh", include_str!("../../../templates/cluster/kubernetes/submit.sh")),
 ];
 
-/// Where the grader is on the machines of each service.
-const IN_IMAGE: &str = "/toolkit/target/release/grader";
-const ON_GITHUB: &str = "~/toolkit/target/release/grader";
-const ON_GITLAB: &str = ".ci-cache/toolkit/target/release/grader";
+/// Path of the `grader` executable in the container image for Kubernetes.
+const GRADER_PATH_IN_IMAGE: &str = "/toolkit/target/release/grader";
+const GRADER_PATH_ON_GITHUB: &str = "~/toolkit/target/release/grader";
+const GRADER_PATH_ON_GITLAB: &str = ".ci-cache/toolkit/target/release/grader";
 
-/// Bytes that one of the files may have, if it is ours.
-const CAP: u64 = 1 << 20;
+/// Maximum size in bytes of a previously generated file from which the seed is read.
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// The grader's sources, for the image.
+/// File name of the toolkit archive from which the container image is built.
 const ARCHIVE_FILE: &str = "grader.tar.gz";
 
-/// The script that installs the grader on GitHub and GitLab. A package's own may lie beside it.
-const SCRIPT: &str = "ci/install-grader-all.sh";
+/// Path of the script that installs the grader on GitHub and GitLab. The name differs from a
+/// package's own install script, which may be in the same folder.
+const INSTALL_SCRIPT_PATH: &str = "ci/install-grader-all.sh";
 
-/// How the shards of a command leave their parts, and where the whole goes.
-struct Parts {
-    /// The option that names the part of a shard.
+/// Describes how the shards of a command write their partial results, and where the merged results
+/// are written.
+struct ShardOutputs {
+    /// The command-line option that specifies where a shard writes its partial result.
     option: &'static str,
-    /// The end of a part's name.
+    /// The suffix of the file name of a shard's partial result.
     suffix: &'static str,
-    /// Whether the command itself joins them, and does what is missing.
-    joins: bool,
-    /// Options for the results of the whole, each with a place.
+    /// Whether the sharded command merges the partial results itself, and runs any work that is
+    /// missing from them.
+    merges_itself: bool,
+    /// The options that write the merged results, each with its default file name.
     results: &'static [(&'static str, &'static str)],
 }
 
-impl Parts {
-    fn of(command: &str) -> Self {
+impl ShardOutputs {
+    fn for_command(command: &str) -> Self {
         let (option, suffix, joins, results): (_, _, _, &[_]) = match command {
             "class" => ("--out", "", true, &[("--out", "grades")]),
             "explore" => ("--json", ".json", true, &[("--json", "found.json")]),
@@ -111,79 +115,106 @@ impl Parts {
                 ("--part", ".jsonl", false, results)
             }
         };
-        Self { option, suffix, joins, results }
+        Self { option, suffix, merges_itself: joins, results }
     }
 }
 
-impl Work {
-    fn parts(&self) -> Parts {
-        Parts::of(&self.typed.command.first().expect("a command").to_string_lossy())
+impl ShardedCommand {
+    fn shard_outputs(&self) -> ShardOutputs {
+        ShardOutputs::for_command(
+            &self.command_line.command.first().expect("a command").to_string_lossy(),
+        )
     }
 
-    /// The same, with its result in `folder` unless another place was typed.
+    /// Adds options that write the results to `folder`, unless the command line already specifies a
+    /// result path.
     pub fn with_results_in(mut self, folder: &Path) -> Self {
-        if !self.typed.results.is_empty() {
+        if !self.command_line.output_paths.is_empty() {
             return self;
         }
-        for (option, name) in self.parts().results {
+        for (option, name) in self.shard_outputs().results {
             let file = folder.join(name).into_os_string();
-            self.typed.outputs.extend([OsString::from(option), file.clone()]);
-            self.typed.results.push(file);
+            self.command_line.output_options.extend([OsString::from(option), file.clone()]);
+            self.command_line.output_paths.push(file);
         }
         self
     }
 
-    /// The files for `engine`, to stand in `out`.
-    pub fn files(&self, engine: Engine, out: &Path, settings: &Settings) -> Result<Vec<File>> {
-        let project = Project { name: String::new(), kind: Kind::Rust(Labs::built_in()) };
-        let installer = Installer::new(&project, settings)?.for_all();
+    /// Returns the files that run the shards on `engine`. `out` is the folder that the files will
+    /// be written to.
+    pub fn files(
+        &self,
+        engine: ClusterService,
+        out: &Path,
+        settings: &Settings,
+    ) -> Result<Vec<File>> {
+        let project = Project { name: String::new(), kind: ProjectKind::Rust(Labs::built_in()) };
+        let installer = Installer::new(&project, settings)?.with_all_targets();
         let workflow = |path: &str, text: &str, values: Value| {
-            let values = context! { script => SCRIPT, ..merge_maps([values, installer.values()]) };
+            let values = context! {
+                script => INSTALL_SCRIPT_PATH,
+                ..merge_maps([values, installer.template_values()])
+            };
             let workflow = File::new(path, render(text, values));
-            [workflow].into_iter().chain(ci::installation(&installer, SCRIPT)).collect()
+            [workflow]
+                .into_iter()
+                .chain(ci::install_files(&installer, INSTALL_SCRIPT_PATH))
+                .collect()
         };
         Ok(match engine {
-            Engine::Slurm => {
+            ClusterService::Slurm => {
                 let program = std::env::current_exe().map_err(|error| {
                     Stop::new(SETUP, format!("cannot find out where the grader is: {error}"))
                 })?;
-                let values = self.values(&replay::line([program]), str::to_owned);
+                let values = self.template_values(&replay::line([program]), str::to_owned);
                 let folder = replay::line([current_folder()?]);
-                let results = replay::line(&self.typed.results);
+                let results = replay::line(&self.command_line.output_paths);
                 let values = context! { folder, results, ..values };
-                SLURM.iter().map(|file| rendered(file, &values)).collect()
+                SLURM_TEMPLATES.iter().map(|file| render_file(file, &values)).collect()
             }
-            Engine::Kubernetes => {
+            ClusterService::Kubernetes => {
                 let values = context! {
                     folder => replay::line([current_folder()?]),
-                    archive => json(&out.join(ARCHIVE_FILE).to_string_lossy()),
-                    // Of a folder, all that is in it is copied.
-                    scripts => json(&out.join("").to_string_lossy()),
-                    results => replay::line(&self.typed.results),
-                    ..self.values(IN_IMAGE, str::to_owned)
+                    archive => to_json(&out.join(ARCHIVE_FILE).to_string_lossy()),
+                    // End the path with a slash, so that the whole content of the folder is copied.
+                    scripts => to_json(&out.join("").to_string_lossy()),
+                    results => replay::line(&self.command_line.output_paths),
+                    ..self.template_values(GRADER_PATH_IN_IMAGE, str::to_owned)
                 };
-                let files = KUBERNETES.iter().map(|file| rendered(file, &values));
-                files.chain([File::new(ARCHIVE_FILE, bundle::with_command())]).collect()
+                let files = KUBERNETES_TEMPLATES.iter().map(|file| render_file(file, &values));
+                files.chain([File::new(ARCHIVE_FILE, bundle::archive_with_executable())]).collect()
             }
-            Engine::Github => {
+            ClusterService::Github => {
                 let text = include_str!("../../../templates/cluster/github.yml");
-                // GitHub would compute what stands in `${{ … }}`.
-                let values = self.values(ON_GITHUB, |text| text.replace("${{", "${{ '${{' }}"));
-                workflow(".github/workflows/shards.yml", &ci::with_grader(text, ci::GITHUB), values)
+                // Escape `${{`, because GitHub would evaluate the text in `${{ … }}` as an
+                // expression.
+                let values = self.template_values(GRADER_PATH_ON_GITHUB, |text| {
+                    text.replace("${{", "${{ '${{' }}")
+                });
+                workflow(
+                    ".github/workflows/shards.yml",
+                    &ci::insert_setup_steps(text, ci::GITHUB_SETUP_STEPS),
+                    values,
+                )
             }
-            Engine::Gitlab => {
+            ClusterService::Gitlab => {
                 let text = include_str!("../../../templates/cluster/gitlab.yml");
-                let values = self.values(ON_GITLAB, str::to_owned);
-                workflow(".gitlab-ci.yml", &ci::with_grader(text, ci::GITLAB), values)
+                let values = self.template_values(GRADER_PATH_ON_GITLAB, str::to_owned);
+                workflow(
+                    ".gitlab-ci.yml",
+                    &ci::insert_setup_steps(text, ci::GITLAB_SETUP_STEPS),
+                    values,
+                )
             }
         })
     }
 
-    /// The values that the templates name. `program` is the grader, as a shell reads it; `escape`
-    /// is for all that a person has typed.
-    fn values(&self, program: &str, escape: impl Fn(&str) -> String) -> Value {
-        let Typed { global, command, outputs, results } = &self.typed;
-        let Parts { option, suffix, joins, .. } = self.parts();
+    /// Returns the variables for the templates. `program` is the path of the grader, quoted for a
+    /// shell. `escape` is applied to all text that comes from the user's command line.
+    fn template_values(&self, program: &str, escape: impl Fn(&str) -> String) -> Value {
+        let CommandLineParts { global, command, output_options: outputs, output_paths: results } =
+            &self.command_line;
+        let ShardOutputs { option, suffix, merges_itself: joins, .. } = self.shard_outputs();
         let line = |words: &[OsString]| escape(&replay::line(words));
         let file = |file: &OsString| escape(&harmless::line(&file.to_string_lossy()));
         let files: Vec<String> = results.iter().map(file).collect();
@@ -191,40 +222,40 @@ impl Work {
             grader => [program, &line(global)].join(" ").trim_end(),
             command => line(command),
             outputs => line(outputs),
-            // A list in JSON is one in YAML.
-            paths => json(&files),
+            // Format the list as JSON, which is also valid YAML.
+            paths => to_json(&files),
             files,
             option,
             suffix,
             joins,
             shards => self.shards,
-            minutes => self.time.as_secs().div_ceil(60),
-            rust_version => crate::build::packaged::rust_for_machines(),
+            minutes => self.shard_time_limit.as_secs().div_ceil(60),
+            rust_version => crate::build::packaged::rust_version_to_install(),
         }
     }
 }
 
-/// The base seed of the files for `engine` that are in `out` already: so the same command makes the
-/// same files again.
-pub fn seed_in(engine: Engine, out: &Path) -> Option<Seed> {
+/// Returns the base seed of the files that were previously generated for `engine` in `out`, if
+/// there are any. With this seed, repeating the command generates identical files.
+pub fn existing_seed(engine: ClusterService, out: &Path) -> Option<Seed> {
     let file = match engine {
-        Engine::Slurm | Engine::Kubernetes => "settings.sh",
-        Engine::Github => ".github/workflows/shards.yml",
-        Engine::Gitlab => ".gitlab-ci.yml",
+        ClusterService::Slurm | ClusterService::Kubernetes => "settings.sh",
+        ClusterService::Github => ".github/workflows/shards.yml",
+        ClusterService::Gitlab => ".gitlab-ci.yml",
     };
-    let text = files::text(&out.join(file), CAP, Links::Followed).ok()?;
+    let text = files::text(&out.join(file), MAX_FILE_BYTES, Links::Followed).ok()?;
     let (_, seed) = text.split_once(" --seed ")?;
     let end = seed.find(|c: char| !c.is_ascii_digit())?;
     seed[..end].parse().ok()
 }
 
-/// A file of a folder: its name and its template.
-fn rendered(&(name, text): &(&str, &str), values: &Value) -> File {
+/// Renders one pair of a file name and a template. The file is executable if it starts with `#!`.
+fn render_file(&(name, text): &(&str, &str), values: &Value) -> File {
     let text = render(text, values.clone());
-    if text.starts_with("#!") { File::program(name, text) } else { File::new(name, text) }
+    if text.starts_with("#!") { File::new_executable(name, text) } else { File::new(name, text) }
 }
 
-/// `value` as JSON, which is YAML, too, and what a container's file reads.
-fn json(value: &(impl Serialize + ?Sized)) -> String {
+/// Serializes `value` as JSON. The result is also valid in YAML and in a Containerfile.
+fn to_json(value: &(impl Serialize + ?Sized)) -> String {
     serde_json::to_string(value).expect("texts are always JSON")
 }

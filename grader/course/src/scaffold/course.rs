@@ -1,4 +1,5 @@
-//! A new lab, and copies of a course's own labs and tests.
+//! Generates a new lab, and copies a course's own labs, tests and settings for students and
+//! autograders.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -10,12 +11,12 @@ use minijinja::context;
 use toml::Table;
 
 use super::draft::File;
-use super::hidden::Hidden;
+use super::hidden::HiddenTests;
 use super::{name, template};
 use crate::exit::{Result, Stop};
-use crate::lab::{self, Labs, course, is_name};
-use crate::package::around;
-use crate::settings::{self, FILE, Settings};
+use crate::lab::{self, Labs, course, is_valid_name};
+use crate::package::enclosing_submission;
+use crate::settings::{self, FILE_NAME, Settings};
 
 macro_rules! templates {
     ($($path:literal),* $(,)?) => {
@@ -23,9 +24,10 @@ macro_rules! templates {
     };
 }
 
-/// `cargo install --git` reads every `Cargo.toml` of a repository, and prints an error for each
-/// that is a template. So those have the suffix `.jinja`.
-const LAB: &[(&str, &str)] = templates![
+/// Paths and templates of the files of a new lab. The manifests have the suffix `.jinja`, because
+/// `cargo install --git` reads every `Cargo.toml` of a repository and prints an error for each
+/// template.
+const LAB_TEMPLATES: &[(&str, &str)] = templates![
     "Cargo.toml.jinja",
     "README.md",
     "api/Cargo.toml.jinja",
@@ -42,10 +44,11 @@ const LAB: &[(&str, &str)] = templates![
     "suite/src/lib.rs",
 ];
 
-/// The files of a new lab.
+/// Returns the files of a new lab called `name`. Returns an error if the name is invalid or already
+/// in use.
 pub fn new_lab(name: &str) -> Result<Vec<File>> {
-    let is_taken = ["lab", "explore", "style"].contains(&name) || Labs::named(name).is_ok();
-    if is_taken || !is_name(name) || name::of_package(Some(name), Path::new("")).is_err() {
+    let is_taken = ["lab", "explore", "style"].contains(&name) || Labs::from_name(name).is_ok();
+    if is_taken || !is_valid_name(name) || name::package_name(Some(name), Path::new("")).is_err() {
         return Err(Stop::usage(format!(
             "`{}` cannot be the name of a lab; name its folder like `two-phase-commit`, and not \
              after a lab that there is",
@@ -53,18 +56,18 @@ pub fn new_lab(name: &str) -> Result<Vec<File>> {
         )));
     }
     let values = || context! { name, library => name.replace('-', "_") };
-    let files = LAB.iter().map(|(path, text)| {
+    let files = LAB_TEMPLATES.iter().map(|(path, text)| {
         File::new(path.trim_end_matches(".jinja"), template::render(text, values()))
     });
     Ok(files.chain([File::new(".gitignore", "/target\n/toolkit\n")]).collect())
 }
 
-/// The API of a course's lab. `with_suite` adds its tests, so that `cargo test` works in a
-/// student's package.
-pub fn for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>> {
+/// Returns the files of a course-defined lab's API crate. If `with_suite` is `true`, the lab's
+/// tests are included, so that `cargo test` works in a student's package.
+pub fn lab_files_for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>> {
     let mut files = Vec::new();
-    for folder in labs.each().filter_map(|lab| lab.folder.as_deref()) {
-        files.extend(copy(folder, "")?);
+    for folder in labs.iter().filter_map(|lab| lab.folder.as_deref()) {
+        files.extend(copy_lab_files(folder, "")?);
     }
     files.retain(|file| {
         file.path.starts_with("api/") || (with_suite && file.path.starts_with("suite/"))
@@ -72,85 +75,106 @@ pub fn for_students(labs: Labs, with_suite: bool) -> Result<Vec<File>> {
     Ok(files)
 }
 
-/// Keys of a course's settings that decide a grade, and name no file.
-const CARRIED: &str = "build clock count explore hidden late limits points policy results seed \
-                       session-time suite suite-time-limit suites test tests";
+/// The settings keys that are copied to an autograder, separated by spaces. These keys affect
+/// grades and do not refer to files.
+const GRADING_KEYS: &str = "build clock count explore hidden late limits points policy results \
+                       seed session-time suite suite-time-limit suites test tests";
 
-/// The keys of the course's settings that an autograder gets; `None` if there are none. A file that
-/// was merely found in a package is a student's.
-pub(super) fn carried(settings: &Settings) -> Result<Option<Table>> {
-    let is_courses =
-        |file: &&settings::File| file.is_named || file.path.parent().and_then(around).is_none();
-    let Some(file) = settings.file.as_ref().filter(is_courses) else { return Ok(None) };
-    let wrong = |why: String| Stop::usage(format!("{} {why}", file.path.display()));
-    let own = file.text.parse::<Table>();
-    let mut own = own.map_err(|why| wrong(format!("is not TOML: {}", why.message())))?;
-    own.retain(|key, _| CARRIED.split(' ').any(|it| it == key));
+/// Returns the entries of the course's settings that are copied to an autograder, or `None` if
+/// there is nothing to copy. A settings file that was only discovered inside a package is ignored,
+/// because it belongs to a student.
+pub(super) fn grading_settings(settings: &Settings) -> Result<Option<Table>> {
+    let is_course_file = |file: &&settings::File| {
+        file.is_explicit || file.path.parent().and_then(enclosing_submission).is_none()
+    };
+    let Some(file) = settings.file.as_ref().filter(is_course_file) else { return Ok(None) };
+    let usage_error = |reason: String| Stop::usage(format!("{} {reason}", file.path.display()));
+    let course_table = file.text.parse::<Table>();
+    let mut course_table =
+        course_table.map_err(|error| usage_error(format!("is not TOML: {}", error.message())))?;
+    course_table.retain(|key, _| GRADING_KEYS.split(' ').any(|grading_key| grading_key == key));
     if settings.suite.is_empty() && may_have_new_suites(settings) {
         let example = r#"`suite = ["part2", "regressions"]`"#;
-        return Err(wrong(format!("adds tests, so name the suites that are graded: {example}")));
+        return Err(usage_error(format!(
+            "adds tests, so name the suites that are graded: {example}"
+        )));
     }
-    Ok(Some(own).filter(|own| !own.is_empty() || has_own_tests(settings)))
+    Ok(Some(course_table).filter(|table| !table.is_empty() || has_own_tests(settings)))
 }
 
-/// The settings file of an autograder, and the labs that it names. The course's settings win over
-/// the `usual` ones.
-pub(super) fn for_autograder(usual: String, settings: &Settings) -> Result<Vec<File>> {
-    let Some(own) = carried(settings)? else { return Ok(vec![File::new(FILE, usual)]) };
-    let mut all: Table = usual.parse().expect("a tested template");
-    all.extend(own);
-    with_labs(all, settings.build.labs.iter())
+/// Returns the settings file of an autograder, and copies of the labs that it refers to. The
+/// course's settings override `defaults`.
+pub(super) fn autograder_files(defaults: String, settings: &Settings) -> Result<Vec<File>> {
+    let Some(course_table) = grading_settings(settings)? else {
+        return Ok(vec![File::new(FILE_NAME, defaults)]);
+    };
+    let mut table: Table = defaults.parse().expect("a tested template");
+    table.extend(course_table);
+    settings_with_labs(table, settings.build.labs.iter())
 }
 
-/// Returns the settings file and the labs for a workflow that runs `suites`. Students can read
-/// these files, so they have no `hidden` test.
-pub(super) fn for_workflow(
-    usual: &str,
+/// Returns the settings file and the labs for a CI workflow that runs `suites`. Students can read
+/// these files, so the `hidden` tests are removed.
+pub(super) fn workflow_files(
+    defaults: &str,
     settings: &Settings,
-    hidden: &Hidden,
+    hidden: &HiddenTests,
     suites: &[&str],
 ) -> Result<Vec<File>> {
-    let mut all: Table = usual.parse().expect("a tested template");
-    all.extend(carried(settings)?.unwrap_or_default());
-    hidden.remove_from(&mut all, suites);
-    with_labs(all, settings.build.labs.iter().filter(|folder| !hidden.has_folder(folder)))
+    let mut table: Table = defaults.parse().expect("a tested template");
+    table.extend(grading_settings(settings)?.unwrap_or_default());
+    hidden.remove_from(&mut table, suites);
+    settings_with_labs(
+        table,
+        settings.build.labs.iter().filter(|folder| !hidden.contains_folder(folder)),
+    )
 }
 
-/// Copies of the folders `labs`, and a file with `all` settings that names them.
-fn with_labs<'a>(mut all: Table, labs: impl Iterator<Item = &'a PathBuf>) -> Result<Vec<File>> {
-    let (mut files, mut places) = (Vec::new(), Vec::new());
+/// Returns copies of the folders `labs`, and a settings file that contains `table` and refers to
+/// the copies.
+fn settings_with_labs<'a>(
+    mut table: Table,
+    labs: impl Iterator<Item = &'a PathBuf>,
+) -> Result<Vec<File>> {
+    let (mut files, mut lab_paths) = (Vec::new(), Vec::new());
     for folder in labs {
-        let place = format!(
+        let lab_path = format!(
             "labs/{}-{}",
-            places.len() + 1,
+            lab_paths.len() + 1,
             folder.file_name().unwrap_or_default().display()
         );
-        files.extend(copy(folder, &format!("{place}/"))?);
-        places.push(place);
+        files.extend(copy_lab_files(folder, &format!("{lab_path}/"))?);
+        lab_paths.push(lab_path);
     }
-    all.insert("labs".to_owned(), places.into());
-    files.push(File::new(FILE, all.to_string()));
+    table.insert("labs".to_owned(), lab_paths.into());
+    files.push(File::new(FILE_NAME, table.to_string()));
     Ok(files)
 }
 
-/// Keys of a course's settings that, like those of reports, mean something only on its machine.
-const LOCAL: [&str; 5] = ["class", "download", "history", "logs", "profile"];
+/// The settings keys that apply only on the course's own machine, and are not copied to an
+/// autograder. The keys for report formats are omitted for the same reason.
+const LOCAL_KEYS: [&str; 5] = ["class", "download", "history", "logs", "profile"];
 
-/// The settings, tests and modules with which an autograder grades a `course` in Go.
+/// Returns the settings, tests and Go modules with which an autograder grades the Go labs of
+/// `course`.
 ///
 /// # Errors
-/// When a file of the course cannot be read.
-pub fn for_go(course: &Course, carried: Carried, settings: &Settings) -> io::Result<Vec<File>> {
-    let own = settings.file.as_ref().map_or("count = 20", |file| &file.text);
-    let mut own: Table = own.parse().map_err(io::Error::other)?;
+/// Returns an error if a file of the course cannot be read.
+pub fn go_autograder_files(
+    course: &Course,
+    carried: Carried,
+    settings: &Settings,
+) -> io::Result<Vec<File>> {
+    let text = settings.file.as_ref().map_or("count = 20", |file| &file.text);
+    let mut course_table: Table = text.parse().map_err(io::Error::other)?;
     let is_report = |key: &str| reports::format::ALL.iter().any(|format| format.name == key);
-    own.retain(|key, _| !is_report(key) && !LOCAL.contains(&key));
-    let mut files = vec![File::new(FILE, own.to_string())];
+    course_table.retain(|key, _| !is_report(key) && !LOCAL_KEYS.contains(&key));
+    let mut files = vec![File::new(FILE_NAME, course_table.to_string())];
     let top = if carried.beside.is_empty() { "course" } else { "course/src" };
-    for (folder, more) in [("course", carried.beside), ("modules", carried.modules)] {
+    for (folder, extra_files) in [("course", carried.beside), ("modules", carried.modules)] {
         let file =
             |(path, bytes): (PathBuf, _)| File::new(format!("{folder}/{}", path.display()), bytes);
-        files.extend(more.into_iter().map(file));
+        files.extend(extra_files.into_iter().map(file));
     }
     for file in course.files()? {
         let path = format!("{top}/{}", file.display());
@@ -159,38 +183,43 @@ pub fn for_go(course: &Course, carried: Carried, settings: &Settings) -> io::Res
     Ok(files)
 }
 
-/// The files `graded_by` with the course's starter, over which an autograder lays single files.
-pub(super) fn with_starter(graded_by: &[File], settings: &Settings) -> Vec<File> {
-    let mut files = graded_by.to_vec();
+/// Returns `grading_files` together with the course's starter, which the autograder combines with a
+/// student's loose files.
+pub(super) fn with_starter(grading_files: &[File], settings: &Settings) -> Vec<File> {
+    let mut files = grading_files.to_vec();
     let Some(folder) = &settings.starter else { return files };
-    for file in files.iter_mut().filter(|file| file.path == FILE) {
-        let mut all: Table = String::from_utf8_lossy(&file.contents).parse().expect("our own");
-        all.insert("starter".to_owned(), "starter".into());
-        file.contents = all.to_string().into_bytes();
+    for file in files.iter_mut().filter(|file| file.path == FILE_NAME) {
+        let mut table: Table = String::from_utf8_lossy(&file.contents).parse().expect("our own");
+        table.insert("starter".to_owned(), "starter".into());
+        file.contents = table.to_string().into_bytes();
     }
-    // The starter may be the folder that the autograder is written to.
-    let ours = ["ci", "classroom50", "autograder.zip", "autograder.zip.new"];
-    let given = Files::read(folder, Rules::default()).taken.into_iter();
-    let given = given.filter(|(path, _)| !ours.iter().any(|it| path.starts_with(it)));
-    files
-        .extend(given.map(|(path, it)| File::new(format!("starter/{}", path.display()), it.bytes)));
+    // Skip the generated files, because the starter's folder may also be the folder that the
+    // autograder is written to.
+    let generated = ["ci", "classroom50", "autograder.zip", "autograder.zip.new"];
+    let starter_files = Files::read(folder, Rules::default()).taken.into_iter();
+    let starter_files =
+        starter_files.filter(|(path, _)| !generated.iter().any(|prefix| path.starts_with(prefix)));
+    files.extend(
+        starter_files
+            .map(|(path, file)| File::new(format!("starter/{}", path.display()), file.bytes)),
+    );
     files
 }
 
-/// Whether the course has labs of its own, or settings for single suites or tests.
+/// Returns whether the course defines its own labs, or has settings for individual suites or tests.
 pub(super) fn has_own_tests(Settings { labs, suites, tests, .. }: &Settings) -> bool {
     !(labs.is_empty() && suites.is_empty() && tests.is_empty())
 }
 
-/// Whether the course may have a suite that no lab's starter names.
+/// Returns whether the course may define a suite that is not listed by the starter of any lab.
 fn may_have_new_suites(settings: &Settings) -> bool {
-    let known = || Labs::all().each().flat_map(|lab| &lab.starter.suites);
-    let is_new = |id: &str| !known().any(|suite| id.split('/').next() == Some(suite));
-    settings.build.labs.iter().any(|folder| !folder.join(lab::FILE).is_file())
+    let starter_suites = || Labs::all().iter().flat_map(|lab| &lab.starter.suites);
+    let is_new = |id: &str| !starter_suites().any(|suite| id.split('/').next() == Some(suite));
+    settings.build.labs.iter().any(|folder| !folder.join(lab::LAB_FILE).is_file())
         || settings.build.scenarios().any(|(id, _)| is_new(id))
 }
 
-fn copy(folder: &Path, prefix: &str) -> Result<Vec<File>> {
-    let files = course::files(folder).map_err(Stop::usage)?.into_iter();
+fn copy_lab_files(folder: &Path, prefix: &str) -> Result<Vec<File>> {
+    let files = course::read_files(folder).map_err(Stop::usage)?.into_iter();
     Ok(files.map(|(path, text)| File::new(format!("{prefix}{path}"), text)).collect())
 }

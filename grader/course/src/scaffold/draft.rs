@@ -1,94 +1,98 @@
-//! All files of a new package.
+//! Renders all files of a new package from the templates.
 
 use minijinja::{Value, context};
 
-use super::project::{Kind, Project};
+use super::project::{Project, ProjectKind};
 use super::{devcontainer, template};
-use crate::lab::{Lab, Labs, RAFT, toolkit_crate};
+use crate::lab::{Lab, Labs, RAFT, toolkit_dependency};
 use crate::language::Language;
 use crate::settings;
 
-/// A file of a package, or of an archive.
+/// A generated file, which is written to a package or to an archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
     /// Path of the file within the package or the archive.
     pub path: String,
     /// Content of the file.
     pub contents: Vec<u8>,
-    /// Whether it is a program.
+    /// Whether the file gets the executable permission.
     pub executable: bool,
 }
 
 impl File {
-    /// A file that holds data.
+    /// Creates a file that is not executable.
     pub fn new(path: impl Into<String>, contents: impl Into<Vec<u8>>) -> Self {
         Self { path: path.into(), contents: contents.into(), executable: false }
     }
 
-    /// A file that holds a program.
-    pub fn program(path: impl Into<String>, contents: impl Into<Vec<u8>>) -> Self {
+    /// Creates an executable file.
+    pub fn new_executable(path: impl Into<String>, contents: impl Into<Vec<u8>>) -> Self {
         Self { executable: true, ..Self::new(path, contents) }
     }
 }
 
-/// The parameters of a new package.
+/// The parameters from which a new starter package is generated.
 #[derive(Clone, Copy, Debug)]
-pub struct Draft<'a> {
-    /// Labs that the package is for.
+pub struct PackageSpec<'a> {
+    /// The labs that the package implements.
     pub labs: Labs,
     /// Name of the package.
     pub name: &'a str,
-    /// The toolkit's `Cargo.lock`: everybody builds with the same versions.
-    pub lock: &'a [u8],
-    /// Language of the package; none for Rust.
+    /// Contents of the toolkit's `Cargo.lock`, so that everybody builds with the same dependency
+    /// versions.
+    pub lock_file: &'a [u8],
+    /// Language of the package, or `None` for Rust.
     pub language: Option<&'static Language>,
-    /// Whether `cargo test` runs the lab's tests. It cannot if they are kept from students.
+    /// Whether `cargo test` runs the lab's tests. This is `false` if the tests are hidden from
+    /// students.
     pub has_tests: bool,
 }
 
-impl Draft<'_> {
-    /// The files of a package in `language`. `examples` are the lines of a course's lab.
-    pub fn files_in(&self, language: &Language, examples: &[String]) -> Vec<File> {
-        let own: Vec<_> = self.labs.each().flat_map(|lab| language.starter(lab)).collect();
-        let names = own.iter().map(|(name, _)| *name);
+impl PackageSpec<'_> {
+    /// Returns the files of a package in `language`. `examples` are sample JSON lines of a
+    /// course-defined lab, which are shown in the README.
+    pub fn files_for_language(&self, language: &Language, examples: &[String]) -> Vec<File> {
+        let starter_files: Vec<_> =
+            self.labs.iter().flat_map(|lab| language.starter(lab)).collect();
+        let names = starter_files.iter().map(|(name, _)| *name);
         let sources: Vec<&str> = names.filter(|name| language.is_source(name)).collect();
-        let lab = self.labs.each().find(|lab| lab.folder.is_some());
+        let lab = self.labs.iter().find(|lab| lab.folder.is_some());
         let assignment = lab.map(|lab| &*lab.starter.readme);
         let head = include_str!("../../../templates/servers/README.md");
-        let readme = [head, language.about, devcontainer::README].join("\n");
+        let readme = [head, language.readme_section, devcontainer::README_SECTION].join("\n");
         let examples = examples.join("\n");
-        let values = context! { sources, assignment, examples, ..self.values() };
+        let values = context! { sources, assignment, examples, ..self.template_values() };
         let mut files = vec![File::new("README.md", template::render(&readme, values))];
-        files.extend(own.into_iter().map(|(name, text)| File::new(name, text)));
+        files.extend(starter_files.into_iter().map(|(name, text)| File::new(name, text)));
         files.extend(language.library.iter().map(|(name, text)| File::new(*name, *text)));
         files
     }
 
-    /// The suite to begin with.
+    /// Returns the ID of the suite that students should work on first.
     pub fn first_suite(&self) -> &'static str {
         self.suites().first().copied().unwrap_or_default()
     }
 
-    /// The suites that the package can pass, in the order in which one works on them.
+    /// Returns the suites that the package can pass, in the order in which students work on them.
     fn suites(&self) -> Vec<&'static str> {
         self.project().suites()
     }
 
-    /// The package, for the files that other machines need.
+    /// Returns the package as a `Project`, from which the CI and dev container files are generated.
     pub fn project(&self) -> Project {
-        let servers = |language| Kind::Servers(self.labs, Some(language));
-        let kind = self.language.map_or(Kind::Rust(self.labs), servers);
+        let servers = |language| ProjectKind::Servers(self.labs, Some(language));
+        let kind = self.language.map_or(ProjectKind::Rust(self.labs), servers);
         Project { name: self.name.to_owned(), kind }
     }
 
-    /// The files of a package in Rust.
-    pub fn files(&self) -> Vec<File> {
+    /// Returns the files of a Rust package.
+    pub fn rust_files(&self) -> Vec<File> {
         let mut files = vec![
             File::new(
                 "Cargo.toml",
                 self.render(include_str!("../../../templates/common/Cargo.toml.jinja")),
             ),
-            File::new("Cargo.lock", self.lock),
+            File::new("Cargo.lock", self.lock_file),
             File::new(
                 "README.md",
                 self.readme(include_str!("../../../templates/common/README.md")),
@@ -100,14 +104,15 @@ impl Draft<'_> {
         let suites = self.render(include_str!("../../../templates/common/suites.rs"));
         files.extend(self.has_tests.then(|| File::new("tests/suites.rs", suites)));
         let own_tests = include_str!("../../../templates/common/own-tests.toml");
-        files.extend(self.has_raft().then(|| File::new(settings::FILE, own_tests)));
+        files.extend(self.has_raft().then(|| File::new(settings::FILE_NAME, own_tests)));
         for lab in self.labs.with_bases() {
             for (path, text) in lab.starter_files() {
-                // The module that it joins does not declare it.
-                if !path.starts_with(&format!("src/{}/", lab.module()))
+                // If the file is added to the module of another lab, declare it in that module's
+                // `mod.rs`, which has no `mod` line for it.
+                if !path.starts_with(&format!("src/{}/", lab.module_name()))
                     && let Some((folder, name)) = path.trim_end_matches(".rs").rsplit_once('/')
                     && let Some(root) =
-                        files.iter_mut().find(|it| it.path == format!("{folder}/mod.rs"))
+                        files.iter_mut().find(|file| file.path == format!("{folder}/mod.rs"))
                 {
                     root.contents.extend(format!("\nmod {name};\n").bytes());
                 }
@@ -122,18 +127,19 @@ impl Draft<'_> {
     }
 
     fn readme(&self, template: &str) -> String {
-        self.render(&format!("{template}\n{}", devcontainer::README))
+        self.render(&format!("{template}\n{}", devcontainer::README_SECTION))
     }
 
-    /// Fills a template in.
+    /// Renders `template` with the values of this package.
     fn render(&self, template: &str) -> String {
-        template::render(template, self.values())
+        template::render(template, self.template_values())
     }
 
-    fn values(&self) -> Value {
+    fn template_values(&self) -> Value {
         let lab = |lab: &'static Lab| context! { readme => &*lab.starter.readme };
-        let own_suite = self.labs.with_bases().flat_map(|lab| &lab.crates).find(|own| !own.is_api);
-        let mut modules: Vec<String> = self.labs.with_bases().map(Lab::module).collect();
+        let own_suite =
+            self.labs.with_bases().flat_map(|lab| &lab.crates).find(|lab_crate| !lab_crate.is_api);
+        let mut modules: Vec<String> = self.labs.with_bases().map(Lab::module_name).collect();
         modules.sort_unstable();
         let calls = self.labs.with_bases().flat_map(|lab| &lab.starter.calls);
         context! {
@@ -145,15 +151,15 @@ impl Draft<'_> {
             modules,
             calls => calls.map(String::as_str).collect::<Vec<&str>>(),
             dependencies => self.labs.dependencies(),
-            labtest => toolkit_crate("labtest"),
+            labtest => toolkit_dependency("labtest"),
             suite => self.first_suite(),
             suites => self.suites(),
-            own_suite => own_suite.map(|own| &*own.name),
-            own_library => own_suite.map(|own| own.name.replace('-', "_")),
+            own_suite => own_suite.map(|lab_crate| &*lab_crate.name),
+            own_library => own_suite.map(|lab_crate| lab_crate.name.replace('-', "_")),
             has_raft => self.has_raft(),
             has_tests => self.has_tests,
             in_rust => self.language.is_none(),
-            source => self.language.map(|language| language.source),
+            source => self.language.map(|language| language.raft_file),
             rust_version => env!("CARGO_PKG_RUST_VERSION"),
         }
     }
@@ -169,12 +175,13 @@ mod tests {
 
     const LABS: [&str; 6] = ["raft", "kv", "weather", "bank", "mapreduce", "all"];
 
-    fn draft(labs: &str) -> Vec<File> {
-        let labs = Labs::named(labs).expect("a lab");
-        Draft { labs, name: "my-lab", lock: b"", language: None, has_tests: true }.files()
+    fn starter_files(labs: &str) -> Vec<File> {
+        let labs = Labs::from_name(labs).expect("a lab");
+        PackageSpec { labs, name: "my-lab", lock_file: b"", language: None, has_tests: true }
+            .rust_files()
     }
 
-    fn text(files: &[File], path: &str) -> String {
+    fn file_text(files: &[File], path: &str) -> String {
         let file = files.iter().find(|file| file.path == path).expect("a file of that name");
         String::from_utf8(file.contents.clone()).expect("a text")
     }
@@ -182,11 +189,11 @@ mod tests {
     #[test]
     fn a_manifest_is_one_and_names_the_package() {
         for labs in LABS {
-            let files = draft(labs);
-            let manifest: Table = text(&files, "Cargo.toml").parse().expect("a manifest");
+            let files = starter_files(labs);
+            let manifest: Table = file_text(&files, "Cargo.toml").parse().expect("a manifest");
             assert_eq!(manifest["package"]["name"].as_str(), Some("my-lab"));
             assert!(manifest["dependencies"].get("contracts").is_some());
-            assert!(text(&files, "tests/suites.rs").contains("my_lab::submission"));
+            assert!(file_text(&files, "tests/suites.rs").contains("my_lab::submission"));
         }
     }
 
@@ -195,7 +202,8 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clippy.toml");
         let toolkit: Table =
             std::fs::read_to_string(root).expect("a file").parse().expect("settings");
-        let package: Table = text(&draft("raft"), "clippy.toml").parse().expect("settings");
+        let package: Table =
+            file_text(&starter_files("raft"), "clippy.toml").parse().expect("settings");
         assert_eq!(package, toolkit);
     }
 }

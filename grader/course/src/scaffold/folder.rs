@@ -1,4 +1,4 @@
-//! A folder that is there as a whole, or not at all.
+//! Writes generated files to disk. A new folder is created completely or not at all.
 
 use std::fs::{self, Permissions};
 use std::io;
@@ -12,9 +12,10 @@ use tempfile::TempDir;
 use super::draft::File;
 use crate::exit::{Result, Stop, WRITE_FAILED};
 
-/// Refuses a path at which no new folder can be made, in one line.
-pub fn check(path: &Path) -> Result<()> {
-    let shown = path.display();
+/// Checks that `path` is an empty folder, or that a folder can be created there. Otherwise returns
+/// a one-line error.
+pub fn check_available(path: &Path) -> Result<()> {
+    let display_path = path.display();
     match fs::symlink_metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let parent = parent(path);
@@ -22,56 +23,62 @@ pub fn check(path: &Path) -> Result<()> {
                 return Ok(());
             }
             let parent = parent.display();
-            Err(Stop::usage(format!("cannot create {shown}: there is no folder {parent}")))
+            Err(Stop::usage(format!("cannot create {display_path}: there is no folder {parent}")))
         }
-        Err(error) => Err(Stop::usage(format!("cannot create {shown}: {error}"))),
+        Err(error) => Err(Stop::usage(format!("cannot create {display_path}: {error}"))),
         Ok(_) => match walk::list(path, Links::Refused).next().transpose() {
             Ok(None) => Ok(()),
             Ok(Some(_)) => Err(Stop::usage(format!(
-                "{shown} is not empty; name a new folder, or add CI files with `grader setup`"
+                "{display_path} is not empty; name a new folder, or add CI files with `grader \
+                 setup`"
             ))),
-            Err(_) => {
-                Err(Stop::usage(format!("{shown} exists and is not a folder; name a new one")))
-            }
+            Err(_) => Err(Stop::usage(format!(
+                "{display_path} exists and is not a folder; name a new one"
+            ))),
         },
     }
 }
 
-/// Makes the folder `path` with `files`, and with what `more` adds to it; `path` has passed
-/// [`check`].
+/// Creates the folder `path` with `files`, and with any files that the callback `add_extras`
+/// writes. `path` must have passed [`check_available`].
 ///
-/// Until all is there, it stands in a temporary folder in the same place.
-pub fn make(path: &Path, files: &[File], more: impl FnOnce(&Path) -> io::Result<()>) -> Result<()> {
-    let make = || {
-        let is_there = path.is_dir();
-        let temporary = temporary(if is_there { path } else { parent(path) })?;
+/// The files are first written to a temporary folder in the same location, and are moved only when
+/// all of them are complete.
+pub fn create(
+    path: &Path,
+    files: &[File],
+    add_extras: impl FnOnce(&Path) -> io::Result<()>,
+) -> Result<()> {
+    let try_create = || {
+        let folder_exists = path.is_dir();
+        let temporary = create_temp_dir(if folder_exists { path } else { parent(path) })?;
         files.iter().try_for_each(|file| write(temporary.path(), file))?;
-        more(temporary.path())?;
-        if is_there {
+        add_extras(temporary.path())?;
+        if folder_exists {
             return move_all(temporary.path(), path);
         }
         fs::rename(temporary.path(), path)?;
-        // It has gone, so there is nothing to take away.
+        // Disable the cleanup of the temporary folder, because the folder has been renamed.
         let _ = temporary.keep();
         Ok(())
     };
-    make().map_err(|error: io::Error| {
+    try_create().map_err(|error: io::Error| {
         Stop::new(WRITE_FAILED, format!("cannot create {}: {error}", path.display()))
     })
 }
 
-/// Adds `files` to the folder `path`, which may be there. No other file is replaced: somebody may
-/// have changed it.
-pub fn add(path: &Path, files: &[File]) -> Result<()> {
+/// Adds `files` to the folder `path`, which may already exist. Returns an error if one of the files
+/// exists with different contents, because the user may have edited it.
+pub fn add_files(path: &Path, files: &[File]) -> Result<()> {
     for file in files {
-        let place = path.join(&file.path);
-        if fs::read(&place).map_or(place.exists(), |there| there != file.contents) {
-            let place = place.display();
-            let why = format!(
-                "{place} is there with other contents; delete it first, or choose another folder \
+        let target = path.join(&file.path);
+        if fs::read(&target).map_or(target.exists(), |existing| existing != file.contents) {
+            let target = target.display();
+            let message = format!(
+                "{target} is there with other contents; delete it first, or choose another folder \
                  with --out"
             );
-            return Err(Stop::usage(why));
+            return Err(Stop::usage(message));
         }
     }
     files.iter().try_for_each(|file| write(path, file)).map_err(|error| {
@@ -79,38 +86,39 @@ pub fn add(path: &Path, files: &[File]) -> Result<()> {
     })
 }
 
-/// A temporary folder in `folder`, with the permissions that a new folder has.
-fn temporary(folder: &Path) -> io::Result<TempDir> {
+/// Creates a temporary folder in `folder`, with the default permissions of a new folder.
+fn create_temp_dir(folder: &Path) -> io::Result<TempDir> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(".new-").permissions(Permissions::from_mode(0o777));
     builder.tempdir_in(folder)
 }
 
-/// Writes a file, and the folders that it stands in.
+/// Writes `file` under `root`, and creates its parent folders.
 pub fn write(root: &Path, file: &File) -> io::Result<()> {
-    let place = root.join(&file.path);
-    fs::create_dir_all(place.parent().unwrap_or(root))?;
-    fs::write(&place, &file.contents)?;
+    let target = root.join(&file.path);
+    fs::create_dir_all(target.parent().unwrap_or(root))?;
+    fs::write(&target, &file.contents)?;
     if file.executable {
-        let mode = place.metadata()?.permissions().mode();
-        fs::set_permissions(&place, Permissions::from_mode(mode | 0o111))?;
+        let mode = target.metadata()?.permissions().mode();
+        fs::set_permissions(&target, Permissions::from_mode(mode | 0o111))?;
     }
     Ok(())
 }
 
-/// Moves all that is in `from` to `to`; what was moved is taken away again when that fails.
+/// Moves all entries of the folder `from` into the folder `to`. If one move fails, the entries that
+/// were already moved are moved back.
 fn move_all(from: &Path, to: &Path) -> io::Result<()> {
     let entries = walk::list(from, Links::Refused).collect::<Result<Vec<_>, _>>()?;
     let mut moved: Vec<PathBuf> = Vec::new();
     for entry in entries {
-        let place = to.join(entry.relative);
-        if let Err(error) = fs::rename(entry.path, &place) {
-            for place in moved {
-                let _ = fs::rename(&place, from.join(place.file_name().unwrap_or_default()));
+        let target = to.join(entry.relative);
+        if let Err(error) = fs::rename(entry.path, &target) {
+            for target in moved {
+                let _ = fs::rename(&target, from.join(target.file_name().unwrap_or_default()));
             }
             return Err(error);
         }
-        moved.push(place);
+        moved.push(target);
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The archive from which Gradescope makes an autograder.
+//! Builds the zip archive from which Gradescope creates an autograder.
 
 use std::io::{self, Cursor, Write};
 use std::path::Path;
@@ -14,16 +14,16 @@ use zip::write::SimpleFileOptions;
 
 use super::draft::File;
 use super::installer::Installer;
-use super::project::Kind;
+use super::project::ProjectKind;
 use super::template::render;
-use crate::settings::{FILE, GoSettings};
+use crate::settings::{FILE_NAME, GoSettings};
 
-const SETUP: &str = include_str!("../../../templates/ci/setup.sh");
-const RUN: &str = include_str!("../../../templates/ci/run_autograder");
+const SETUP_TEMPLATE: &str = include_str!("../../../templates/ci/setup.sh");
+const RUN_TEMPLATE: &str = include_str!("../../../templates/ci/run_autograder");
 
-/// A package with one test. It shows whether the machine can grade Go, and once it has run, what
-/// all submissions share is compiled.
-const CHECK: [(&str, &str); 3] = [
+/// The files of a Go package with one test, which checks that the machine can grade Go. Running the
+/// test also compiles the code that all submissions share.
+const CHECK_PACKAGE_FILES: [(&str, &str); 3] = [
     ("check/go.mod", "module check\n"),
     ("check/check.go", "package check\n"),
     (
@@ -31,17 +31,20 @@ const CHECK: [(&str, &str); 3] = [
         "package check\n\nimport \"testing\"\n\nfunc TestMachine(t *testing.T) {}\n",
     ),
 ];
-/// Another file of it, where submissions open connections.
-const CONNECTS: (&str, &str) = ("check/net.go", "package check\n\nimport _ \"net\"\n");
-/// Another one, where they need TCP or UDP. The log of the setup then says which network they get.
-const LISTENS: (&str, &str) = (
+/// A file that is added to the Go package for checking the machine if submissions open network
+/// connections.
+const NET_CHECK_FILE: (&str, &str) = ("check/net.go", "package check\n\nimport _ \"net\"\n");
+/// A file that is added to the Go package for checking the machine if submissions need TCP or UDP.
+/// With this file, the setup log reports which kind of network submissions get.
+const PORT_CHECK_FILE: (&str, &str) = (
     "check/net_test.go",
     "package check\n\nimport (\n\t\"net\"\n\t\"testing\"\n)\n\nfunc TestPort(t *testing.T) {\n\t\
      if _, err := net.Listen(\"tcp\", \"127.0.0.1:0\"); err != nil {\n\t\tt.Fatal(err)\n\t}\n}\n",
 );
 
-/// More files of it, where submissions need plugins: Go compiles its library anew for those.
-const PLUGS_IN: [(&str, &str); 3] = [
+/// Files that are added to the Go package for checking the machine if submissions use plugins. Go
+/// recompiles its standard library for plugins.
+const PLUGIN_CHECK_FILES: [(&str, &str); 3] = [
     (
         "check/start.go",
         "package check\n\nimport _ \"os/exec\"\n\nconst _, _ = \"host\", \"app.so\"\n",
@@ -53,54 +56,58 @@ const PLUGS_IN: [(&str, &str); 3] = [
     ("check/apps/app.go", "package main\n\nimport _ \"net/rpc\"\n"),
 ];
 
-/// The archive, which grades by the files `graded_by`.
-pub(super) fn zip(installer: &Installer<'_>, graded_by: &[File]) -> Vec<u8> {
+/// Returns the autograder as a zip archive. `grading_files` contains the settings and tests that
+/// the autograder uses.
+pub(super) fn autograder_zip(installer: &Installer<'_>, grading_files: &[File]) -> Vec<u8> {
     let Installer { project, settings, .. } = installer;
-    // The arguments of `grader new` for a submission to try the machine with.
+    // Build the `grader new` arguments for a starter with which the setup script tests the machine.
     let starter = match project.kind {
-        Kind::Rust(labs) => Some(labs.name().to_owned()),
-        Kind::Servers(labs, it) => it.map(|it| format!("{} --language {}", labs.name(), it.name)),
-        Kind::GoCourse => None,
+        ProjectKind::Rust(labs) => Some(labs.name().to_owned()),
+        ProjectKind::Servers(labs, lang) => {
+            lang.map(|lang| format!("{} --language {}", labs.name(), lang.name))
+        }
+        ProjectKind::GoCourse => None,
     };
-    let values = context! { starter, ..installer.values() };
+    let values = context! { starter, ..installer.template_values() };
     let text = |template| render(template, values.clone());
     let mut files = vec![
-        File::program("setup.sh", text(SETUP)),
-        File::program("run_autograder", text(RUN)),
+        File::new_executable("setup.sh", text(SETUP_TEMPLATE)),
+        File::new_executable("run_autograder", text(RUN_TEMPLATE)),
         installer.script("install.sh", context! { archive => "toolkit.tar.gz", optimized => true }),
     ];
-    files.extend_from_slice(graded_by);
-    if project.kind == Kind::GoCourse {
-        files.extend(check_of(graded_by, &settings.go));
+    files.extend_from_slice(grading_files);
+    if project.kind == ProjectKind::GoCourse {
+        files.extend(machine_check_package(grading_files, &settings.go));
     }
     files.push(installer.archive("toolkit.tar.gz"));
-    zipped(&files).expect("memory takes what is written to it")
+    pack_zip(&files).expect("memory takes what is written to it")
 }
 
-/// A package in Go that needs from the machine what the `course` does.
-fn check_of(course: &[File], settings: &GoSettings) -> Vec<File> {
+/// Returns a Go package that needs the same features of the machine as the files of the `course`.
+fn machine_check_package(course: &[File], settings: &GoSettings) -> Vec<File> {
     let sources = course.iter().filter(|file| is_source(Path::new(&file.path)));
     let texts = sources.filter_map(|file| str::from_utf8(&file.contents).ok());
-    let any = |is_so: fn(&str) -> bool| texts.clone().any(is_so);
-    let mut files = CHECK.to_vec();
-    files.extend(any(|text| GoFile::read(text).uses_network()).then_some(CONNECTS));
-    files.extend(any(uses_ports).then_some(LISTENS));
-    if any(|text| GoFile::read(text).imports.iter().any(|import| import.text == "plugin")) {
-        files.extend(PLUGS_IN);
+    let any_source = |predicate: fn(&str) -> bool| texts.clone().any(predicate);
+    let mut files = CHECK_PACKAGE_FILES.to_vec();
+    files.extend(any_source(|text| GoFile::read(text).uses_network()).then_some(NET_CHECK_FILE));
+    files.extend(any_source(uses_ports).then_some(PORT_CHECK_FILE));
+    if any_source(|text| GoFile::read(text).imports.iter().any(|import| import.text == "plugin")) {
+        files.extend(PLUGIN_CHECK_FILES);
     }
     let files = files.into_iter().map(|(path, text)| File::new(path, text));
-    files.chain([File::new(format!("check/{FILE}"), as_in(settings))]).collect()
+    files.chain([File::new(format!("check/{FILE_NAME}"), go_settings_text(settings))]).collect()
 }
 
-/// Settings with which a package is built as with `settings`.
-fn as_in(settings: &GoSettings) -> String {
+/// Returns the text of a settings file that selects the same Go clock and race detector mode as
+/// `settings`.
+fn go_settings_text(settings: &GoSettings) -> String {
     let clock = settings.clock.and_then(|clock| clock.to_possible_value());
     let clock = clock.map_or_else(String::new, |clock| format!("clock = {:?}\n", clock.get_name()));
     format!("[go]\n{clock}race = {}\n", settings.race)
 }
 
-/// The files as a zip, which is the same for the same files.
-fn zipped(files: &[File]) -> io::Result<Vec<u8>> {
+/// Packs `files` into a zip archive. The same files always produce the same bytes.
+fn pack_zip(files: &[File]) -> io::Result<Vec<u8>> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     for file in files {
         let mode = if file.executable { 0o755 } else { 0o644 };

@@ -1,7 +1,7 @@
 //! Keeps a course's hidden tests out of the files that students get.
 //!
-//! A scenario is left out by itself. A test in Rust cannot be cut out of its crate, so the whole
-//! crate is left out, with those that depend on it.
+//! A hidden scenario is omitted individually. A hidden test in Rust cannot be removed from its
+//! crate, so the whole crate is omitted, together with the crates that depend on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,34 +16,39 @@ use crate::build::manifest::Manifest;
 use crate::build::prebuilt::BuildFor;
 use crate::exit::{Result, Stop};
 use crate::lab::{Labs, course};
-use crate::plan::Base;
-use crate::plan::marking::Marking;
+use crate::plan::BaseConfig;
+use crate::plan::marking::ScoringRules;
 use crate::plan::select::Selection;
 use crate::signals::Interrupt;
 
-/// The parts of a course that students do not get. By default there are none.
+/// The tests, suites and lab folders of a course that students must not get. The default value
+/// hides nothing.
 #[derive(Debug, Default)]
-pub struct Hidden {
-    /// The full ids of tests, and the ids of the suites of which students have no test.
+pub struct HiddenTests {
+    /// The full IDs of the tests that students do not get, and the IDs of the suites that are
+    /// omitted entirely.
     ids: BTreeSet<String>,
-    /// The hidden tests that the course wrote itself.
-    own_tests: Vec<String>,
-    /// The folders in `labs`, each with a hidden test that it has or depends on.
+    /// The IDs of the hidden tests that the course wrote itself.
+    course_tests: Vec<String>,
+    /// Maps each omitted folder of the setting `labs` to a hidden test that the folder contains or
+    /// depends on.
     folders: BTreeMap<PathBuf, String>,
-    /// The other tests that the setting `test` selects.
-    shown: Vec<String>,
+    /// The IDs of the tests that are not hidden and that the setting `test` selects.
+    visible_tests: Vec<String>,
 }
 
-impl Hidden {
-    /// Finds the hidden parts of the course. This may build its judge.
-    pub fn find(base: &Base) -> Result<Self> {
-        if base.hidden.is_empty() || !base.settings.build.has_course() {
+impl HiddenTests {
+    /// Finds the tests, suites and folders that the course hides. This may build the course's
+    /// judge.
+    pub fn find(base: &BaseConfig) -> Result<Self> {
+        if base.hidden.is_empty() || !base.settings.build.has_course_definitions() {
             return Ok(Self::default());
         }
         build::with_builder(BuildFor::Submissions(&[]), base, &Interrupt::listen()?, |builder| {
             let catalogue = builder.suites()?;
-            // A mistyped pattern would hide nothing.
-            Marking::new(&base.settings)?.check(&catalogue)?;
+            // Validate the settings first, because a mistyped `hidden` pattern would silently hide
+            // nothing.
+            ScoringRules::new(&base.settings)?.check(&catalogue)?;
             let mut hidden = Self::default();
             hidden.add_crates(&builder.tests_by_crate()?, base).map_err(Stop::usage)?;
             hidden.add_tests(&catalogue, base)?;
@@ -51,76 +56,82 @@ impl Hidden {
         })
     }
 
-    /// Adds the crates with hidden tests, and all tests in them. Each crate stands in `labs` after
-    /// those that it depends on.
+    /// Hides each lab folder that contains a hidden test or depends on a hidden crate, together
+    /// with all its tests. One pass is enough, because the setting `labs` lists each crate after
+    /// its dependencies.
     fn add_crates(
         &mut self,
         tests: &BTreeMap<String, Vec<String>>,
-        base: &Base,
+        base: &BaseConfig,
     ) -> Result<(), String> {
         let mut reasons = BTreeMap::<String, String>::new();
         for folder in &base.settings.build.labs {
-            let crates = course::crates(folder).map_err(|why| format!("{why:#}"))?;
-            let ids = || crates.iter().filter_map(|one| tests.get(&one.name)).flatten();
-            let own: Vec<String> = ids().filter(|id| base.hidden.is_match(id)).cloned().collect();
-            let mut needed = crates.iter().flat_map(|one| dependencies(&one.folder));
-            let reason = own.first().or_else(|| needed.find_map(|name| reasons.get(&name)));
+            let crates = course::read_crates(folder).map_err(|error| format!("{error:#}"))?;
+            let ids = || crates.iter().filter_map(|lab_crate| tests.get(&lab_crate.name)).flatten();
+            let hidden_ids: Vec<String> =
+                ids().filter(|id| base.hidden.is_match(id)).cloned().collect();
+            let mut needed = crates.iter().flat_map(|lab_crate| dependencies(&lab_crate.folder));
+            let reason = hidden_ids.first().or_else(|| needed.find_map(|name| reasons.get(&name)));
             let Some(reason) = reason.cloned() else { continue };
             self.ids.extend(ids().cloned());
-            self.own_tests.extend(own);
-            reasons.extend(crates.into_iter().map(|one| (one.name, reason.clone())));
+            self.course_tests.extend(hidden_ids);
+            reasons.extend(crates.into_iter().map(|lab_crate| (lab_crate.name, reason.clone())));
             self.folders.insert(folder.clone(), reason);
         }
         Ok(())
     }
 
-    /// Adds the other hidden tests, and the suites that do not exist without the course's.
-    fn add_tests(&mut self, catalogue: &Catalogue, base: &Base) -> Result<()> {
-        let is_scenario = |id: &&String| base.settings.build.scenarios().any(|(own, _)| own == *id);
-        let pattern = Selection::new(Vec::new(), base.settings.test.as_deref())?.test;
+    /// Adds the remaining hidden tests. Also adds each suite that would not exist without the
+    /// course's hidden tests and crates.
+    fn add_tests(&mut self, catalogue: &Catalogue, base: &BaseConfig) -> Result<()> {
+        let is_scenario = |id: &&String| {
+            base.settings.build.scenarios().any(|(scenario_id, _)| scenario_id == *id)
+        };
+        let pattern = Selection::new(Vec::new(), base.settings.test.as_deref())?.test_pattern;
         for suite in &catalogue.suites {
             let (scenarios, compiled): (Vec<&String>, Vec<_>) =
                 suite.tests.iter().map(|test| &test.id).partition(is_scenario);
-            let is_gone = if compiled.is_empty() {
+            let is_suite_hidden = if compiled.is_empty() {
                 scenarios.iter().all(|id| base.hidden.is_match(id))
             } else {
                 compiled.iter().all(|id| self.ids.contains(*id))
             };
-            self.ids.extend(is_gone.then(|| suite.id.clone()));
-            self.own_tests
+            self.ids.extend(is_suite_hidden.then(|| suite.id.clone()));
+            self.course_tests
                 .extend(scenarios.into_iter().filter(|id| base.hidden.is_match(id)).cloned());
             for test in &suite.tests {
                 let is_selected = pattern.as_ref().is_none_or(|pattern| {
                     pattern.is_match(&test.id) || pattern.is_match(&test.course_name)
                 });
-                if is_gone || base.hidden.is_match(&test.id) {
+                if is_suite_hidden || base.hidden.is_match(&test.id) {
                     self.ids.insert(test.id.clone());
                 } else if is_selected && !self.ids.contains(&test.id) {
-                    self.shown.push(test.id.clone());
+                    self.visible_tests.push(test.id.clone());
                 }
             }
         }
         Ok(())
     }
 
-    /// Whether students do not get the test or the suite `id`.
-    pub(super) fn has(&self, id: &str) -> bool {
+    /// Returns whether the test or suite `id` is hidden from students.
+    pub(super) fn contains(&self, id: &str) -> bool {
         self.ids.contains(id)
     }
 
-    /// Whether students do not get this `folder` of `labs`.
-    pub(super) fn has_folder(&self, folder: &Path) -> bool {
+    /// Returns whether `folder`, an entry of the setting `labs`, is hidden from students.
+    pub(super) fn contains_folder(&self, folder: &Path) -> bool {
         self.folders.contains_key(folder)
     }
 
-    /// A hidden test for whose sake students do not get the `suite/` of `labs`.
-    pub fn test_in(&self, labs: Labs) -> Option<&str> {
-        labs.each().find_map(|lab| self.folders.get(lab.folder.as_deref()?)).map(String::as_str)
+    /// Returns the hidden test that prevents students from getting the `suite/` folder of `labs`,
+    /// or `None` if students may get that folder.
+    pub fn hidden_test_in(&self, labs: Labs) -> Option<&str> {
+        labs.iter().find_map(|lab| self.folders.get(lab.folder.as_deref()?)).map(String::as_str)
     }
 
-    /// Refuses a workflow for `project` that could not run without hidden tests.
+    /// Returns an error if a CI workflow for `project` cannot run without hidden tests.
     pub(super) fn check_workflow(&self, project: &Project) -> Result<()> {
-        if let Some(test) = project.labs().and_then(|labs| self.test_in(labs)) {
+        if let Some(test) = project.labs().and_then(|labs| self.hidden_test_in(labs)) {
             return Err(Stop::usage(format!(
                 "a workflow would give students the lab's suite/, and so the hidden test `{test}`; \
                  move hidden tests to a crate of their own in `labs`"
@@ -135,13 +146,15 @@ impl Hidden {
         }
     }
 
-    /// Takes all that tells of hidden tests out of the `settings` of a workflow that runs `suites`.
+    /// Removes all information about hidden tests from the `settings` of a CI workflow that runs
+    /// `suites`.
     pub(super) fn remove_from(&self, settings: &mut Table, suites: &[&str]) {
         if self.ids.is_empty() {
             return;
         }
         let had_pattern = settings.contains_key("test");
-        // Points would add up to another total than in the grade.
+        // Remove the points as well, because without the hidden tests their total would differ from
+        // the real grade.
         for key in ["hidden", "results", "points", "test"] {
             settings.remove(key);
         }
@@ -154,19 +167,23 @@ impl Hidden {
             }
         }
         settings.insert("suite".to_owned(), suites.to_vec().into());
-        // Our own tests are there whatever we leave out, so only a pattern keeps them from running.
+        // The toolkit's built-in tests cannot be omitted from the files. If the course hides any of
+        // them, a `test` pattern must keep them from running.
         let is_run =
             |id: &&String| id.split_once('/').is_some_and(|(suite, _)| suites.contains(&suite));
-        let hides_ours = self.ids.iter().filter(is_run).any(|id| !self.own_tests.contains(id));
-        let shown: Vec<&str> = self.shown.iter().filter(is_run).map(String::as_str).collect();
-        if (had_pattern || hides_ours) && !shown.is_empty() {
-            let shown: Vec<String> = shown.into_iter().map(regex_lite::escape).collect();
-            settings.insert("test".to_owned(), format!("^({})$", shown.join("|")).into());
+        let hides_built_in =
+            self.ids.iter().filter(is_run).any(|id| !self.course_tests.contains(id));
+        let visible: Vec<&str> =
+            self.visible_tests.iter().filter(is_run).map(String::as_str).collect();
+        if (had_pattern || hides_built_in) && !visible.is_empty() {
+            let visible: Vec<String> = visible.into_iter().map(regex_lite::escape).collect();
+            settings.insert("test".to_owned(), format!("^({})$", visible.join("|")).into());
         }
     }
 
-    /// Tells the instructor what a workflow lacks, if it lacks anything.
-    pub fn note(&self) -> Option<String> {
+    /// Returns a note that tells the instructor which tests and folders the CI workflow does not
+    /// get. Returns `None` if nothing is hidden.
+    pub fn omission_note(&self) -> Option<String> {
         let names = self.folders.keys().filter_map(|folder| folder.file_name()?.to_str());
         let folders = reports::remarks::listed(&names.collect::<Vec<_>>());
         let folders = folders.map(|names| format!(", and nothing of {names} in `labs`"));
@@ -174,24 +191,26 @@ impl Hidden {
         (!self.ids.is_empty()).then_some(note)
     }
 
-    /// A copy of the course's files in the starter `folder` that names one of its hidden tests, and
-    /// that test. It may be from before the test was hidden.
-    pub fn leak_in(&self, folder: &Path) -> Option<(PathBuf, &str)> {
+    /// Searches the starter in `folder` for a copied course file that mentions a hidden test.
+    /// Returns the file's path and the test ID. Such a copy may have been made before the test was
+    /// hidden.
+    pub fn find_leak(&self, folder: &Path) -> Option<(PathBuf, &str)> {
         let copies = ["ci/course", "suite"].into_iter().flat_map(|top| {
             let files = Files::read(&folder.join(top), Rules::default()).taken;
             files.into_iter().map(move |(path, file)| (Path::new(top).join(path), file.text()))
         });
         copies.into_iter().find_map(|(path, text)| {
-            let is_named = |id: &&String| {
+            let is_mentioned = |id: &&String| {
                 let name = id.rsplit('/').next().unwrap_or_default();
                 text.contains(&format!("{id:?}")) || text.contains(&format!("id: {name:?}"))
             };
-            Some((path, self.own_tests.iter().find(is_named)?.as_str()))
+            Some((path, self.course_tests.iter().find(is_mentioned)?.as_str()))
         })
     }
 }
 
-/// The packages that the crate in `folder` depends on. It has been built, so its manifest is valid.
+/// Returns the names of the packages that the crate in `folder` depends on. The crate has already
+/// been built, so its manifest is assumed to be valid.
 fn dependencies(folder: &Path) -> impl Iterator<Item = String> + use<> {
     let text = std::fs::read_to_string(folder.join(Manifest::FILE)).unwrap_or_default();
     let manifest = Manifest::parse(&text, None).into_iter();

@@ -1,5 +1,5 @@
-//! The script with which a dev container, a CI job or an autograder gets the grader and the
-//! lab's language. It lies beside an archive of the toolkit.
+//! Generates the script that installs the grader and the tools for the lab's language in a dev
+//! container, a CI job or an autograder. The script is placed next to an archive of the toolkit.
 
 use std::cell::OnceCell;
 
@@ -8,79 +8,91 @@ use reports::replay;
 
 use super::bundle;
 use super::draft::File;
-use super::hidden::Hidden;
-use super::project::{Kind, Project};
+use super::hidden::HiddenTests;
+use super::project::{Project, ProjectKind};
 use super::template::render;
 use crate::build::packaged;
 use crate::cli;
 use crate::exit::{Result, Stop};
 use crate::settings::{DownloadSettings, Settings};
 
-/// Writes the script and the archive for one project.
+/// Generates the install script and the toolkit archive for one project.
 #[derive(Debug)]
 pub struct Installer<'a> {
-    /// The project that the machines build and test.
+    /// The project that the target machines build and test.
     pub(super) project: &'a Project,
-    /// The course's settings.
+    /// The settings of the course.
     pub(super) settings: &'a Settings,
-    /// The parts of the course that a workflow does not get.
-    pub hidden: Hidden,
-    /// The argument of `grader/build/all.sh`.
-    pub(super) part: &'static str,
-    /// The archive, which takes a second to pack.
+    /// The course's hidden tests, which must not be copied into a CI workflow.
+    pub hidden: HiddenTests,
+    /// The argument for `grader/build/all.sh`, which selects the parts of the toolkit that are
+    /// built.
+    pub(super) build_target: &'static str,
+    /// The cached toolkit archive. Packing the archive takes about a second.
     pub(super) archive: OnceCell<Vec<u8>>,
 }
 
 impl<'a> Installer<'a> {
-    /// The installer for `project`.
+    /// Creates the installer for `project`.
     ///
     /// # Errors
-    /// When an address in the settings names a release archive that cannot be the right one.
+    /// Returns an error if a download URL in the settings refers to a release archive that cannot
+    /// be the right one.
     pub fn new(project: &'a Project, settings: &'a Settings) -> Result<Self> {
         settings.download.check().map_err(Stop::usage)?;
-        // Only a course's own crates need more than the packaged judge.
+        // Build all parts only if the course changes the judge with its own crates. Otherwise the
+        // prebuilt judge is enough.
         let part = match project.kind {
-            Kind::GoCourse => "command",
-            _ if settings.build.changes_judge() => "all",
-            Kind::Servers(..) => "nothing",
-            Kind::Rust(_) => "node",
+            ProjectKind::GoCourse => "command",
+            _ if settings.build.needs_custom_judge() => "all",
+            ProjectKind::Servers(..) => "nothing",
+            ProjectKind::Rust(_) => "node",
         };
-        Ok(Self { project, settings, hidden: Hidden::default(), part, archive: OnceCell::new() })
+        Ok(Self {
+            project,
+            settings,
+            hidden: HiddenTests::default(),
+            build_target: part,
+            archive: OnceCell::new(),
+        })
     }
 
-    /// Turns this into an installer for machines that may have to build anything.
-    pub(super) fn for_all(self) -> Self {
-        Self { part: "all", ..self }
+    /// Returns an installer that builds all parts of the toolkit, for machines that may need any of
+    /// them.
+    pub(super) fn with_all_targets(self) -> Self {
+        Self { build_target: "all", ..self }
     }
 
     fn downloads(&self) -> &DownloadSettings {
         &self.settings.download
     }
 
-    /// Whether the archive has this command. It has not where the command can be downloaded.
-    fn carries_command(&self) -> bool {
-        bundle::is_portable() && !self.downloads().has(std::env::consts::ARCH)
+    /// Returns whether the toolkit archive includes the running executable. The executable is
+    /// omitted if it is not portable, or if it can be downloaded for this CPU architecture.
+    fn includes_executable(&self) -> bool {
+        bundle::is_portable() && !self.downloads().has_archive(std::env::consts::ARCH)
     }
 
-    /// The processors that get a prebuilt `grader`.
-    pub fn processors(&self) -> Vec<&'static str> {
-        let own = self.carries_command().then_some(std::env::consts::ARCH);
-        self.downloads().each().map(|(processor, _)| processor).chain(own).collect()
+    /// Returns the CPU architectures for which the install script provides a prebuilt `grader`.
+    pub fn prebuilt_architectures(&self) -> Vec<&'static str> {
+        let host_arch = self.includes_executable().then_some(std::env::consts::ARCH);
+        self.downloads().archives().map(|(processor, _)| processor).chain(host_arch).collect()
     }
 
-    /// Whether every machine needs Rust. The others get it only if they compile the grader.
+    /// Returns whether Rust must be installed on every target machine. If not, the script installs
+    /// Rust only on machines that have to compile the grader.
     fn needs_rust(&self) -> bool {
-        match self.part {
+        match self.build_target {
             "command" => false,
-            "nothing" => self.carries_command() && !packaged::is_present(),
+            "nothing" => self.includes_executable() && !packaged::has_packaged_judge(),
             _ => true,
         }
     }
 
-    /// The values that all templates for other machines name.
-    pub(super) fn values(&self) -> Value {
-        let rust = packaged::rust_for_machines();
-        let image = if self.needs_rust() || self.processors().is_empty() {
+    /// Returns the template variables that the CI, autograder and dev container templates share.
+    pub(super) fn template_values(&self) -> Value {
+        let rust = packaged::rust_version_to_install();
+        let image = if self.needs_rust() || self.prebuilt_architectures().is_empty() {
             format!("rust:{rust}-slim")
         } else {
             "debian:13-slim".to_owned()
@@ -89,41 +101,55 @@ impl<'a> Installer<'a> {
             image,
             rust_version => rust,
             in_rust => self.project.is_in_rust(),
-            go_tests => self.project.kind == Kind::GoCourse,
+            go_tests => self.project.kind == ProjectKind::GoCourse,
         }
     }
 
-    /// The archive at `path`. It has the same bytes everywhere, so git stores it once.
+    /// Returns the toolkit archive as a file at `path`. All copies have the same bytes, so git
+    /// stores the archive only once.
     pub(super) fn archive(&self, path: &str) -> File {
-        let pack =
-            || if self.carries_command() { bundle::with_command() } else { bundle::sources() };
+        let pack = || {
+            if self.includes_executable() {
+                bundle::archive_with_executable()
+            } else {
+                bundle::source_archive()
+            }
+        };
         File::new(path, self.archive.get_or_init(pack).clone())
     }
 
-    /// The script at `path`. `more` names its `archive`, and may ask for an `optimized` build, or
-    /// give the checksum of a `copy` of the archive in the student's repository.
-    pub(super) fn script(&self, path: &str, more: Value) -> File {
-        let downloads = self.downloads().each().map(|(processor, it)| {
-            context! { processor, url => replay::line([&it.url]), sha256 => &*it.sha256 }
+    /// Returns the install script as a file at `path`. `overrides` must set the template variable
+    /// `archive` to the archive's file name. It may also set `optimized` to request an optimized
+    /// build, and `copy` to the checksum of a copy of the archive in the student's repository.
+    pub(super) fn script(&self, path: &str, overrides: Value) -> File {
+        let downloads = self.downloads().archives().map(|(processor, download)| {
+            context! {
+                processor,
+                url => replay::line([&download.url]),
+                sha256 => &*download.sha256,
+            }
         });
         let language = self.project.language();
         let debian = language.and_then(|language| language.debian.as_ref());
-        let needs_go =
-            self.project.kind == Kind::GoCourse || language.is_some_and(|it| it.name == "go");
-        let usual = context! {
+        let needs_go = self.project.kind == ProjectKind::GoCourse
+            || language.is_some_and(|language| language.name == "go");
+        let defaults = context! {
             version => cli::version(),
             downloads => downloads.collect::<Vec<_>>(),
-            part => self.part,
+            part => self.build_target,
             rust => self.needs_rust(),
-            debian => debian.map(|it| context! {
-                program => it.program, oldest => it.oldest, packages => it.packages
+            debian => debian.map(|debian| context! {
+                program => debian.program, oldest => debian.min_version, packages => debian.packages
             }),
             go => needs_go.then_some(go_labs::build::install::VERSION),
             optimized => false,
             copy => false,
-            ..self.values()
+            ..self.template_values()
         };
         let script = include_str!("../../../templates/ci/install.sh");
-        File::program(path, render(script, minijinja::value::merge_maps([usual, more])))
+        File::new_executable(
+            path,
+            render(script, minijinja::value::merge_maps([defaults, overrides])),
+        )
     }
 }

@@ -1,14 +1,15 @@
-//! The package's `Cargo.lock`: of the toolkit's versions, those that the package needs.
+//! Reduces a new package's `Cargo.lock`, which starts as a copy of the toolkit's lock file, to the
+//! crates that the package needs.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::build::cargo;
 
-/// Lets cargo take out of `Cargo.lock` what the package in `folder` does not need, without network.
+/// Runs cargo offline to remove unused entries from the `Cargo.lock` of the package in `folder`.
 ///
-/// If cargo cannot do it (it is not there, or has never heard of a crate), the file stays as it is,
-/// which is longer and just as right: the first build will make it shorter.
+/// Errors are ignored, for example if cargo is not installed or a crate is not in its cache. The
+/// longer lock file is still valid, and the first build will prune it.
 pub fn prune(folder: &Path) {
     let _ = Command::new(cargo::program())
         .args(["metadata", "--offline", "--format-version", "1"])

@@ -1,27 +1,27 @@
-//! A submission to begin with: it compiles, every function of it says what it must do, and every
-//! test of it is "not implemented".
+//! Generates starters, and the files that install the grader on other machines. A generated starter
+//! compiles, documents what each function must do, and reports "not implemented" for every test.
 //!
-//! The files are in `templates`, as they will be, but for names.
+//! The files in `templates` are copied almost unchanged. Only values such as names are filled in.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`name`] | the name of the package, and which are allowed |
-//! | [`draft`] | all files of a package, from the templates |
-//! | [`project`] | a package or a Go course's folder, as other machines see it |
-//! | [`installer`] | the script with which those machines get the grader and the language |
-//! | [`devcontainer`] | a Linux for students on other systems |
-//! | [`ci`] | files for a course's machines |
-//! | [`bundle`] | the archive from which those machines get the grader |
-//! | [`renewal`] | how those files are written into a folder that has work in it |
-//! | [`earlier`] | which of them an earlier version wrote |
-//! | [`course`] | a new lab, and copies of a course's own labs and tests |
-//! | [`hidden`] | which of those students do not get |
-//! | [`gradescope`] | the archive for Gradescope |
-//! | [`cluster`] | files for several machines that share the work of one command |
-//! | [`template`] | how a template is filled in |
-//! | [`link`] | the link to the toolkit's crates |
-//! | [`lock`] | the versions of the crates that the package needs |
-//! | [`folder`] | a folder that is there as a whole, or not at all |
+//! | [`name`] | chooses and validates the package name |
+//! | [`draft`] | renders all files of a package from the templates |
+//! | [`project`] | describes the package or Go course folder that files are generated for |
+//! | [`installer`] | generates the script that installs the grader and the language's tools |
+//! | [`devcontainer`] | generates a Linux container for students on other systems |
+//! | [`ci`] | generates CI workflows and autograders |
+//! | [`bundle`] | builds the archive from which other machines install the grader |
+//! | [`update`] | writes the generated files into a folder that already contains work |
+//! | [`legacy`] | recognizes the files that version 1.1 or earlier generated |
+//! | [`course`] | generates a new lab, and copies a course's own labs and tests |
+//! | [`hidden`] | determines which of the course's tests students must not get |
+//! | [`gradescope`] | builds the autograder archive for Gradescope |
+//! | [`cluster`] | generates the files that split one command across several machines |
+//! | [`template`] | renders a template |
+//! | [`link`] | links a package to the toolkit's crates |
+//! | [`lock`] | pins the versions of the package's dependencies |
+//! | [`folder`] | creates a folder completely or not at all |
 
 mod bundle;
 pub mod ci;
@@ -29,14 +29,14 @@ pub mod cluster;
 pub mod course;
 pub(crate) mod devcontainer;
 pub mod draft;
-mod earlier;
 pub mod folder;
 pub mod gradescope;
 pub mod hidden;
 pub mod installer;
+mod legacy;
 pub mod link;
 pub mod lock;
 pub mod name;
 pub mod project;
-pub mod renewal;
 pub(crate) mod template;
+pub mod update;

@@ -1,41 +1,44 @@
-//! The name of a package, and which names are allowed.
+//! Chooses and validates the name of a new package.
 
 use std::path::Path;
 
 use crate::exit::{Result, Stop};
 
-/// Words that cargo or the language has taken.
-const WORDS: &str = "abstract alloc as async await become box break const continue core crate do \
-                     dyn else enum extern false final fn for gen if impl in let loop macro match \
-                     mod move mut override priv proc_macro pub ref return self static std struct \
-                     super test trait true try type typeof unsafe unsized use virtual where while \
-                     yield";
+/// Words that cargo or Rust reserves, separated by spaces.
+const RESERVED_WORDS: &str = "abstract alloc as async await become box break const continue core \
+                     crate do dyn else enum extern false final fn for gen if impl in let loop \
+                     macro match mod move mut override priv proc_macro pub ref return self static \
+                     std struct super test trait true try type typeof unsafe unsized use virtual \
+                     where while yield";
 
-/// Crates that a submission is linked with, and the name that it has there.
-const CRATES: &str = "bank_api bank_suite confine contracts grader harness inputs json_lines \
-                      kv_api kv_suite labapi labkit labrpc labrt linearizability mapreduce_api \
-                      mapreduce_suite node protocol raft_api raft_checkers raft_suite raft_trace \
-                      reports runner scenario shared_features style submission submission_deps \
-                      labtest weather_api weather_suite";
+/// Names of the crates that a submission is linked with, and the submission's own crate name in
+/// that build.
+const RESERVED_CRATE_NAMES: &str = "bank_api bank_suite confine contracts grader harness inputs \
+                      json_lines kv_api kv_suite labapi labkit labrpc labrt linearizability \
+                      mapreduce_api mapreduce_suite node protocol raft_api raft_checkers \
+                      raft_suite raft_trace reports runner scenario shared_features style \
+                      submission submission_deps labtest weather_api weather_suite";
 
-/// The name of the package in the folder `path`: the one given, or else made of the folder's.
+/// Returns the name for the package in the folder `path`. If `explicit` is `None`, the name is
+/// derived from the folder's name.
 ///
 /// # Errors
-/// One line that says why it is no name, and how to give another.
-pub fn of_package(given: Option<&str>, path: &Path) -> Result<String> {
+/// Returns a one-line error that explains why the name is invalid and how to choose another name.
+pub fn package_name(explicit: Option<&str>, path: &Path) -> Result<String> {
     let folder = path.file_name().map(|name| name.to_string_lossy().into_owned());
-    let name = given.map_or_else(|| adapted(&folder.unwrap_or_default()), str::to_owned);
-    match fault(&name) {
+    let name = explicit.map_or_else(|| sanitize(&folder.unwrap_or_default()), str::to_owned);
+    match rejection_reason(&name) {
         None => Ok(name),
-        Some(fault) => {
-            let hint = if given.is_some() { "" } else { "; name another with --name" };
-            Err(Stop::usage(format!("`{name}` cannot be the name of a package: {fault}{hint}")))
+        Some(reason) => {
+            let hint = if explicit.is_some() { "" } else { "; name another with --name" };
+            Err(Stop::usage(format!("`{name}` cannot be the name of a package: {reason}{hint}")))
         }
     }
 }
 
-/// A folder's name in the letters of a package's.
-fn adapted(folder: &str) -> String {
+/// Converts a folder name to lowercase, and replaces the characters that a package name cannot
+/// contain with `-`.
+fn sanitize(folder: &str) -> String {
     let letter = |c: char| {
         let c = c.to_ascii_lowercase();
         if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }
@@ -43,19 +46,19 @@ fn adapted(folder: &str) -> String {
     folder.chars().map(letter).collect::<String>().trim_matches('-').to_owned()
 }
 
-fn taken() -> impl Iterator<Item = &'static str> {
-    WORDS.split_whitespace().chain(CRATES.split_whitespace())
+fn reserved_names() -> impl Iterator<Item = &'static str> {
+    RESERVED_WORDS.split_whitespace().chain(RESERVED_CRATE_NAMES.split_whitespace())
 }
 
-/// The reason why this name is not allowed, if there is one.
-fn fault(name: &str) -> Option<&'static str> {
-    let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
+/// Returns the reason why `name` is not a valid package name, or `None` if it is valid.
+fn rejection_reason(name: &str) -> Option<&'static str> {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
     let library = name.replace('-', "_");
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) {
         Some("it must begin with a letter from a to z")
-    } else if !name.chars().all(plain) {
+    } else if !name.chars().all(is_allowed) {
         Some("it may have only letters from a to z, digits, `-` and `_`")
-    } else if taken().any(|taken| taken == library) {
+    } else if reserved_names().any(|reserved| reserved == library) {
         Some("that name is taken")
     } else {
         None
@@ -70,8 +73,8 @@ mod tests {
 
     use super::*;
 
-    fn name(given: Option<&str>, path: &str) -> Result<String, String> {
-        of_package(given, Path::new(path)).map_err(|stop| stop.message)
+    fn name(explicit: Option<&str>, path: &str) -> Result<String, String> {
+        package_name(explicit, Path::new(path)).map_err(|stop| stop.message)
     }
 
     #[test]
@@ -88,14 +91,14 @@ mod tests {
         assert!(name(None, "harness").is_err());
         assert!(name(None, "..").is_err());
         assert!(name(None, "Ελλάδα").is_err());
-        assert!(name(Some("A"), "x").is_err_and(|why| why.ends_with("from a to z")));
+        assert!(name(Some("A"), "x").is_err_and(|message| message.ends_with("from a to z")));
     }
 
     proptest! {
         #[test]
         fn a_name_that_is_taken_as_one_is_one(folder in ".{0,20}") {
             if let Ok(name) = name(None, &folder) {
-                prop_assert_eq!(fault(&name), None);
+                prop_assert_eq!(rejection_reason(&name), None);
                 prop_assert!(!name.is_empty() && name.is_ascii());
             }
         }
@@ -113,11 +116,11 @@ mod tests {
             })
             .collect();
         assert!(crates.contains("harness"), "{crates:?}");
-        // Only the command is linked with these, so their names stay free.
+        // Packages may use these names, because only the `grader` command links these crates.
         let free = ["backend", "classroom", "go-labs", "handin", "jepsen", "recording"];
         let is_free = |name: &str| free.contains(&name) || name.starts_with("grader-");
         for name in crates.iter().filter(|name| !is_free(name)) {
-            assert!(of_package(Some(name), Path::new("")).is_err(), "{name}");
+            assert!(package_name(Some(name), Path::new("")).is_err(), "{name}");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A package or a Go course's folder, as far as the files for other machines depend on it.
+//! Describes a package or the folder of a Go course, with the properties that the generated CI and
+//! dev container files depend on.
 
 use std::path::Path;
 
@@ -10,89 +11,99 @@ use crate::lab::{Lab, Labs};
 use crate::language::{self, Language};
 use crate::machine::tools::Tool;
 use crate::package::Package;
-use crate::plan::command::Servers;
+use crate::plan::command::ServerSpec;
 use crate::plan::submission::GoPackage;
 
-/// The package or the course's folder that students work in.
+/// The package, or the folder of a Go course, that students work in.
 #[derive(Debug)]
 pub struct Project {
-    /// Name of the package or its folder.
+    /// Name of the package, or name of its folder if it has no `Cargo.toml`.
     pub name: String,
-    /// How it is built and tested.
-    pub kind: Kind,
+    /// The kind of project, which determines how it is built and tested.
+    pub kind: ProjectKind,
 }
 
-/// How a project is built and tested.
+/// The kind of a project, which determines how it is built and tested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    /// A package in Rust.
+pub enum ProjectKind {
+    /// A Rust package that implements the given labs.
     Rust(Labs),
-    /// Servers with a `node.toml`. `None` stands for a language without a starter.
+    /// Servers that are started as specified in a `node.toml`. The language is `None` if the
+    /// toolkit has no starter for it.
     Servers(Labs, Option<&'static Language>),
-    /// A course in Go, with tests of its own.
+    /// A Go course that has its own tests.
     GoCourse,
 }
 
 impl Project {
-    /// The project in `folder`. Unless `labs` are given, its files say which it has.
+    /// Reads the project in `folder`. If `labs` is `None`, the labs are detected from the project's
+    /// files.
     pub fn read(folder: &Path, labs: Option<Labs>) -> Result<Self> {
-        let shown = folder.display();
-        let top = folder.canonicalize().ok().filter(|it| it.is_dir()).ok_or_else(|| {
-            Stop::usage(format!("there is no folder {shown}; `grader new` creates a package"))
+        let display_path = folder.display();
+        let top = folder.canonicalize().ok().filter(|path| path.is_dir()).ok_or_else(|| {
+            Stop::usage(format!(
+                "there is no folder {display_path}; `grader new` creates a package"
+            ))
         })?;
         let mut name = top.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let labs_with = |has: &dyn Fn(&Lab) -> bool| {
-            let unknown = format!("which lab is in {shown}? name it, as in --lab raft");
-            labs.or_else(|| smallest_with(has)).ok_or_else(|| Stop::usage(unknown))
+        let labs_with = |implements_lab: &dyn Fn(&Lab) -> bool| {
+            let unknown = format!("which lab is in {display_path}? name it, as in --lab raft");
+            labs.or_else(|| smallest_starter_with(implements_lab))
+                .ok_or_else(|| Stop::usage(unknown))
         };
-        let kind = if let Some(servers) = Servers::own(&top) {
+        let kind = if let Some(servers) = ServerSpec::from_manifest(&top) {
             let servers = servers.map_err(Stop::usage)?;
-            let has = |lab: &Lab| lab.contracts.iter().any(|it| servers.implements.contains(it));
-            Kind::Servers(labs_with(&has)?, language_of(&servers))
+            let implements_lab = |lab: &Lab| {
+                lab.contracts.iter().any(|contract| servers.implements.contains(contract))
+            };
+            ProjectKind::Servers(labs_with(&implements_lab)?, detect_language(&servers))
         } else if top.join("Cargo.toml").exists() {
             name = Package::read(&top).map_err(Stop::usage)?.name;
             let root = files::text(&top.join("src/lib.rs"), SETTINGS_CAP, Links::Followed);
             let root = root.unwrap_or_default();
-            Kind::Rust(labs_with(&|lab| is_in_crate(lab, &root))?)
+            ProjectKind::Rust(labs_with(&|lab| is_implemented_in_crate(lab, &root))?)
         } else if GoPackage::find(&top).is_some() {
             if labs.is_some() {
-                let why = "is a course in Go, whose own tests say what is run; leave out --lab";
-                return Err(Stop::usage(format!("{shown} {why}")));
+                let reason = "is a course in Go, whose own tests say what is run; leave out --lab";
+                return Err(Stop::usage(format!("{display_path} {reason}")));
             }
-            Kind::GoCourse
+            ProjectKind::GoCourse
         } else {
             return Err(Stop::usage(format!(
-                "{shown} has no Cargo.toml, no node.toml and no tests in Go; name the folder of a \
-                 package or of a course in Go"
+                "{display_path} has no Cargo.toml, no node.toml and no tests in Go; name the \
+                 folder of a package or of a course in Go"
             )));
         };
         Ok(Self { name, kind })
     }
 
-    /// The project's labs; a course in Go has none of ours.
+    /// Returns the project's labs, or `None` for a Go course, which uses none of the toolkit's
+    /// labs.
     pub fn labs(&self) -> Option<Labs> {
         match self.kind {
-            Kind::Rust(labs) | Kind::Servers(labs, _) => Some(labs),
-            Kind::GoCourse => None,
+            ProjectKind::Rust(labs) | ProjectKind::Servers(labs, _) => Some(labs),
+            ProjectKind::GoCourse => None,
         }
     }
 
-    /// The language of its servers, if we have a starter in it.
+    /// Returns the language of the project's servers, if the toolkit has a starter for that
+    /// language.
     pub(super) fn language(&self) -> Option<&'static Language> {
-        if let Kind::Servers(_, language) = self.kind { language } else { None }
+        if let ProjectKind::Servers(_, language) = self.kind { language } else { None }
     }
 
-    /// Whether it is a package in Rust.
+    /// Returns whether the project is a Rust package.
     pub(super) fn is_in_rust(&self) -> bool {
-        matches!(self.kind, Kind::Rust(_))
+        matches!(self.kind, ProjectKind::Rust(_))
     }
 
-    /// The suites that it can pass, in the order in which one works on them.
+    /// Returns the suites that the project can pass, in the order in which students work on them.
     pub(super) fn suites(&self) -> Vec<&'static str> {
         let Some(labs) = self.labs() else { return Vec::new() };
         let is_rust = self.is_in_rust();
-        // In another language, a course's lab comes without the starter that it builds on.
-        let has_bases = is_rust || labs.each().all(|lab| lab.folder.is_none());
+        // Skip the suites of the base labs for a course-defined lab in a language other than Rust,
+        // because its starter does not include those labs.
+        let has_bases = is_rust || labs.iter().all(|lab| lab.folder.is_none());
         let labs = labs.with_bases().filter(|lab| has_bases || lab.folder.is_some());
         let suites = labs.flat_map(|Lab { starter, .. }| {
             starter.suites.iter().filter(move |id| is_rust || !starter.only_in_rust.contains(id))
@@ -101,30 +112,36 @@ impl Project {
     }
 }
 
-/// The smallest starter with all labs that a project `has`.
-fn smallest_with(has: &dyn Fn(&Lab) -> bool) -> Option<Labs> {
-    let found: Vec<&str> = Labs::all().each().filter(|lab| has(lab)).map(|lab| lab.name).collect();
+/// Returns the labs of the smallest starter that includes every lab for which `implements_lab` is
+/// `true`. Returns `None` if there is no such lab or no such starter.
+fn smallest_starter_with(implements_lab: &dyn Fn(&Lab) -> bool) -> Option<Labs> {
+    let found: Vec<&str> =
+        Labs::all().iter().filter(|lab| implements_lab(lab)).map(|lab| lab.name).collect();
     let has_all =
         |labs: &Labs| found.iter().all(|name| labs.with_bases().any(|lab| lab.name == *name));
-    Labs::singly().chain([Labs::built_in()]).find(has_all).filter(|_| !found.is_empty())
+    Labs::single_labs().chain([Labs::built_in()]).find(has_all).filter(|_| !found.is_empty())
 }
 
-/// Whether the `root` of a crate hands in `lab`. Students rename modules, but not our methods.
-/// The labs of a course share one method, so their module's name counts.
-fn is_in_crate(lab: &Lab, root: &str) -> bool {
+/// Returns whether the crate whose `lib.rs` has the text `root` implements `lab`. A built-in lab is
+/// detected by its registration method, because students may rename modules. A course-defined lab
+/// is detected by its module name, because all such labs share one method.
+fn is_implemented_in_crate(lab: &Lab, root: &str) -> bool {
     let code = root.lines().map(|line| line.split("//").next().unwrap_or_default());
     let code: String = code.flat_map(str::split_whitespace).collect();
     let method = lab.starter.calls.first().and_then(|call| call.split([':', '(']).next());
     match method.filter(|_| lab.folder.is_none()) {
         Some(method) => [':', '('].iter().any(|next| code.contains(&format!("{method}{next}"))),
-        None => code.contains(&format!("{}::", lab.module())),
+        None => code.contains(&format!("{}::", lab.module_name())),
     }
 }
 
-/// The language that the commands of `servers` start, or else that of the files beside them.
-fn language_of(servers: &Servers) -> Option<&'static Language> {
-    let started = servers.commands().find_map(|command| Tool::started_by(command)?.language);
+/// Returns the language of the tool that the commands of `servers` start. If no tool is recognized,
+/// detects the language from the files in the servers' folder.
+fn detect_language(servers: &ServerSpec) -> Option<&'static Language> {
+    let tool_language = servers.commands().find_map(|command| Tool::started_by(command)?.language);
     let has_source =
-        |it: &Language| walk::entries(&servers.folder).any(|entry| it.is_source(&entry.path));
-    language::all().iter().find(|it| started.map_or_else(|| has_source(it), |name| it.name == name))
+        |lang: &Language| walk::entries(&servers.folder).any(|entry| lang.is_source(&entry.path));
+    language::all()
+        .iter()
+        .find(|lang| tool_language.map_or_else(|| has_source(lang), |name| lang.name == name))
 }

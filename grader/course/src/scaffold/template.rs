@@ -1,18 +1,19 @@
-//! How a template is filled in.
+//! Renders the Jinja templates of generated files.
 
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{Environment, UndefinedBehavior, Value};
 
-/// The text of `template` with `values`, which are there for all that it names.
+/// Renders `template` with `values`. Panics if the template is invalid or uses a variable that
+/// `values` does not define.
 pub(crate) fn render(template: &str, values: Value) -> String {
     try_render(template, values).expect("the templates name what there is")
 }
 
-/// Like [`render`], for a template that may be wrong.
+/// Renders `template` like [`render`], but returns an error instead of panicking.
 pub(super) fn try_render(template: &str, values: Value) -> Result<String, minijinja::Error> {
     let mut engine = Environment::new();
     engine.set_undefined_behavior(UndefinedBehavior::Strict);
-    // A tag on a line of its own leaves nothing behind, and a file ends as its template does.
+    // Remove the lines that contain only a block tag, and keep the template's trailing newline.
     let syntax = SyntaxConfig::builder()
         .trim_blocks(true)
         .lstrip_blocks(true)

@@ -1,4 +1,4 @@
-//! Builds and runs a submission when several share a machine.
+//! Builds and runs one submission while several submissions share the machine.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,88 +6,99 @@ use std::time::Duration;
 use reports::Report;
 use runner::shares::Load;
 
-use super::Turn;
+use super::TaskContext;
+use crate::build::backends::BuildContext;
 pub use crate::build::backends::Builder;
-use crate::build::backends::Tools;
 use crate::build::{self, Harness, Needs};
 use crate::exit::Result;
 use crate::grading::Grading;
 use crate::plan::submission::Source;
-use crate::plan::{Base, TestPlan};
-use crate::session::early_stop::Enough;
+use crate::plan::{BaseConfig, TestPlan};
+use crate::session::early_stop::StopCondition;
 use crate::session::event::Reporter;
-use crate::session::logs::Logs;
+use crate::session::logs::LogFolder;
 use crate::session::progress::ProgressReporter;
-use crate::session::queue::Order;
-use crate::session::second_opinion::{Budget, RealClock};
+use crate::session::queue::RunOrder;
+use crate::session::second_opinion::{RealClockBudget, RealClockRunner};
 use crate::session::timelines;
 use crate::signals::Interrupt;
 use crate::terminal::ProgressMode;
 
-/// Settings and builder that all submissions share.
+/// The settings and the builder that are shared by all submissions being graded.
 pub struct Environment<'a> {
-    /// The settings.
-    pub base: &'a Base,
-    /// How submissions are built.
+    /// The settings that apply to all submissions.
+    pub base: &'a BaseConfig,
+    /// The builder that compiles the submissions.
     pub builder: Builder<'a>,
-    /// When to stop.
+    /// The interrupt signal (such as Ctrl-C) that stops the grading.
     pub interrupt: &'a Interrupt,
 }
 
-/// How a submission is graded, beside the plan.
+/// Options for grading a submission that are not part of the test plan.
 #[derive(Default)]
 #[allow(clippy::struct_excessive_bools, reason = "independent options")]
 pub struct GradeOptions<'a> {
-    /// When no more runs are worth their time; none for never.
-    pub enough: Option<Enough<'a>>,
-    /// The order of its runs.
-    pub order: Order,
-    /// Whether a run that passes with a warning counts as one that fails.
+    /// A callback that decides when further runs are unnecessary. With `None`, grading never stops
+    /// early for this reason.
+    pub early_stop: Option<StopCondition<'a>>,
+    /// The order in which the submission's runs are started.
+    pub order: RunOrder,
+    /// Whether a run that passes with a warning is treated as a failed run.
     pub warnings_fail: bool,
-    /// Whether points are at stake, so that a failure counts only when it repeats.
+    /// Whether the result is used for a grade. If so, a failure must be reproduced before it costs
+    /// points.
     pub is_for_points: bool,
-    /// Whether timelines of some failing runs are kept.
-    pub pictures: bool,
-    /// The time for trying failures on the real clock, beside the submission's own; none where they
-    /// are not tried.
-    pub confirms: Option<Duration>,
-    /// The receiver of the session's events, if there is one.
+    /// Whether timelines are saved for some of the failing runs.
+    pub save_timelines: bool,
+    /// The time budget for rerunning failures on the real clock, in addition to the submission's
+    /// time limit. With `None`, failures are not rerun.
+    pub real_clock_budget: Option<Duration>,
+    /// An optional reporter that receives the events of the test session.
     pub reporter: Option<&'a mut dyn Reporter>,
 }
 
 impl Environment<'_> {
-    /// Builds a submission. See [`build::for_points`] for whom a failure is blamed on.
+    /// Builds a submission. See [`build::for_points`] for how a build failure is attributed to the
+    /// submission or to the machine.
     pub fn build(&self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
-        build::for_points(&self.tools(), source, needs).map(Harness::checking_determinism)
+        build::build_for_points(&self.tools(), source, needs).map(Harness::checking_determinism)
     }
 
-    fn tools(&self) -> Tools<'_> {
-        Tools { shared: Some(&self.builder), ..Tools::new(self.base, self.interrupt) }
+    fn tools(&self) -> BuildContext<'_> {
+        BuildContext {
+            shared_builder: Some(&self.builder),
+            ..BuildContext::new(self.base, self.interrupt)
+        }
     }
 
-    /// Builds a submission and runs its tests, giving up those that hang. Logs of failing runs go
-    /// to the folder `logs`, and so do timelines. A report that is cut short is returned only if
-    /// the machine passes the [trial](build::trial).
+    /// Builds a submission and runs its tests, abandoning tests that hang. The logs and timelines
+    /// of failing runs are written to the folder `logs`. An incomplete report is returned only if
+    /// the machine passes a [trial run](build::trial) with code that is known to work.
     pub fn grade(
         &self,
         source: &Source,
         plan: &TestPlan,
         options: GradeOptions<'_>,
         logs: PathBuf,
-        turn: Turn<'_>,
+        task: TaskContext<'_>,
     ) -> Result<Report> {
-        // How long a build takes depends on what the machine has compiled before, such as Go's own
-        // library. Builds have time limits of their own.
-        let core = turn.holder.take_untimed(Load::Core);
+        // Do not count the build against the submission's time limit. Its duration depends on what
+        // the machine has compiled before, such as Go's standard library. Builds have their own
+        // time limits.
+        let core = task.holder.take_untimed(Load::Core);
         let harness = self.build(
             source,
-            Needs { suites: &|all| plan.selection.ids(all), isolation: plan.world.isolation },
+            Needs {
+                suites: &|catalogue| plan.selection.suite_ids(catalogue),
+                isolation: plan.world.isolation,
+            },
         )?;
         drop(core);
-        self.run(source, &harness, plan, options, logs, turn)
+        self.run(source, &harness, plan, options, logs, task)
     }
 
-    /// Like [`grade`](Self::grade), for a submission whose `harness` is built.
+    /// Runs the tests like [`grade`](Self::grade), for a submission whose `harness` is already
+    /// built.
     pub fn run(
         &self,
         source: &Source,
@@ -95,42 +106,43 @@ impl Environment<'_> {
         plan: &TestPlan,
         options: GradeOptions<'_>,
         logs: PathBuf,
-        turn: Turn<'_>,
+        task: TaskContext<'_>,
     ) -> Result<Report> {
-        let Turn { cancel, holder } = turn;
+        let TaskContext { cancel, holder } = task;
         let mut grading = Grading::new(plan, source, harness, self.base)?;
-        grading.enough = options.enough;
+        grading.early_stop_check = options.early_stop;
         grading.order = options.order;
         grading.is_for_points = options.is_for_points;
         grading.warnings_fail = options.warnings_fail;
-        if let Some(package) = source.package().filter(|_| grading.reads()) {
+        if let Some(package) = source.package().filter(|_| grading.has_source_checks()) {
             let _core = holder.take_untimed(Load::Core);
-            grading.style = Some(self.tools().rust(|builder| builder.look(package))?);
+            grading.style =
+                Some(self.tools().with_rust_builder(|builder| builder.check_style(package))?);
         }
         let session = grading.session();
-        let logs = Logs::prepare(None, || logs)?;
-        let about = grading.about(&logs, self.base);
+        let logs = LogFolder::prepare(None, || logs)?;
+        let about = grading.session_info(&logs, self.base);
         let folder = logs.folder().to_owned();
         let quiet = &mut ProgressReporter::new(ProgressMode::None);
         let reporter = options.reporter.unwrap_or(quiet);
-        let mut report = grading.report(&session, about, logs, holder, cancel, reporter);
-        let has_deaths = options.is_for_points && crate::build::trial::has_deaths(&report);
+        let mut report = grading.run_and_report(&session, about, logs, holder, cancel, reporter);
+        let has_deaths = options.is_for_points && crate::build::trial::has_crash_or_exit(&report);
         if (has_deaths || (report.interrupted && !plan.fail_fast))
             && self.interrupt.signal().is_none()
         {
             let _core = holder.take_untimed(Load::Core);
             self.tools().trial(source, "")?;
         }
-        let real_clock = RealClock {
+        let real_clock = RealClockRunner {
             session: &session,
             holder,
             cancel: self.interrupt.cancel_aftermath(),
-            budget: options.confirms.map(Budget::for_review),
+            budget: options.real_clock_budget.map(RealClockBudget::for_review),
         };
-        real_clock.settle(&mut report, self.base.settings.go.disputes, reporter);
-        if options.pictures {
+        real_clock.resolve_disputes(&mut report, self.base.settings.go.disputes, reporter);
+        if options.save_timelines {
             let _core = holder.take_for(Load::Core);
-            timelines::keep(&mut report, &session, &folder, cancel);
+            timelines::save_timelines(&mut report, &session, &folder, cancel);
         }
         Ok(report)
     }

@@ -1,4 +1,5 @@
-//! Many submissions, some at a time, each by a worker of its own, all on one machine.
+//! Processes many submissions concurrently on one machine, with one worker thread for each
+//! submission in progress.
 
 pub mod environment;
 
@@ -13,86 +14,94 @@ use runner::shares::{Holder, Shares};
 
 use crate::exit::{Result, SETUP, Stop};
 use crate::plan::jobs::Jobs;
-use crate::session::deadline::extended;
+use crate::session::deadline::extended_limit;
 use crate::signals::Interrupt;
 
-/// Wall time for one submission, if nobody says otherwise.
-pub const SUBMISSION_TIME: Duration = Duration::from_mins(10);
+/// Default wall-clock time limit for one submission.
+pub const DEFAULT_SUBMISSION_TIME: Duration = Duration::from_mins(10);
 
-/// A message about a piece of work. An error says nothing about that piece.
+/// A progress message from a worker about one task. An `Err` result means that the task could not
+/// be completed for a reason unrelated to the task itself.
 pub type Message<'a, T, R> = parallel::Message<&'a T, Result<R>>;
 
-/// The workers, and the limits for their work.
+/// A pool of worker threads that runs tasks, such as grading a submission, under time limits.
 pub struct WorkerPool<'a> {
-    /// Interrupt that stops them.
+    /// The interrupt signal (such as Ctrl-C) that stops the workers.
     pub interrupt: &'a Interrupt,
-    /// The machine, which all pieces of work that are under way divide equally.
+    /// The machine's capacity, which is divided equally among all running tasks.
     pub shares: &'a Shares,
-    /// Wall time for one piece of work, in which it has shares.
-    pub time: Duration,
-    /// Pieces of work at a time.
-    pub at_once: usize,
-    /// Time after which no further one is begun.
+    /// Maximum wall-clock time for one task. Only the time in which the task holds a share of the
+    /// machine is counted.
+    pub time_limit: Duration,
+    /// Maximum number of tasks that run concurrently.
+    pub max_concurrent: usize,
+    /// The time after which no new task is started.
     pub deadline: Option<Instant>,
 }
 
-/// The token and the part of the machine for one piece of work.
+/// The cancellation token and the share of the machine that a worker gives to one task.
 #[derive(Clone, Copy)]
-pub struct Turn<'a> {
-    /// Ends it, when its time is over or at an interrupt.
+pub struct TaskContext<'a> {
+    /// The token that cancels the task when its time limit expires or the user interrupts the
+    /// command.
     pub cancel: &'a CancelToken,
-    /// Part of the machine for the work.
+    /// The handle through which the task acquires its share of the machine's capacity.
     pub holder: &'a Holder<'a>,
 }
 
-/// The number of submissions at a time. Even a single core gets two, so that one is built while
-/// another runs. `--jobs` lowers the number, since it would not limit the builds otherwise.
-pub fn at_once(jobs: Jobs) -> usize {
-    runner::shares::cores().max(2).min(jobs.shares())
+/// Returns how many submissions are processed concurrently. Even a single core gets two, so that
+/// one submission is built while another runs. `--jobs` caps the number, because the flag would not
+/// limit the builds otherwise.
+pub fn concurrency(jobs: Jobs) -> usize {
+    runner::shares::cores().max(2).min(jobs.total_shares())
 }
 
 impl WorkerPool<'_> {
-    /// Does `work` on each of `all` and hands each message to `on_message`. None is begun after an
-    /// interrupt or after the deadline; work that takes longer than its time is cancelled through
-    /// its token.
-    pub fn each<T: Sync, R: Send>(
+    /// Runs `work` on each of `items`, and passes each progress message to `on_message`. No task is
+    /// started after an interrupt or after the deadline. A task that exceeds its time limit is
+    /// cancelled through its token.
+    pub fn run_each<T: Sync, R: Send>(
         &self,
-        all: &[T],
-        work: impl Fn(&T, Turn<'_>) -> Result<R> + Sync,
+        items: &[T],
+        work: impl Fn(&T, TaskContext<'_>) -> Result<R> + Sync,
         on_message: impl FnMut(Message<'_, T, R>),
     ) {
         let next = AtomicUsize::new(0);
         parallel::run(
-            self.at_once.min(all.len()),
-            self.at_once,
-            || all.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| self.goes_on()),
-            |one, send| {
-                send(Message::Started(one));
-                send(Message::Finished(one, Box::new(self.within_time(|turn| work(one, turn)))));
+            self.max_concurrent.min(items.len()),
+            self.max_concurrent,
+            || items.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| self.may_start_task()),
+            |item, send| {
+                send(Message::Started(item));
+                send(Message::Finished(
+                    item,
+                    Box::new(self.run_with_time_limit(|task| work(item, task))),
+                ));
             },
             on_message,
         );
     }
 
-    fn goes_on(&self) -> bool {
-        let over = self.deadline.is_some_and(|deadline| Instant::now() >= deadline);
-        self.interrupt.signal().is_none() && !over
+    fn may_start_task(&self) -> bool {
+        let is_past_deadline = self.deadline.is_some_and(|deadline| Instant::now() >= deadline);
+        self.interrupt.signal().is_none() && !is_past_deadline
     }
 
-    /// Does one piece of work within its time.
-    fn within_time<R>(&self, work: impl FnOnce(Turn<'_>) -> Result<R>) -> Result<R> {
+    /// Runs one task, and cancels it if it exceeds the time limit.
+    fn run_with_time_limit<R>(&self, work: impl FnOnce(TaskContext<'_>) -> Result<R>) -> Result<R> {
         let cancel = CancelToken::new()
             .map_err(|error| Stop::new(SETUP, format!("cannot watch a submission: {error}")))?;
         let holder = self.shares.join();
-        let turn = Turn { cancel: &cancel, holder: &holder };
-        let (done, ended) = bounded::<()>(0);
+        let task = TaskContext { cancel: &cancel, holder: &holder };
+        let (done_sender, done_receiver) = bounded::<()>(0);
         let outcome = thread::scope(|scope| {
-            scope.spawn(|| self.cancel_in_time(turn, &ended));
-            // When this is dropped the other thread ends.
-            let _done: Sender<()> = done;
-            work(turn)
+            scope.spawn(|| self.cancel_on_timeout(task, &done_receiver));
+            // Dropping this sender when the work returns makes the timeout thread exit.
+            let _done: Sender<()> = done_sender;
+            work(task)
         });
-        // What an interrupt cut short says nothing about the submission.
+        // Discard the outcome of an interrupted task, because it is not a valid result for the
+        // submission.
         if self.interrupt.signal().is_some() && cancel.is_cancelled() {
             Err(self.interrupt.stop())
         } else {
@@ -100,19 +109,22 @@ impl WorkerPool<'_> {
         }
     }
 
-    /// Cancels when the time is over, or at an interrupt, unless the work has ended before.
-    fn cancel_in_time(&self, turn: Turn<'_>, ended: &Receiver<()>) {
+    /// Cancels the task when its time limit expires or an interrupt arrives. Returns without
+    /// cancelling if the task finishes first.
+    fn cancel_on_timeout(&self, task: TaskContext<'_>, done_receiver: &Receiver<()>) {
         loop {
-            let left = extended(self.time, turn.cancel).saturating_sub(turn.holder.used());
-            if left.is_zero() {
-                return turn.cancel.cancel();
+            let remaining =
+                extended_limit(self.time_limit, task.cancel).saturating_sub(task.holder.used());
+            if remaining.is_zero() {
+                return task.cancel.cancel();
             }
             select! {
-                recv(ended) -> _ => return,
-                recv(self.interrupt.receiver()) -> _ => return turn.cancel.cancel(),
-                // Its own time goes by no faster than the clock, and stands still while it waits
-                // for its turn.
-                recv(crossbeam_channel::after(left)) -> _ => {}
+                recv(done_receiver) -> _ => return,
+                recv(self.interrupt.receiver()) -> _ => return task.cancel.cancel(),
+                // Sleep for the remaining time and check again. The task's used time grows no
+                // faster than the wall clock, and does not grow while the task waits for a share of
+                // the machine.
+                recv(crossbeam_channel::after(remaining)) -> _ => {}
             }
         }
     }

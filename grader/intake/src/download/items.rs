@@ -1,4 +1,5 @@
-//! The files and folders at the top of a download, which is a folder or an archive.
+//! Lists the top-level files and folders (the *items*) of a download. A download is either a folder
+//! or an archive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -9,101 +10,114 @@ use confine::files::Links;
 use confine::walk;
 
 use crate::platforms::pattern::{NamePattern, presets};
-use crate::unpack::archive::{self, Failure, Kind};
+use crate::unpack::archive::{self, EntryKind, UnpackError};
 use crate::unpack::extract::{Extraction, Usage};
 use crate::unpack::workspace::{self, Workspace};
 use crate::{Error, Result, platforms};
 use handin::clutter::is_metadata;
 
-/// Items of one download.
+/// Maximum number of top-level files and folders in one download.
 const MAX_ITEMS: usize = 100_000;
-/// Folders that may be wrapped around them.
-const MAX_WRAPPERS: usize = 3;
-/// Files that are looked at to tell whether something is a platform's download.
-const SAMPLE: usize = 500;
+/// Maximum number of nested wrapper folders around the top-level items of a download.
+const MAX_WRAPPER_DEPTH: usize = 3;
+/// Maximum number of files that are examined to decide whether a folder or archive is a platform's
+/// download.
+const MAX_SAMPLED_FILES: usize = 500;
 
-/// A file or a folder at the top of a download.
+/// A file or folder at the top level of a download.
 #[derive(Debug)]
-pub(crate) struct Item {
-    /// Its path, in a folder that is canonical.
+pub(crate) struct DownloadItem {
+    /// The path of the file or folder. The path of its parent folder is canonical.
     pub(crate) path: PathBuf,
     pub(crate) is_folder: bool,
-    /// How it came out of the download, if that is an archive.
+    /// The result of unpacking this item, if the download is an archive.
     pub(crate) extraction: Extraction,
 }
 
-impl Item {
+impl DownloadItem {
     pub(crate) fn name(&self) -> String {
         self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 }
 
-/// The items of `download`, by name. An archive is unpacked into `workspace`; what belongs to no
-/// item and was left out is added to `warnings`.
-pub(crate) fn of(
+/// Returns the top-level items of `download`, sorted by name. If the download is an archive, it is
+/// unpacked into `workspace`. Skipped entries that belong to no item are reported in `warnings`.
+pub(crate) fn list(
     download: &Path,
     workspace: &Workspace,
     warnings: &mut Vec<String>,
-) -> Result<Vec<Item>> {
+) -> Result<Vec<DownloadItem>> {
     let shown = download.display();
-    let cannot = |error| Error::input(format!("cannot read the class in {shown}: {error}"));
-    let mut folder = download.canonicalize().map_err(cannot)?;
+    let read_error = |error| Error::input(format!("cannot read the class in {shown}: {error}"));
+    let mut folder = download.canonicalize().map_err(read_error)?;
     let mut extractions = BTreeMap::new();
     if !folder.is_dir() {
         if !folder.is_file() {
             return Err(Error::input(format!("{shown} is neither a folder nor an archive")));
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        let place = workspace.part(&format!("download {name}"));
-        let (to, unpacked) = place.fill(&workspace::stamp(&folder), |to| unpack(&folder, to))?;
-        extractions = unpacked.map_err(|why| Error::input(format!("{shown} {why}")))?;
-        let strays = extractions.remove("").unwrap_or_default();
-        warnings.extend(strays.notes().map(|note| format!("{shown}: {note}")));
-        folder = to;
+        let target = workspace.part(&format!("download {name}"));
+        let (target_folder, unpacked) =
+            target.fill(&workspace::stamp(&folder), |to| unpack(&folder, to))?;
+        extractions = unpacked.map_err(|reason| Error::input(format!("{shown} {reason}")))?;
+        let ownerless = extractions.remove("").unwrap_or_default();
+        warnings.extend(ownerless.notes().map(|note| format!("{shown}: {note}")));
+        folder = target_folder;
     }
     let entries = walk::list(&folder, Links::Refused).take(MAX_ITEMS + 1);
     let paths = entries.map(|entry| Ok(entry?.path)).collect::<io::Result<BTreeSet<_>>>();
-    let paths = paths.map_err(cannot)?;
+    let paths = paths.map_err(read_error)?;
     if paths.len() > MAX_ITEMS {
         return Err(Error::input(format!("{shown} has over {MAX_ITEMS} files; split the class")));
     }
     let item = |path: PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        Item {
+        DownloadItem {
             extraction: extractions.remove(&*name).unwrap_or_default(),
             is_folder: path.is_dir(),
             path,
         }
     };
-    let items: Vec<Item> = paths.into_iter().map(item).collect();
-    let lost = extractions.values().flat_map(|it| it.notes().chain(it.refusal.clone()));
-    warnings.extend(lost.map(|note| format!("{shown}: {note}")));
+    let items: Vec<DownloadItem> = paths.into_iter().map(item).collect();
+    let lost_notes = extractions
+        .values()
+        .flat_map(|extraction| extraction.notes().chain(extraction.refusal.clone()));
+    warnings.extend(lost_notes.map(|note| format!("{shown}: {note}")));
     Ok(items)
 }
 
-/// Unpacks a download with the limits of one student for each item, so that a bad one costs nobody
-/// else anything. Returns the outcomes by the items' names, or why the whole is refused.
+/// Unpacks the download `file` into the folder `to`. The size limits apply to each item separately,
+/// so that one student's oversized upload does not affect other students.
+///
+/// Returns the result for each item, keyed by item name, or the reason why the whole archive is
+/// rejected.
 fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extraction>, String>> {
-    let mut all = BTreeMap::<String, Extraction>::new();
-    let unpacked = wrapper(file).and_then(|wrapper| {
+    let mut extractions = BTreeMap::<String, Extraction>::new();
+    let unpacked = wrapper_folders(file).and_then(|wrapper| {
         archive::read(file, &mut |entry, content| {
             let path = entry.path.strip_prefix(&wrapper).unwrap_or(&entry.path);
-            let top = match path.components().next() {
+            let item_name = match path.components().next() {
                 Some(Component::Normal(name)) => name.to_string_lossy(),
                 _ => "".into(),
             };
-            let one = all.entry(top.to_string()).or_insert_with(|| {
-                Extraction::new(Usage::default(), !is_named_by_a_platform(&top))
+            let extraction = extractions.entry(item_name.to_string()).or_insert_with(|| {
+                Extraction::new(Usage::default(), !is_named_by_a_platform(&item_name))
             });
-            match one.refusal.is_none().then(|| one.add(entry, path, content, to)) {
-                Some(Err(Failure::Refused(why))) => {
-                    one.refusal = Some(why);
-                    // The item must exist to get its row.
-                    let item = to.join(&*top);
-                    if !top.is_empty() && item.is_dir() {
+            match extraction
+                .refusal
+                .is_none()
+                .then(|| extraction.add_entry(entry, path, content, to))
+            {
+                Some(Err(UnpackError::Refused(reason))) => {
+                    extraction.refusal = Some(reason);
+                    // Replace the rejected item with an empty folder, because the student only gets
+                    // a row in the summary if the item exists.
+                    let item = to.join(&*item_name);
+                    if !item_name.is_empty() && item.is_dir() {
                         fs::remove_dir_all(&item)?;
                     }
-                    // It may be a file, or have a name that is too long.
+                    // Ignore errors, because the item may already exist as a file or its name may
+                    // be too long.
                     let _ = fs::create_dir(&item);
                     Ok(())
                 }
@@ -112,92 +126,105 @@ fn unpack(file: &Path, to: &Path) -> io::Result<Result<BTreeMap<String, Extracti
         })
     });
     match unpacked {
-        Ok(()) => Ok(Ok(all)),
-        Err(Failure::Refused(why)) => Ok(Err(why)),
-        Err(Failure::Disk(error)) => Err(error),
+        Ok(()) => Ok(Ok(extractions)),
+        Err(UnpackError::Refused(reason)) => Ok(Err(reason)),
+        Err(UnpackError::Disk(error)) => Err(error),
     }
 }
 
-/// The folders that lie around all items of an archive, such as `assignment_1_export`.
-fn wrapper(file: &Path) -> Result<PathBuf, Failure> {
-    // The names at each depth; they are those in one folder as long as each depth has only one.
-    let mut names: [BTreeSet<OsString>; MAX_WRAPPERS + 1] = Default::default();
+/// Returns the path of the wrapper folders that contain all items of an archive, such as
+/// `assignment_1_export`. The path is empty if there is no wrapper.
+fn wrapper_folders(file: &Path) -> Result<PathBuf, UnpackError> {
+    // Collect the distinct names at each depth. As long as each depth has only one name, the names
+    // at the next depth are all in the same folder.
+    let mut names: [BTreeSet<OsString>; MAX_WRAPPER_DEPTH + 1] = Default::default();
     archive::read(file, &mut |entry, _| {
         let parts = entry.path.components().map_while(|part| match part {
             Component::Normal(name) if !is_metadata(name) => Some(name),
             _ => None,
         });
-        for (known, name) in names.iter_mut().zip(parts) {
-            if known.len() <= MAX_ITEMS && !known.contains(name) {
-                known.insert(name.to_owned());
+        for (seen_names, name) in names.iter_mut().zip(parts) {
+            if seen_names.len() <= MAX_ITEMS && !seen_names.contains(name) {
+                seen_names.insert(name.to_owned());
             }
         }
         if names[0].len() > MAX_ITEMS {
-            return Err(Failure::Refused(format!("has over {MAX_ITEMS} files; split the class")));
+            return Err(UnpackError::Refused(format!(
+                "has over {MAX_ITEMS} files; split the class"
+            )));
         }
         Ok(())
     })?;
-    let is_of_a_package = |name: &OsString| {
-        let is_source = Path::new(name).extension().is_some_and(|it| it == "rs" || it == "go");
-        let is_part = ["Cargo.toml", "node.toml", "go.mod", "src", ".git"].map(OsStr::new);
-        (is_source || is_part.contains(&name.as_os_str()))
+    let is_package_file = |name: &OsString| {
+        let is_source = Path::new(name).extension().is_some_and(|ext| ext == "rs" || ext == "go");
+        let package_files = ["Cargo.toml", "node.toml", "go.mod", "src", ".git"].map(OsStr::new);
+        (is_source || package_files.contains(&name.as_os_str()))
             && !is_named_by_a_platform(&name.to_string_lossy())
     };
-    let wraps = |pair: &&[BTreeSet<OsString>]| {
+    let is_wrapper = |pair: &&[BTreeSet<OsString>]| {
         let is_item = pair[0].iter().any(|name| is_named_by_a_platform(&name.to_string_lossy()));
         pair[0].len() == 1
             && !is_item
             && !pair[1].is_empty()
-            && !pair[1].iter().any(is_of_a_package)
+            && !pair[1].iter().any(is_package_file)
     };
-    Ok(names.windows(2).take_while(wraps).filter_map(|pair| pair[0].first()).collect())
+    Ok(names.windows(2).take_while(is_wrapper).filter_map(|pair| pair[0].first()).collect())
 }
 
-/// The student whose item a platform would call `name`.
-pub(crate) fn owner(name: &str) -> Option<String> {
-    let number = number_in_index(name);
-    let read = |preset: &NamePattern| preset.read(&[name.to_owned()], &BTreeSet::new()).remove(0);
+/// Returns the platform's ID of the student or group that owns an item called `name`. Returns
+/// `None` if no platform generates such a name.
+pub(crate) fn owner_id(name: &str) -> Option<String> {
+    let number = indexed_folder_number(name);
+    let read =
+        |preset: &NamePattern| preset.parse_names(&[name.to_owned()], &BTreeSet::new()).remove(0);
     let by_preset = || presets().iter().find_map(read);
-    number.map(str::to_owned).or_else(|| Some(platforms::read_name(name).or_else(by_preset)?.user))
+    number
+        .map(str::to_owned)
+        .or_else(|| Some(platforms::parse_name(name).or_else(by_preset)?.user_id))
 }
 
-/// The number in `name`, if a platform's index would describe a folder of that name.
-pub(crate) fn number_in_index(name: &str) -> Option<&str> {
-    let mut indexes = platforms::ALL.iter().filter_map(|platform| platform.index.as_ref());
-    indexes.find_map(|index| (index.number_in)(name))
+/// Returns the submission number in `name`, if a platform's index file would describe a folder with
+/// that name.
+pub(crate) fn indexed_folder_number(name: &str) -> Option<&str> {
+    let mut indexes = platforms::ALL.iter().filter_map(|platform| platform.index_file.as_ref());
+    indexes.find_map(|index| (index.folder_number)(name))
 }
 
 fn is_named_by_a_platform(name: &str) -> bool {
-    platforms::is_index(name) || owner(name).is_some()
+    platforms::is_index_file(name) || owner_id(name).is_some()
 }
 
-/// Whether the folder or zip file at `path` is a platform's download, and no student's work. One
-/// that `is_alone` may be for a single student.
+/// Returns `true` if the folder or zip file at `path` is a platform's download and not one
+/// student's work.
+///
+/// `is_alone` means that there is no other folder or archive next to `path`. In that case, a zip
+/// file with the files of a single student is also a download.
 pub(crate) fn is_download(path: &Path, is_alone: bool) -> bool {
     let mut paths: Vec<PathBuf> = Vec::new();
     if path.is_dir() {
-        paths.extend(walk::entries(path).take(SAMPLE).map(|entry| entry.relative));
+        paths.extend(walk::entries(path).take(MAX_SAMPLED_FILES).map(|entry| entry.relative));
     } else if archive::is_archive(path) && archive::is_zip(path) {
-        // The listing ends early, by a refusal, where it is long enough or a student's.
+        // The callback returns an error to stop the listing early, either when the sample is large
+        // enough or when a name shows that the archive is a student's work.
         let _ = archive::read(path, &mut |entry, _| {
-            if entry.kind == Kind::File && !entry.path.iter().any(is_metadata) {
+            if entry.kind == EntryKind::File && !entry.path.iter().any(is_metadata) {
                 paths.push(entry.path.clone());
             }
-            let is_enough = paths.len() >= SAMPLE
-                || paths.last().is_some_and(|last| platforms_name(last).is_none());
-            if is_enough { Err(Failure::Refused(String::new())) } else { Ok(()) }
+            let is_enough = paths.len() >= MAX_SAMPLED_FILES
+                || paths.last().is_some_and(|last| platform_component(last).is_none());
+            if is_enough { Err(UnpackError::Refused(String::new())) } else { Ok(()) }
         });
     }
     paths.retain(|path| !path.iter().any(is_metadata));
-    let names: Option<Vec<String>> = paths.iter().map(|path| platforms_name(path)).collect();
+    let names: Option<Vec<String>> = paths.iter().map(|path| platform_component(path)).collect();
     let names = names.unwrap_or_default();
-    let owners: BTreeSet<String> = names.iter().filter_map(|name| owner(name)).collect();
-    let is_plain = is_alone && path.is_file() && !owners.is_empty();
-    is_plain || owners.len() > 1 || names.iter().any(|name| platforms::is_index(name))
+    let owners: BTreeSet<String> = names.iter().filter_map(|name| owner_id(name)).collect();
+    let is_only_archive = is_alone && path.is_file() && !owners.is_empty();
+    is_only_archive || owners.len() > 1 || names.iter().any(|name| platforms::is_index_file(name))
 }
 
-/// The name that a platform gave to the first or the second part of `path`.
-fn platforms_name(path: &Path) -> Option<String> {
+/// Returns the first or second component of `path`, if a platform generated that name.
+fn platform_component(path: &Path) -> Option<String> {
     let names = path.iter().take(2).map(|name| name.to_string_lossy().into_owned());
     names.into_iter().find(|name| is_named_by_a_platform(name))
 }

@@ -1,4 +1,5 @@
-//! Archives in memory, whose bytes depend only on the names and contents of their files.
+//! Builds archives in memory. The output is reproducible, because it depends only on the names and
+//! contents of the files.
 
 use std::io::{self, Cursor, Write};
 
@@ -7,31 +8,34 @@ use flate2::write::GzEncoder;
 use zip::DateTime;
 use zip::write::{SimpleFileOptions, ZipWriter};
 
-/// A file of an archive.
+/// The name and content of a file to put into an archive.
 pub(crate) struct NamedFile {
     pub(crate) name: String,
     pub(crate) content: Vec<u8>,
 }
 
-/// A function that makes an archive of one kind.
+/// A function that packs files into an archive of one format.
 type Packer = fn(&[NamedFile]) -> Vec<u8>;
 
-/// One file with the `text`, and the `page` if there is room, that a student can open although it
-/// is called `name`. Canvas shows feedback under the name of the file that was handed in.
-pub(crate) fn opening_as(
+/// Returns a feedback file that a student can open even if it is renamed to `name`. Canvas shows
+/// feedback under the name of the uploaded file.
+///
+/// If `name` is an archive name, the result is an archive of that format with the `text` and the
+/// HTML `page`. Otherwise the result is just the `text`.
+pub(crate) fn pack_to_match_name(
     name: &str,
     text: NamedFile,
     page: impl FnOnce() -> Option<NamedFile>,
 ) -> NamedFile {
     let name = name.to_lowercase();
-    let (ending, pack): (_, Packer) = match name.rsplit('.').next() {
+    let (extension, pack): (_, Packer) = match name.rsplit('.').next() {
         Some("zip") => ("zip", zip),
         Some("tar") => ("tar", tar),
         Some("gz" | "tgz") => ("tar.gz", tar_gz),
         _ => return text,
     };
     let files: Vec<NamedFile> = [text].into_iter().chain(page()).collect();
-    NamedFile { name: format!("feedback.{ending}"), content: pack(&files) }
+    NamedFile { name: format!("feedback.{extension}"), content: pack(&files) }
 }
 
 pub(crate) fn zip(files: &[NamedFile]) -> Vec<u8> {
@@ -55,7 +59,7 @@ fn tar(files: &[NamedFile]) -> Vec<u8> {
             header.set_mode(0o644);
             header.set_uid(0);
             header.set_gid(0);
-            // GNU tar warns of the time 0.
+            // Set the modification time to 1, because GNU tar prints a warning for the time 0.
             header.set_mtime(1);
             tar.append_data(&mut header, name, content.as_slice())?;
         }
@@ -65,9 +69,9 @@ fn tar(files: &[NamedFile]) -> Vec<u8> {
 
 fn tar_gz(files: &[NamedFile]) -> Vec<u8> {
     in_memory(|| {
-        let mut packed = GzEncoder::new(Vec::new(), Compression::default());
-        packed.write_all(&tar(files))?;
-        packed.finish()
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        encoder.write_all(&tar(files))?;
+        encoder.finish()
     })
 }
 

@@ -1,93 +1,102 @@
-//! The column of comments in a platform's list.
+//! Fills in the comment column of a platform's grading worksheet.
 //!
-//! An import replaces the comment in each line, also with an empty cell, and a list does not keep
-//! a comment to the letter. So a worksheet with the column has no line for a student whom somebody
-//! else has written to. Our comments end in a hash of their text, by which any later call knows
-//! them, in whatever folder; one that a person has edited is that person's.
+//! An import replaces the comment in every line, even with an empty cell. A downloaded list does
+//! not reproduce comments exactly, so they cannot be written back unchanged. A worksheet with
+//! comments therefore omits students who have a comment from someone else.
+//!
+//! Each generated comment ends with a hash of its text. Any later invocation can recognize the
+//! comment by that hash, in any output folder. A generated comment that a person has edited is
+//! treated as that person's comment.
 
 use std::path::Path;
 
 use reports::class::{Class, Row};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::feedback::{Lines, OWN_PAGE, Reader, page};
-use crate::sheet::{number, place, text};
+use super::feedback::{ExportedLines, OWN_PAGE, Recipient, read_page};
+use crate::sheet::{column_index, format_points, to_csv};
 
-/// The text before the hash of a comment.
-const SIGNATURE: &str = "[grader";
+/// The marker that precedes the hash at the end of a generated comment.
+const SIGNATURE_PREFIX: &str = "[grader";
 
-/// Characters that a comment quotes of a page.
-const MAX_CHARS: usize = 1_000;
+/// Maximum number of characters that a comment quotes from the student's report.
+const MAX_QUOTED_CHARS: usize = 1_000;
 
-/// Markup that the platform's editor adds to a comment that is only opened and saved.
-const EMPTY_MARKUP: [&str; 6] =
+/// HTML markup that the platform's editor adds when someone opens and saves a comment unchanged.
+const EDITOR_MARKUP: [&str; 6] =
     ["<p>", "<p dir=\"ltr\" style=\"text-align: left;\">", "</p>", "<br>", "<br />", "&nbsp;"];
 
 pub(crate) struct Comments {
-    /// The lines of the export that get a comment, with it.
+    /// A CSV worksheet with the grades and comments of the students who get a generated comment.
     pub(crate) worksheet: String,
-    /// The other students in the export.
-    pub(crate) kept: Vec<String>,
+    /// The exported students whose existing comment on the platform is not replaced.
+    pub(crate) unchanged_students: Vec<String>,
 }
 
-/// The comments for the `readers` of `export`; none if the assignment takes no comments.
-pub(crate) fn of(
-    export: &Lines<'_>,
+/// Generates the comments for the `recipients` of `export`. Returns `None` if the assignment has no
+/// comment column.
+pub(crate) fn generate(
+    export: &ExportedLines<'_>,
     class: &Class,
-    readers: &[Reader<'_>],
+    recipients: &[Recipient<'_>],
     out: &Path,
 ) -> Option<Comments> {
     let title = export.importer.comment_column?;
-    let column = place(class.list.as_ref()?, title)?;
-    let (mut lines, mut kept) = (Vec::new(), Vec::new());
-    for Reader { listed, cells, row, .. } in readers {
-        let (grade, maximum) = (&cells[export.sheet.grades], number(export.sheet.maximum));
-        let why = heading(row, out).map(|heading| format!(" Report: {heading}."));
-        let comment = signed(&format!("Grade: {grade} of {maximum}.{}", why.unwrap_or_default()));
-        let there = bare(listed.cells.get(column).map_or("", String::as_str));
-        if may_replace(&there) {
+    let column = column_index(class.list.as_ref()?, title)?;
+    let (mut lines, mut unchanged_students) = (Vec::new(), Vec::new());
+    for Recipient { list_line, cells, row, .. } in recipients {
+        let (grade, maximum) =
+            (&cells[export.sheet.grade_column], format_points(export.sheet.max_points));
+        let details = report_summary(row, out).map(|heading| format!(" Report: {heading}."));
+        let comment =
+            with_signature(&format!("Grade: {grade} of {maximum}.{}", details.unwrap_or_default()));
+        let existing = normalize(list_line.cells.get(column).map_or("", String::as_str));
+        if may_replace(&existing) {
             lines.push([*cells, &[comment]].concat());
-        } else if there.contains(SIGNATURE) && !there.contains(&bare(&comment)) {
-            kept.push(format!("{} (edited by hand, and out of date)", listed.id));
+        } else if existing.contains(SIGNATURE_PREFIX) && !existing.contains(&normalize(&comment)) {
+            unchanged_students.push(format!("{} (edited by hand, and out of date)", list_line.id));
         } else {
-            kept.push(listed.id.clone());
+            unchanged_students.push(list_line.id.clone());
         }
     }
     let headings = [&export.sheet.list.headings[..], &[title.to_owned()]].concat();
-    Some(Comments { worksheet: text(&headings, &lines), kept })
+    Some(Comments { worksheet: to_csv(&headings, &lines), unchanged_students })
 }
 
-/// The first paragraph of the student's own page. Unlike `row`, it tells of no hidden test.
-fn heading(row: &Row, out: &Path) -> Option<String> {
-    let page = String::from_utf8(page(out, row, &format!("{OWN_PAGE}.txt"))?).ok()?;
+/// Returns the first paragraph of the student's text report. The report is used instead of `row`,
+/// because the report does not mention hidden tests.
+fn report_summary(row: &Row, out: &Path) -> Option<String> {
+    let page = String::from_utf8(read_page(out, row, &format!("{OWN_PAGE}.txt"))?).ok()?;
     let name = row.name.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
     let page = page.strip_prefix(&format!("{}{name}: ", row.id)).unwrap_or(&page);
     let lines: Vec<&str> = page.lines().take_while(|line| !line.is_empty()).collect();
-    // The platform shows a comment as HTML, and students choose some of these words.
-    let plain = |letter| match letter {
+    // Replace HTML metacharacters, because the platform renders a comment as HTML and students
+    // control parts of this text.
+    let escape = |letter| match letter {
         '<' => '‹',
         '>' => '›',
         '&' => '＆',
         other => other,
     };
-    let whole = lines.join("; ");
-    let mut letters = whole.chars().map(plain);
-    let kept: String = letters.by_ref().take(MAX_CHARS).collect();
-    Some(kept + letters.next().map_or("", |_| "…"))
+    let paragraph = lines.join("; ");
+    let mut letters = paragraph.chars().map(escape);
+    let excerpt: String = letters.by_ref().take(MAX_QUOTED_CHARS).collect();
+    Some(excerpt + letters.next().map_or("", |_| "…"))
 }
 
-fn signed(comment: &str) -> String {
-    format!("{comment} {SIGNATURE} {:06x}]", xxh3_64(bare(comment).as_bytes()) >> 40)
+fn with_signature(comment: &str) -> String {
+    format!("{comment} {SIGNATURE_PREFIX} {:06x}]", xxh3_64(normalize(comment).as_bytes()) >> 40)
 }
 
-/// Whether the [`bare`] comment that is `there` is empty or ours.
-fn may_replace(there: &str) -> bool {
-    let is_ours = |(comment, _)| bare(&signed(comment)) == there;
-    there.is_empty() || there.rsplit_once(SIGNATURE).is_some_and(is_ours)
+/// Returns `true` if the `existing` comment is empty or was generated by the grader. `existing`
+/// must have been passed through [`normalize`].
+fn may_replace(existing: &str) -> bool {
+    let is_generated = |(comment, _)| normalize(&with_signature(comment)) == existing;
+    existing.is_empty() || existing.rsplit_once(SIGNATURE_PREFIX).is_some_and(is_generated)
 }
 
-/// `comment` without the spaces and the markup that may change on the way.
-fn bare(comment: &str) -> String {
-    let comment = EMPTY_MARKUP.iter().fold(comment.to_owned(), |text, tag| text.replace(tag, ""));
+/// Removes whitespace and editor markup from `comment`, because the platform may change both.
+fn normalize(comment: &str) -> String {
+    let comment = EDITOR_MARKUP.iter().fold(comment.to_owned(), |text, tag| text.replace(tag, ""));
     comment.split_whitespace().collect()
 }

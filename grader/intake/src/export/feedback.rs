@@ -1,12 +1,14 @@
-//! The students' pages, as the zip file that a platform hands out to them.
+//! Packs the students' reports into a zip file that a platform distributes as feedback.
 //!
-//! Importers find the reader by numbers in a file's name. So our names hold those numbers and
-//! nothing that a person chose. A number may stand for a whole group, whose members all get the
-//! file. They get the [group's page](is_shared), and only once all of them are in the export.
+//! Platforms identify the recipient by numbers in the file name. The generated names therefore
+//! contain only those numbers, and no text that a person chose. A number may refer to a whole
+//! group, whose members all receive the file. A group receives the [group report](is_shared), but
+//! only if all its members are in the export.
 //!
-//! The group's page is also used where members are graded one by one, and for any upload that may
-//! be a group's under a member's id. Where groups are numbered apart from students, a group gets no
-//! file if its number is also that of a student outside it, who might get the file.
+//! The group report is also used if members are graded individually, and for any upload that may be
+//! a group's upload under one member's ID. On a platform with separate IDs for groups, a group gets
+//! no file if a student outside the group has the same ID, because that student might receive the
+//! file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -15,54 +17,57 @@ use reports::class::{Class, Line, Origin, Row};
 
 use super::archives::{self, NamedFile};
 use crate::files::{self, Links, reports_of};
-use crate::lookup::{letters, name_keys};
-use crate::platform::{Addressee, GroupIds, Importer};
-use crate::sheet::{Sheet, place};
+use crate::lookup::{letters_key, name_keys};
+use crate::platform::{FeedbackRecipients, GroupIds, Importer};
+use crate::sheet::{Sheet, column_index};
 use crate::{names, platforms};
 
-/// The name of a student's own pages in the folder of a row's reports, without an ending.
+/// File name, without extension, of the report for one student. The file is in the report folder of
+/// the student's submission.
 pub const OWN_PAGE: &str = "student";
-/// The name of the pages for a whole group, which have no penalty and no exception.
+/// File name, without extension, of the report for a whole group. This report shows no penalties
+/// and no exceptions.
 pub const GROUP_PAGE: &str = "group";
 
-/// Bytes of a page, with all its timelines.
-const PAGE_CAP: u64 = 256 << 20;
+/// Maximum size in bytes of a report file, including all its timelines.
+const MAX_PAGE_BYTES: u64 = 256 << 20;
 
-/// The files that go back to the students with an export.
+/// The feedback files that accompany an export of grades.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Feedback {
-    /// The zip file; none if it would be empty.
+    /// The content of the zip file with the feedback, or `None` if no student gets a feedback file.
     pub zip: Option<Vec<u8>>,
-    /// The number of students who get a page from it.
+    /// The number of students who receive a report from the zip file.
     pub readers: u64,
-    /// The students who have a grade in the export and get no page, by the reason.
+    /// The students who have an exported grade but receive no report, grouped by reason.
     pub left_out: BTreeMap<&'static str, Vec<String>>,
-    /// A second worksheet with our comments, if the first cannot have them.
+    /// A second worksheet that includes the generated comments. It is only created if the main
+    /// grade file cannot include the comments.
     pub worksheet: Option<String>,
-    /// The students whose comment on the platform is somebody else's, and stays.
+    /// The students whose comment on the platform was written by someone else and is not replaced.
     pub kept_comments: Vec<String>,
 }
 
-/// A student who has a grade in the export.
-pub(crate) struct Reader<'a> {
-    /// The student's line in the class's list.
-    pub(crate) listed: &'a Line,
-    /// The student's line in the export.
+/// A student whose grade is exported, and who may therefore receive feedback.
+pub(crate) struct Recipient<'a> {
+    /// The student's line in the class list.
+    pub(crate) list_line: &'a Line,
+    /// The cells of the student's line in the exported grade file.
     pub(crate) cells: &'a [String],
-    /// The platform's number for the student.
-    number: u64,
-    /// The first of the student's rows, which all have the same points.
+    /// The platform's numeric ID for the student.
+    platform_id: u64,
+    /// The student's first row in the grade summary. All rows of this student have the same points.
     pub(crate) row: &'a Row,
 }
 
-/// Whether feedback on the upload of `row` may reach others, too, so that it needs a
-/// [group's page](GROUP_PAGE).
+/// Returns `true` if feedback on the upload of `row` may also reach other students. Such feedback
+/// must use the [group report](GROUP_PAGE).
 pub fn is_shared(row: &Row) -> bool {
     let Some(origin) = &row.handed_in.origin else { return false };
 
     let has_other_name = || {
-        !name_keys(row.name.as_deref().unwrap_or_default()).contains(&letters(&origin.owner))
+        !name_keys(row.name.as_deref().unwrap_or_default()).contains(&letters_key(&origin.owner))
             || origin.owner.is_empty()
     };
     origin.is_shared
@@ -71,36 +76,37 @@ pub fn is_shared(row: &Row) -> bool {
 }
 
 fn group_ids(row: &Row) -> GroupIds {
-    platforms::of(&row.handed_in).map_or(GroupIds::None, |platform| platform.group_ids)
+    platforms::for_upload(&row.handed_in).map_or(GroupIds::None, |platform| platform.group_ids)
 }
 
-/// The lines of an export.
-pub(crate) struct Lines<'a> {
+/// The student lines of an exported grade file, with the table layout and the platform's importer.
+pub(crate) struct ExportedLines<'a> {
     pub(crate) importer: &'a Importer,
     pub(crate) sheet: &'a Sheet,
-    /// The cells of each student's line.
+    /// The cells of each student's line in the grade file.
     pub(crate) cells: &'a [Vec<String>],
 }
 
-/// The pages of the `readers` of `export`, whose reports are in the folder `out`.
+/// Packs the reports for the `recipients` of `export` into a zip file. The reports are read from
+/// the output folder `out`.
 pub(crate) fn pack(
-    export: &Lines<'_>,
+    export: &ExportedLines<'_>,
     class: &Class,
-    readers: &[Reader<'_>],
+    recipients: &[Recipient<'_>],
     out: &Path,
 ) -> Feedback {
     let mut feedback = Feedback::default();
     let mut entries = Vec::new();
-    let addresses = Addresses::new(export, class, readers);
-    for members in addresses.audiences(readers).into_values() {
-        match addresses.of(&members).and_then(|address| address.files(out)) {
+    let router = FeedbackRouter::new(export, class, recipients);
+    for members in router.audiences(recipients).into_values() {
+        match router.delivery_for(&members).and_then(|delivery| delivery.files(out)) {
             Ok(files) => {
                 entries.extend(files);
                 feedback.readers += members.len() as u64;
             }
-            Err(why) => {
-                let ids = members.iter().map(|member| member.listed.id.clone());
-                feedback.left_out.entry(why).or_default().extend(ids);
+            Err(reason) => {
+                let ids = members.iter().map(|member| member.list_line.id.clone());
+                feedback.left_out.entry(reason).or_default().extend(ids);
             }
         }
     }
@@ -108,79 +114,93 @@ pub(crate) fn pack(
     feedback
 }
 
-impl<'a> Lines<'a> {
-    pub(crate) fn readers(&self, class: &'a Class) -> Vec<Reader<'a>> {
+impl<'a> ExportedLines<'a> {
+    pub(crate) fn recipients(&self, class: &'a Class) -> Vec<Recipient<'a>> {
         let rows: BTreeMap<&str, &Row> =
             class.submissions.iter().map(|row| (&*row.id, row)).collect();
-        let ids = self.sheet.ids;
+        let id_column = self.sheet.id_column;
         let exported: BTreeMap<_, _> =
-            self.cells.iter().map(|cells| (&cells[ids], cells)).collect();
-        let reader = |(listed, line): (&'a Line, &Line)| {
-            let (id, cell) = (&*listed.id, &line.cells[ids]);
-            let own = rows.range(id..).take_while(|(other, _)| other.starts_with(id));
-            let row = own.map(|(_, row)| *row).find(|row| names::is_in(&row.id, id))?;
-            Some(Reader { listed, cells: exported.get(cell)?, number: number(cell)?, row })
+            self.cells.iter().map(|cells| (&cells[id_column], cells)).collect();
+        let to_recipient = |(list_line, line): (&'a Line, &Line)| {
+            let (id, cell) = (&*list_line.id, &line.cells[id_column]);
+            let candidates = rows.range(id..).take_while(|(other, _)| other.starts_with(id));
+            let row = candidates.map(|(_, row)| *row).find(|row| names::is_in(&row.id, id))?;
+            Some(Recipient {
+                list_line,
+                cells: exported.get(cell)?,
+                platform_id: parse_platform_id(cell)?,
+                row,
+            })
         };
-        let listed = class.list.iter().flat_map(|list| &list.lines);
-        listed.zip(&self.sheet.list.lines).filter_map(reader).collect()
+        let list_lines = class.list.iter().flat_map(|list| &list.lines);
+        list_lines.zip(&self.sheet.list.lines).filter_map(to_recipient).collect()
     }
 }
 
-/// The number in a cell of the platform's ids.
-fn number(cell: &str) -> Option<u64> {
+/// Parses the numeric ID in a cell of the platform's ID column.
+fn parse_platform_id(cell: &str) -> Option<u64> {
     cell.strip_prefix("Participant ").unwrap_or(cell).parse().ok()
 }
 
-/// The number that decides who gets a file.
+/// The platform ID that determines who receives a feedback file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Audience {
-    /// All who have the upload with this number.
+    /// All students who share the upload with this ID.
     Upload(u64),
-    /// The student with this number, alone.
+    /// Only the student with this ID.
     Student(u64),
 }
 
-/// All that is known of the numbers by which a platform finds readers.
-struct Addresses<'a> {
+/// Works out which platform IDs deliver a feedback file to the right students.
+struct FeedbackRouter<'a> {
     importer: &'a Importer,
-    /// Whether the assignment may be one for groups.
+    /// Whether the assignment may be a group assignment.
     has_groups: bool,
-    /// The numbers of everybody on the platform's list.
-    listed: BTreeSet<u64>,
-    /// All rows of each upload, whether they are exported or not.
-    rows: BTreeMap<u64, Vec<&'a Row>>,
+    /// The platform IDs of all students on the platform's class list.
+    listed_ids: BTreeSet<u64>,
+    /// The summary rows of each upload, keyed by upload ID. Includes rows that are not exported.
+    rows_by_upload: BTreeMap<u64, Vec<&'a Row>>,
 }
 
-/// The beginning of a name in the zip file, and the pages that go there.
-struct Address<'a> {
+/// The file name prefix for a set of recipients in the zip file, and the report that they receive.
+struct Delivery<'a> {
     prefix: String,
     row: &'a Row,
     page: &'static str,
-    /// The name under which the platform will show the file.
+    /// The name under which the platform will show the feedback file, if the platform renames it.
     shown_as: Option<&'a str>,
 }
 
-impl<'a> Addresses<'a> {
-    fn new(export: &Lines<'a>, class: &'a Class, readers: &[Reader<'a>]) -> Self {
+impl<'a> FeedbackRouter<'a> {
+    fn new(export: &ExportedLines<'a>, class: &'a Class, recipients: &[Recipient<'a>]) -> Self {
         let importer = export.importer;
         let list = &export.sheet.list;
-        let listed = list.lines.iter().filter_map(|line| number(&line.cells[export.sheet.ids]));
-        let mut this =
-            Self { importer, has_groups: false, listed: listed.collect(), rows: BTreeMap::new() };
-        let is_not_own = |reader: &Reader<'_>| {
-            this.upload(reader.row).is_some_and(|upload| upload != reader.number)
+        let listed_ids = list
+            .lines
+            .iter()
+            .filter_map(|line| parse_platform_id(&line.cells[export.sheet.id_column]));
+        let mut router = Self {
+            importer,
+            has_groups: false,
+            listed_ids: listed_ids.collect(),
+            rows_by_upload: BTreeMap::new(),
         };
-        // A worksheet has the column only for an assignment that groups hand in.
-        this.has_groups = place(list, "Group").is_some() || readers.iter().any(is_not_own);
+        let has_other_upload_id = |recipient: &Recipient<'_>| {
+            router.upload_id(recipient.row).is_some_and(|upload| upload != recipient.platform_id)
+        };
+        // A worksheet has the column `Group` only if the assignment is a group assignment.
+        router.has_groups =
+            column_index(list, "Group").is_some() || recipients.iter().any(has_other_upload_id);
         for row in &class.submissions {
-            if let Some(upload) = this.upload(row) {
-                this.rows.entry(upload).or_default().push(row);
+            if let Some(upload) = router.upload_id(row) {
+                router.rows_by_upload.entry(upload).or_default().push(row);
             }
         }
-        this
+        router
     }
 
-    /// The origin of `row`, if it came from the platform that gets the feedback.
+    /// Returns the origin of the upload in `row`, if the upload came from the platform that
+    /// receives the feedback.
     fn origin<'r>(&self, row: &'r Row) -> Option<&'r Origin> {
         row.handed_in
             .origin
@@ -188,45 +208,53 @@ impl<'a> Addresses<'a> {
             .filter(|_| row.handed_in.platform == Some(self.importer.platform))
     }
 
-    /// The platform's number for the upload of `row`.
-    fn upload(&self, row: &Row) -> Option<u64> {
+    /// Returns the platform's numeric ID for the upload in `row`.
+    fn upload_id(&self, row: &Row) -> Option<u64> {
         (self.importer.upload_number)(self.origin(row)?)
     }
 
-    /// Sorts `readers` by the file that they would get.
-    fn audiences<'r>(&self, readers: &'r [Reader<'a>]) -> BTreeMap<Audience, Vec<&'r Reader<'a>>> {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
-        for reader in readers {
-            let upload = self.upload(reader.row).map(Audience::Upload);
-            all.entry(upload.unwrap_or(Audience::Student(reader.number))).or_default().push(reader);
+    /// Groups the `recipients` by the feedback file that they would receive.
+    fn audiences<'r>(
+        &self,
+        recipients: &'r [Recipient<'a>],
+    ) -> BTreeMap<Audience, Vec<&'r Recipient<'a>>> {
+        let mut audiences = BTreeMap::<_, Vec<_>>::new();
+        for recipient in recipients {
+            let upload = self.upload_id(recipient.row).map(Audience::Upload);
+            audiences
+                .entry(upload.unwrap_or(Audience::Student(recipient.platform_id)))
+                .or_default()
+                .push(recipient);
         }
-        all
+        audiences
     }
 
-    /// The address that reaches `members` and nobody else, or why there is none.
-    fn of(&self, members: &[&Reader<'a>]) -> Result<Address<'a>, &'static str> {
+    /// Returns a `Delivery` that reaches exactly the given `members`, or the reason why no such
+    /// delivery is possible.
+    fn delivery_for(&self, members: &[&Recipient<'a>]) -> Result<Delivery<'a>, &'static str> {
         let with_group_page = members.iter().find(|member| is_shared(member.row));
         let row = with_group_page.unwrap_or(&members[0]).row;
-        let addressee = Addressee {
-            members: members.iter().map(|member| member.number).collect(),
-            upload: self.origin(row).zip(self.upload(row)),
+        let recipients = FeedbackRecipients {
+            student_ids: members.iter().map(|member| member.platform_id).collect(),
+            upload: self.origin(row).zip(self.upload_id(row)),
             is_from_platform: row.handed_in.platform == Some(self.importer.platform),
             has_groups: self.has_groups,
         };
-        let prefix = (self.importer.address)(&addressee);
-        let Some((origin, upload)) = addressee.upload else {
-            return Ok(Address { prefix: prefix?, row, page: OWN_PAGE, shown_as: None });
+        let prefix = (self.importer.feedback_prefix)(&recipients);
+        let Some((origin, upload)) = recipients.upload else {
+            return Ok(Delivery { prefix: prefix?, row, page: OWN_PAGE, shown_as: None });
         };
-        let rows = &self.rows[&upload];
-        let is_member = |number| members.iter().any(|member| member.number == number);
+        let rows = &self.rows_by_upload[&upload];
+        let is_member = |number| members.iter().any(|member| member.platform_id == number);
         let owner = origin.owner_id.parse::<u64>().ok();
-        let has_twin = rows.iter().any(|other| self.origin(other) != Some(origin));
-        let is_others = owner.is_some_and(|id| self.listed.contains(&id) && !is_member(id));
-        if group_ids(row) == GroupIds::Own && (has_twin || is_others) {
+        let has_duplicate_id = rows.iter().any(|other| self.origin(other) != Some(origin));
+        let is_outsider_id =
+            owner.is_some_and(|id| self.listed_ids.contains(&id) && !is_member(id));
+        if group_ids(row) == GroupIds::Separate && (has_duplicate_id || is_outsider_id) {
             return Err("the number of the upload is somebody else's, too");
         }
         let is_exported =
-            |row: &&Row| members.iter().any(|member| names::is_in(&row.id, &member.listed.id));
+            |row: &&Row| members.iter().any(|member| names::is_in(&row.id, &member.list_line.id));
         if !rows.iter().all(is_exported) {
             return Err("it would reach a partner who is left out of the export");
         }
@@ -235,28 +263,29 @@ impl<'a> Addresses<'a> {
         }
         let page = if members.len() > 1 || is_shared(row) { GROUP_PAGE } else { OWN_PAGE };
         let shown_as = Some(&*origin.file_name).filter(|_| self.importer.renames_feedback);
-        Ok(Address { prefix: prefix?, row, page, shown_as })
+        Ok(Delivery { prefix: prefix?, row, page, shown_as })
     }
 }
 
-impl Address<'_> {
-    /// The entries of the zip file for this address.
+impl Delivery<'_> {
+    /// Reads the report, and returns the entries to add to the zip file for these recipients.
     fn files(&self, out: &Path) -> Result<Vec<NamedFile>, &'static str> {
-        let read = |ending: &str| {
-            let content = page(out, self.row, &format!("{}.{ending}", self.page))?;
-            Some(NamedFile { name: format!("feedback.{ending}"), content })
+        let read = |extension: &str| {
+            let content = read_page(out, self.row, &format!("{}.{extension}", self.page))?;
+            Some(NamedFile { name: format!("feedback.{extension}"), content })
         };
         let text = read("txt").ok_or("the page is missing; `grader class --again ID` writes it")?;
         let files = match self.shown_as {
-            Some(name) => vec![archives::opening_as(name, text, || read("html"))],
+            Some(name) => vec![archives::pack_to_match_name(name, text, || read("html"))],
             None => [text].into_iter().chain(read("html")).collect(),
         };
-        let named = |file: NamedFile| NamedFile { name: self.prefix.clone() + &file.name, ..file };
-        Ok(files.into_iter().map(named).collect())
+        let add_prefix =
+            |file: NamedFile| NamedFile { name: self.prefix.clone() + &file.name, ..file };
+        Ok(files.into_iter().map(add_prefix).collect())
     }
 }
 
-/// The content of the `file` among the reports on `row`, in the class's folder `out`.
-pub(crate) fn page(out: &Path, row: &Row, file: &str) -> Option<Vec<u8>> {
-    files::bytes(&out.join(reports_of(&row.id)).join(file), PAGE_CAP, Links::Refused).ok()
+/// Reads the report `file` of the submission in `row`. `out` is the output folder of the class.
+pub(crate) fn read_page(out: &Path, row: &Row, file: &str) -> Option<Vec<u8>> {
+    files::bytes(&out.join(reports_of(&row.id)).join(file), MAX_PAGE_BYTES, Links::Refused).ok()
 }

@@ -1,8 +1,8 @@
-//! The grades of a class as a file that a platform's importer accepts.
+//! Exports the grades of a class as a file that a course platform can import.
 //!
-//! An import overwrites what the platform has, so the file is made only from the platform's own
-//! list, and has only the grades that are certain. An empty cell would erase a grade: a student
-//! without a certain one has no line.
+//! An import overwrites the grades on the platform. The file is therefore built only from the
+//! platform's class list, and contains only grades that are certain. A student without a certain
+//! grade gets no line, because an empty cell would erase the existing grade.
 
 mod archives;
 mod comments;
@@ -16,103 +16,111 @@ use reports::class::{Class, Line, Question, Row, Status, Topic};
 use reports::units::plural;
 
 use crate::answers::Answers;
-use crate::facts::{Exported, Facts};
-use crate::lookup::participant;
+use crate::facts::{ExportHistory, Facts};
+use crate::lookup::participant_number;
 use crate::platform::Importer;
-use crate::sheet::{Sheet, number, text};
+use crate::sheet::{Sheet, format_points, to_csv};
 use crate::{Error, Result, names};
-use feedback::{Feedback, Lines};
-use record::{Change, Changes};
+use feedback::{ExportedLines, Feedback};
+use record::{CheckedChanges, GradeChange};
 
-/// A greater part of the maximum is no bonus, but points that were meant on another scale.
-const MAX_SHARE: f64 = 1.5;
+/// The highest score that is exported, as a fraction of the maximum. A higher score is assumed to
+/// be points on a different scale, not a bonus.
+const MAX_SCORE_FRACTION: f64 = 1.5;
 
-/// The file for a platform, and what there is to say about it.
+/// The grade file for a platform, together with the warnings and questions about the export.
 #[derive(Debug)]
 pub struct Export {
-    /// The file's content.
+    /// The content of the grade file, as CSV.
     pub text: String,
-    /// The number of grades in it.
+    /// The number of grades in the file.
     pub grades: u64,
-    /// The heading of their column.
+    /// The heading of the column that contains the grades.
     pub column: String,
-    /// The points that the class has and those that the assignment has, if they differ.
+    /// The maximum points in the grader and the maximum points on the platform, if they differ. The
+    /// exported grades are then scaled.
     pub scaled: Option<(f64, f64)>,
-    /// Sentences on who was left out, capped or lowered.
+    /// Warnings about students who were omitted from the file, or whose grades were capped or
+    /// lowered.
     pub warnings: Vec<String>,
-    /// The open question of each row that is left out because of what the platform has, by its id.
+    /// The open question for each row that is omitted because of existing grades in the gradebook,
+    /// keyed by row ID.
     pub questions: BTreeMap<String, Question>,
     importer: &'static Importer,
-    record: Exported,
+    history: ExportHistory,
     sheet: Sheet,
-    /// The cells of each student's line.
+    /// The cells of each student's line in the grade file.
     lines: Vec<Vec<String>>,
 }
 
 impl Export {
-    /// Notes in `facts` that the file was written.
+    /// Records in `facts` that this grade file was written.
     pub fn note(&self, facts: &mut Facts) {
         let columns = facts.noted.exports.entry(self.importer.file()).or_default();
-        columns.insert(self.column.clone(), self.record.clone());
+        columns.insert(self.column.clone(), self.history.clone());
     }
 
-    /// The feedback on `class`, whose reports are in the folder `out`. If the file has a column
-    /// of comments, it gets those, too.
+    /// Builds the feedback files for `class` from the reports in the folder `out`. If the platform
+    /// imports comments, this also adds the comments to the grade file or to a second worksheet.
     pub fn add_feedback(&mut self, class: &Class, out: &Path) -> Feedback {
-        let lines = Lines { importer: self.importer, sheet: &self.sheet, cells: &self.lines };
-        let readers = lines.readers(class);
-        let mut feedback = feedback::pack(&lines, class, &readers, out);
-        if let Some(comments) = comments::of(&lines, class, &readers, out) {
-            let has_any = comments.kept.len() < readers.len();
-            if comments.kept.is_empty() {
+        let lines =
+            ExportedLines { importer: self.importer, sheet: &self.sheet, cells: &self.lines };
+        let recipients = lines.recipients(class);
+        let mut feedback = feedback::pack(&lines, class, &recipients, out);
+        if let Some(comments) = comments::generate(&lines, class, &recipients, out) {
+            let has_new_comments = comments.unchanged_students.len() < recipients.len();
+            if comments.unchanged_students.is_empty() {
                 self.text = comments.worksheet;
-            } else if has_any {
+            } else if has_new_comments {
                 feedback.worksheet = Some(comments.worksheet);
             }
-            feedback.kept_comments = comments.kept;
+            feedback.kept_comments = comments.unchanged_students;
         }
         feedback
     }
 }
 
 impl Importer {
-    /// The name of its file in the folder of the class's reports.
+    /// Returns the name of the exported grade file in the output folder of the class.
     pub fn file(&self) -> String {
         format!("{}.csv", self.name)
     }
 
-    /// The sheet, unless the assignment, its maximum or a student's id is in doubt.
+    /// Builds the table to import. Fails if the assignment, its maximum points or a student's ID on
+    /// the platform is uncertain.
     fn checked_sheet(&self, class: &Class) -> Result<Sheet> {
-        let sheet = (self.sheet)(class)?;
+        let sheet = (self.build_sheet)(class)?;
         let Self { name: flag, platform, .. } = *self;
-        let users = class.submissions.iter().filter(|row| row.handed_in.platform == Some(platform));
-        let users: BTreeMap<&str, &str> =
-            users.filter_map(|row| Some((&*row.id, row.handed_in.user.as_deref()?))).collect();
+        let user_ids =
+            class.submissions.iter().filter(|row| row.handed_in.platform == Some(platform));
+        let user_ids: BTreeMap<&str, &str> =
+            user_ids.filter_map(|row| Some((&*row.id, row.handed_in.user.as_deref()?))).collect();
         for Line { id, cells } in &sheet.list.lines {
-            let cell = &cells[sheet.ids];
+            let cell = &cells[sheet.id_column];
             let number = cell.strip_prefix("Participant ").unwrap_or(cell);
-            let why = match users.get(&**id) {
+            let reason = match user_ids.get(&**id) {
                 _ if number.parse::<u64>().is_err() => format!("`{cell}` is no id of {platform}'s"),
-                Some(user) if participant(user) != participant(cell) => {
+                Some(user) if participant_number(user) != participant_number(cell) => {
                     format!("the download has the id {user} for the student who has `{cell}`")
                 }
                 _ => continue,
             };
             return Err(Error::input(format!(
-                "--export {flag}: {why}; download the list of this assignment again, and do not \
+                "--export {flag}: {reason}; download the list of this assignment again, and do not \
                  save it from a spreadsheet"
             )));
         }
         Ok(sheet)
     }
 
-    /// The first file for `class`. It is refused unless the assignment, its maximum and the
-    /// platform's ids are certain.
+    /// Exports the grades of `class`, assuming that there was no earlier export. Fails if the
+    /// assignment, its maximum points or the students' IDs on the platform are uncertain.
     pub fn export(&'static self, class: &Class) -> Result<Export> {
         self.export_after(class, &Facts::default(), &Answers::default())
     }
 
-    /// Like [`export`](Self::export), after the exports that `facts` has noted.
+    /// Exports the grades like [`export`](Self::export), but takes into account the earlier exports
+    /// that are recorded in `facts`.
     pub fn export_after(
         &'static self,
         class: &Class,
@@ -120,37 +128,53 @@ impl Importer {
         answers: &Answers,
     ) -> Result<Export> {
         let sheet = self.checked_sheet(class)?;
-        let of = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
+        let class_max = class.submissions.iter().map(|row| row.score.of).fold(0.0, f64::max);
         let mut rows: BTreeMap<&str, &Row> =
             class.submissions.iter().map(|row| (row.id.as_str(), row)).collect();
-        let (mut wanted, mut left_out, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut changes, mut left_out, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
         for line in &sheet.list.lines {
             let id = &line.id;
-            let own = rows.range(id.as_str()..).take_while(|(other, _)| other.starts_with(id));
-            let own: Vec<&Row> =
-                own.map(|(_, row)| *row).filter(|row| names::is_in(&row.id, id)).collect();
-            for row in &own {
+            let student_rows =
+                rows.range(id.as_str()..).take_while(|(other, _)| other.starts_with(id));
+            let student_rows: Vec<&Row> =
+                student_rows.map(|(_, row)| *row).filter(|row| names::is_in(&row.id, id)).collect();
+            for row in &student_rows {
                 rows.remove(row.id.as_str());
             }
-            match share(&own, &line.cells[sheet.grades], class.unmatched > 0) {
-                Ok(share) => {
-                    let (maximum, points) = (sheet.maximum, share * sheet.maximum);
-                    let is_capped = !self.takes_bonus && points > maximum + 0.005;
+            match score_fraction(
+                &student_rows,
+                &line.cells[sheet.grade_column],
+                class.unmatched > 0,
+            ) {
+                Ok(fraction) => {
+                    let (maximum, points) = (sheet.max_points, fraction * sheet.max_points);
+                    let is_capped = !self.accepts_bonus && points > maximum + 0.005;
                     if is_capped {
                         warnings.push(format!(
                             "{id} gets {maximum} points, since {} takes no more",
                             self.platform
                         ));
                     }
-                    let grade = number(if is_capped { maximum } else { points });
-                    wanted.push(Change { line, is_absent: is_absent(&own), rows: own, grade });
+                    let grade = format_points(if is_capped { maximum } else { points });
+                    changes.push(GradeChange {
+                        line,
+                        is_absent: is_absent(&student_rows),
+                        rows: student_rows,
+                        grade,
+                    });
                 }
-                Err(why) => left_out.push(format!("{id} ({why})")),
+                Err(reason) => left_out.push(format!("{id} ({reason})")),
             }
         }
-        let Changes { lines, refused, lowered, zeros, questions, record } =
-            Changes::of(self, &sheet, wanted, facts, answers);
-        let Sheet { ref list, grades, maximum, .. } = sheet;
+        let CheckedChanges {
+            lines,
+            omitted: refused,
+            lowered,
+            new_zeros: zeros,
+            questions,
+            history,
+        } = CheckedChanges::check(self, &sheet, changes, facts, answers);
+        let Sheet { ref list, grade_column, max_points: maximum, .. } = sheet;
         left_out.extend(refused);
         left_out.extend(rows.keys().map(|id| format!("{id} (not on the platform's list)")));
         if !left_out.is_empty() {
@@ -167,52 +191,59 @@ impl Importer {
                 zeros.join(", ")
             ));
         }
-        let possible = Some(&list.points_possible).filter(|cells| !cells.is_empty());
+        let points_line = Some(&list.points_possible).filter(|cells| !cells.is_empty());
         Ok(Export {
-            text: text(&list.headings, possible.into_iter().chain(&lines)),
+            text: to_csv(&list.headings, points_line.into_iter().chain(&lines)),
             grades: lines.len() as u64,
-            column: list.headings[grades].clone(),
-            scaled: ((maximum - of).abs() > 0.005).then_some((of, maximum)),
+            column: list.headings[grade_column].clone(),
+            scaled: ((maximum - class_max).abs() > 0.005).then_some((class_max, maximum)),
             warnings,
             questions,
             importer: self,
-            record,
+            history,
             sheet,
             lines,
         })
     }
 }
 
-/// The part of the maximum that the student with the rows `own` gets, or why the platform keeps the
-/// grade that is `there`. `has_unmatched` says that an upload may be anybody's.
-fn share(own: &[&Row], there: &str, has_unmatched: bool) -> Result<f64, String> {
-    let Some(first) = own.first() else { return Err("not graded yet".to_owned()) };
-    // N/A stands for a student who does not have the assignment.
-    let is_excused = ["EX", "excused", "N/A"].iter().any(|mark| there.eq_ignore_ascii_case(mark));
-    // The questions of an earlier export are asked anew.
-    let is_held = |row: &&Row| row.questions.iter().any(|asked| asked.topic != Topic::Gradebook);
+/// Returns a student's grade as a fraction of the maximum, or the reason why the grade is not
+/// exported.
+///
+/// `rows` are the student's rows in the summary, and `platform_grade` is the grade that the
+/// platform currently has. `has_unmatched` is true if some upload has not been matched with a
+/// student.
+fn score_fraction(rows: &[&Row], platform_grade: &str, has_unmatched: bool) -> Result<f64, String> {
+    let Some(first) = rows.first() else { return Err("not graded yet".to_owned()) };
+    // `N/A` means that the assignment is not assigned to the student.
+    let is_excused =
+        ["EX", "excused", "N/A"].iter().any(|mark| platform_grade.eq_ignore_ascii_case(mark));
+    // Ignore the gradebook questions from an earlier export, because this export asks them again.
+    let is_under_review =
+        |row: &&Row| row.questions.iter().any(|question| question.topic != Topic::Gradebook);
     let score = first.unrounded.unwrap_or(first.score);
-    let share = if score.of > 0.0 { score.points / score.of } else { 0.0 };
-    let why = match () {
-        () if own.iter().any(is_held) => "under review",
-        () if own.iter().any(|row| row.is_outdated) => "not graded again yet",
-        () if is_excused => return Err(format!("keeps the platform's {there}")),
-        () if is_absent(own) && has_unmatched => "no submission, but an upload has no student yet",
-        () if own.iter().any(|row| row.score != first.score) => {
+    let fraction = if score.of > 0.0 { score.points / score.of } else { 0.0 };
+    let reason = match () {
+        () if rows.iter().any(is_under_review) => "under review",
+        () if rows.iter().any(|row| row.is_outdated) => "not graded again yet",
+        () if is_excused => return Err(format!("keeps the platform's {platform_grade}")),
+        () if is_absent(rows) && has_unmatched => "no submission, but an upload has no student yet",
+        () if rows.iter().any(|row| row.score != first.score) => {
             "several submissions; set `points` in the exceptions"
         }
-        () if share > MAX_SHARE => {
-            let (points, of) = (first.score.points, first.score.of);
+        () if fraction > MAX_SCORE_FRACTION => {
+            let (points, max_points) = (first.score.points, first.score.of);
             return Err(format!(
-                "{points} of {of} points; an exception counts in the tests' points"
+                "{points} of {max_points} points; an exception counts in the tests' points"
             ));
         }
-        () => return Ok(share),
+        () => return Ok(fraction),
     };
-    Err(why.to_owned())
+    Err(reason.to_owned())
 }
 
-/// Whether the student with the rows `own` handed in nothing, and has no points by hand.
-fn is_absent(own: &[&Row]) -> bool {
-    own.iter().all(|row| row.progress() == Status::NoSubmission && row.earned.is_none())
+/// Returns `true` if the student with these `rows` submitted nothing and has no manually set
+/// points.
+fn is_absent(rows: &[&Row]) -> bool {
+    rows.iter().all(|row| row.progress() == Status::NoSubmission && row.earned.is_none())
 }

@@ -1,178 +1,202 @@
-//! An export is a change to a gradebook. It replaces only the grades that we exported ourselves;
-//! any other may have been given by hand, or for another assignment.
+//! Decides which grades in a gradebook an export may replace. Without asking, an export replaces
+//! only grades that the grader exported earlier. Any other grade may have been entered by hand, or
+//! may belong to another assignment.
 //!
-//! A later list shows which of our exports was imported. From then on, a grade from an export
-//! before that one is treated like a grade that was given by hand. If a student handed in nothing
-//! and has such a grade, the export leaves the student out and does not ask.
+//! A newer class list shows which export was imported. After that, a grade from an older export is
+//! treated as if it had been entered by hand. If a student submitted nothing and has such a grade,
+//! the export omits the student without asking.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use reports::class::{Line, Question, Row, Topic};
 
 use crate::answers::{ACCEPT, Answers, answer, doubt, id_of};
-use crate::facts::{Exported, Facts, Grades};
-use crate::files::{self, LIST_CAP, Links};
+use crate::facts::{ExportHistory, Facts, GradesById};
+use crate::files::{self, Links, MAX_LIST_BYTES};
 use crate::names::Ids;
 use crate::platform::Importer;
 use crate::sheet::Sheet;
 use crate::table::column::is_blank;
 
-/// The answer by which the platform keeps its grade.
-const KEEP: &str = "keep";
+/// The answer that leaves the existing grade on the platform unchanged.
+const KEEP_ANSWER: &str = "keep";
 
-/// A certain grade for a line of the gradebook.
-pub(crate) struct Change<'a> {
+/// A final grade that the export would write to one line of the gradebook.
+pub(crate) struct GradeChange<'a> {
     pub(crate) line: &'a Line,
     pub(crate) rows: Vec<&'a Row>,
     pub(crate) grade: String,
-    /// Whether the student handed in nothing.
+    /// Whether the student submitted nothing.
     pub(crate) is_absent: bool,
 }
 
-/// The changes that may be made.
-pub(crate) struct Changes {
-    /// The cells of each line, with its new grade.
+/// The grade changes that are allowed, and the lists of students to warn or ask about.
+pub(crate) struct CheckedChanges {
+    /// The cells of each exported line, including the new grade.
     pub(crate) lines: Vec<Vec<String>>,
-    /// Each student who is left out, with the reason.
-    pub(crate) refused: Vec<String>,
-    /// Each student who gets less than was exported or than the platform has, with both grades.
+    /// The students who are omitted from the export, each with the reason.
+    pub(crate) omitted: Vec<String>,
+    /// The students whose new grade is lower than their last exported grade or their grade on the
+    /// platform. Each entry includes both grades.
     pub(crate) lowered: Vec<String>,
-    /// Each student who gets 0, and does not have that on the platform yet.
-    pub(crate) zeros: Vec<String>,
-    /// The open questions, by the ids of their rows.
+    /// The students who get 0 points and do not yet have a 0 on the platform.
+    pub(crate) new_zeros: Vec<String>,
+    /// The open questions about existing grades, keyed by the ID of the summary row.
     pub(crate) questions: BTreeMap<String, Question>,
-    pub(crate) record: Exported,
+    pub(crate) history: ExportHistory,
 }
 
-impl Changes {
-    /// Sorts the `wanted` changes by what the platform has.
-    pub(crate) fn of(
+impl CheckedChanges {
+    /// Compares the `wanted` changes with the grades on the platform, and decides which changes are
+    /// exported.
+    pub(crate) fn check(
         importer: &Importer,
         sheet: &Sheet,
-        wanted: Vec<Change<'_>>,
+        wanted: Vec<GradeChange<'_>>,
         facts: &Facts,
         answers: &Answers,
     ) -> Self {
-        let mut record = Exported::of(importer, sheet, facts);
-        let of_assignment = record.ask_about_assignment(sheet, facts, answers);
-        if of_assignment.is_none() {
-            record.uploads.clone_from(&facts.noted.uploads);
+        let mut history = ExportHistory::load(importer, sheet, facts);
+        let column_question = history.ask_about_assignment(sheet, facts, answers);
+        if column_question.is_none() {
+            history.uploads.clone_from(&facts.noted.uploads);
         }
-        let foreign = wanted.iter().filter(|change| record.is_foreign(sheet, change));
-        let foreign = foreign.filter(|change| !change.is_absent && of_assignment.is_none());
-        let mut decisions = record.decide(sheet, &foreign.collect::<Vec<_>>(), &wanted, answers);
-        let (mut lines, mut refused, mut lowered, mut questions) =
+        let foreign = wanted.iter().filter(|change| history.replaces_foreign_grade(sheet, change));
+        let foreign = foreign.filter(|change| !change.is_absent && column_question.is_none());
+        let mut decisions =
+            history.resolve_conflicts(sheet, &foreign.collect::<Vec<_>>(), &wanted, answers);
+        let (mut lines, mut omitted, mut lowered, mut questions) =
             (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
-        let mut zeros = Vec::new();
+        let mut new_zeros = Vec::new();
         for change in &wanted {
             let Line { id, cells } = change.line;
-            let (there, is_foreign) = (&cells[sheet.grades], record.is_foreign(sheet, change));
-            match of_assignment.clone().map(Err).or_else(|| decisions.remove(&**id)) {
-                Some(Err(asked)) => {
-                    let why = if of_assignment.is_some() {
+            let (existing, is_foreign) =
+                (&cells[sheet.grade_column], history.replaces_foreign_grade(sheet, change));
+            match column_question.clone().map(Err).or_else(|| decisions.remove(&**id)) {
+                Some(Err(question)) => {
+                    let reason = if column_question.is_some() {
                         "it may be for another assignment".to_owned()
                     } else {
-                        format!("the platform has {there}")
+                        format!("the platform has {existing}")
                     };
-                    refused.push(format!("{id} ({why}; `grader class` asks about it)"));
-                    questions.extend(change.rows.iter().map(|row| (row.id.clone(), asked.clone())));
+                    omitted.push(format!("{id} ({reason}; `grader class` asks about it)"));
+                    questions
+                        .extend(change.rows.iter().map(|row| (row.id.clone(), question.clone())));
                 }
-                choice if is_foreign && !matches!(&choice, Some(Ok(word)) if word == ACCEPT) => {
-                    refused.push(format!("{id} (keeps the platform's {there})"));
+                choice
+                    if is_foreign && !matches!(&choice, Some(Ok(answer)) if answer == ACCEPT) =>
+                {
+                    omitted.push(format!("{id} (keeps the platform's {existing})"));
                 }
                 _ => {
-                    let last = record.add(&cells[sheet.ids], &change.grade);
-                    let before = is_foreign.then_some(there).into_iter().chain(&last);
-                    lowered.extend(before.filter_map(|before| change.lowering(before)).take(1));
-                    if change.grade == "0" && !is_same(there, "0") {
-                        zeros.push(change.student());
+                    let last = history.record_grade(&cells[sheet.id_column], &change.grade);
+                    let previous = is_foreign.then_some(existing).into_iter().chain(&last);
+                    lowered.extend(
+                        previous
+                            .filter_map(|previous_grade| change.describe_decrease(previous_grade))
+                            .take(1),
+                    );
+                    if change.grade == "0" && !is_same_grade(existing, "0") {
+                        new_zeros.push(change.student_label());
                     }
                     let mut cells = cells.clone();
-                    cells[sheet.grades].clone_from(&change.grade);
+                    cells[sheet.grade_column].clone_from(&change.grade);
                     lines.push(cells);
                 }
             }
         }
-        Self { lines, refused, lowered, zeros, questions, record }
+        Self { lines, omitted, lowered, new_zeros, questions, history }
     }
 }
 
-impl Change<'_> {
-    /// "502 (Bob Ohm)".
-    fn student(&self) -> String {
+impl GradeChange<'_> {
+    /// Returns the student's ID and name for messages, such as "502 (Bob Ohm)".
+    fn student_label(&self) -> String {
         let id = &self.line.id;
         let name = self.rows.iter().find_map(|row| row.name.as_ref()).filter(|name| *name != id);
         name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
     }
 
-    /// The student and both grades, if the new grade is less than `before`.
-    fn lowering(&self, before: &str) -> Option<String> {
-        let from = points(before)?;
-        let to = points(&self.grade)?;
-        (from > to).then(|| format!("{} from {from} to {to}", self.student()))
+    /// Returns a message with the student and both grades if the new grade is lower than
+    /// `old_grade`.
+    fn describe_decrease(&self, old_grade: &str) -> Option<String> {
+        let from = parse_points(old_grade)?;
+        let to = parse_points(&self.grade)?;
+        (from > to).then(|| format!("{} from {from} to {to}", self.student_label()))
     }
 }
 
-impl Exported {
-    /// The record for the column of `sheet`, as its list can know it.
-    fn of(importer: &Importer, sheet: &Sheet, facts: &Facts) -> Self {
-        let mut this = match facts.noted.exports.get(&importer.file()) {
-            Some(columns) => columns.get(sheet.column()).cloned().unwrap_or_default(),
-            None => Self { last: in_file(importer, sheet, facts), ..Self::default() },
+impl ExportHistory {
+    /// Loads the export history for the grade column of `sheet`, and updates the history with the
+    /// grades that the class list currently shows.
+    fn load(importer: &Importer, sheet: &Sheet, facts: &Facts) -> Self {
+        let mut history = match facts.noted.exports.get(&importer.file()) {
+            Some(columns) => columns.get(sheet.grade_heading()).cloned().unwrap_or_default(),
+            None => {
+                Self { last: grades_in_exported_file(importer, sheet, facts), ..Self::default() }
+            }
         };
-        for (id, grade) in std::mem::take(&mut this.before) {
-            if this.last.get(&id) != Some(&grade) {
-                this.earlier.insert(id, vec![grade]);
+        for (id, grade) in std::mem::take(&mut history.before) {
+            if history.last.get(&id) != Some(&grade) {
+                history.earlier.insert(id, vec![grade]);
             }
         }
         for Line { cells, .. } in &sheet.list.lines {
-            let (id, there) = (&cells[sheet.ids], &cells[sheet.grades]);
-            let (cell, changes) = this.cells.entry(id.clone()).or_default();
-            *changes += u64::from(cell != there);
-            cell.clone_from(there);
-            let seen = this.grades(id).position(|grade| is_same(grade, there));
-            if let Some((seen, earlier)) = seen.zip(this.earlier.get_mut(id)) {
-                earlier.drain(..seen);
+            let (id, existing) = (&cells[sheet.id_column], &cells[sheet.grade_column]);
+            let (cell, change_count) = history.cells.entry(id.clone()).or_default();
+            *change_count += u64::from(cell != existing);
+            cell.clone_from(existing);
+            let imported_index =
+                history.exported_grades(id).position(|grade| is_same_grade(grade, existing));
+            if let Some((index, earlier)) = imported_index.zip(history.earlier.get_mut(id)) {
+                earlier.drain(..index);
             }
         }
-        this.earlier.retain(|_, grades| !grades.is_empty());
-        this
+        history.earlier.retain(|_, grades| !grades.is_empty());
+        history
     }
 
-    /// Our grades that the platform may have for its student `id`, oldest first.
-    fn grades(&self, id: &str) -> impl Iterator<Item = &String> {
+    /// Returns the exported grades that the platform may currently have for the student `id`,
+    /// oldest first.
+    fn exported_grades(&self, id: &str) -> impl Iterator<Item = &String> {
         self.earlier.get(id).into_iter().flatten().chain(self.last.get(id))
     }
 
-    /// Notes that `grade` is exported for `id`. Returns the last grade, if that was another.
-    fn add(&mut self, id: &str, grade: &str) -> Option<String> {
+    /// Records that `grade` is exported for the student `id`. Returns the previously exported grade
+    /// if that grade was different.
+    fn record_grade(&mut self, id: &str, grade: &str) -> Option<String> {
         let last =
             self.last.insert(id.to_owned(), grade.to_owned()).filter(|last| last != grade)?;
         self.earlier.entry(id.to_owned()).or_default().push(last.clone());
         Some(last)
     }
 
-    /// Whether `change` would replace a grade that is not ours.
-    fn is_foreign(&self, sheet: &Sheet, change: &Change<'_>) -> bool {
-        let (id, there) = (&change.line.cells[sheet.ids], &change.line.cells[sheet.grades]);
-        let mut ours = self.grades(id).chain([&change.grade]);
-        !is_blank(there) && !ours.any(|grade| is_same(grade, there))
+    /// Returns `true` if `change` would overwrite a different grade that the grader did not export.
+    fn replaces_foreign_grade(&self, sheet: &Sheet, change: &GradeChange<'_>) -> bool {
+        let (id, existing) =
+            (&change.line.cells[sheet.id_column], &change.line.cells[sheet.grade_column]);
+        let mut known_grades = self.exported_grades(id).chain([&change.grade]);
+        !is_blank(existing) && !known_grades.any(|grade| is_same_grade(grade, existing))
     }
 
-    /// Asks if most uploads differ from those of the last export, as for the next assignment.
+    /// Returns an open question if most uploads have changed since the last export. Such a change
+    /// suggests that the uploads belong to the next assignment.
     fn ask_about_assignment(
         &self,
         sheet: &Sheet,
         facts: &Facts,
         answers: &Answers,
     ) -> Option<Question> {
-        let (today, column) = (&facts.noted.uploads, sheet.column());
+        let (current, column) = (&facts.noted.uploads, sheet.grade_heading());
         let leavers: Ids<'_> = facts.noted.left.keys().map(String::as_str).collect();
-        let before: Vec<_> = self.uploads.iter().filter(|(id, _)| !leavers.cover(id)).collect();
-        // A row may have another id by now.
-        let kept: BTreeSet<&String> = today.values().collect();
-        let changed: Vec<_> = before.iter().filter(|(_, old)| !kept.contains(old)).collect();
-        let is_most = |count: usize| count > 1 && count * 2 > before.len();
+        let old_uploads: Vec<_> =
+            self.uploads.iter().filter(|(id, _)| !leavers.cover(id)).collect();
+        // Compare the digests regardless of row ID, because a row's ID may have changed since the
+        // export.
+        let current_digests: BTreeSet<&String> = current.values().collect();
+        let changed: Vec<_> =
+            old_uploads.iter().filter(|(_, old)| !current_digests.contains(old)).collect();
+        let is_most = |count: usize| count > 1 && count * 2 > old_uploads.len();
         if !is_most(changed.len()) {
             return None;
         }
@@ -180,88 +204,97 @@ impl Exported {
             "{} of {} uploads differ from those of the last export: are they still for the \
              column `{column}`? If not, name today's list and assignment, and another --out.",
             changed.len(),
-            before.len()
+            old_uploads.len()
         );
         let ask =
             |facts: &[&str]| doubt(Topic::Gradebook, facts, &text, "they are for that column");
-        let contents = today.iter().flat_map(|(id, content)| [id.as_str(), content]);
-        let all: Vec<&str> = [column].into_iter().chain(contents).collect();
-        // Where a row is gone, any of today's uploads may have taken its place.
-        let any = id_of(&all);
+        let contents = current.iter().flat_map(|(id, content)| [id.as_str(), content]);
+        let all_facts: Vec<&str> = [column].into_iter().chain(contents).collect();
+        // If a row has disappeared, any current upload may have replaced it. The question for that
+        // row therefore depends on a hash of all uploads.
+        let all_uploads_hash = id_of(&all_facts);
         let part = |(id, old): &&(&String, &String)| {
-            ask(&[column, id, old, today.get(*id).unwrap_or(&any)])
+            ask(&[column, id, old, current.get(*id).unwrap_or(&all_uploads_hash)])
         };
-        let shared = answers.share(&changed.iter().map(part).collect::<Vec<_>>(), &all);
+        let shared = answers.share(&changed.iter().map(part).collect::<Vec<_>>(), &all_facts);
         is_most(shared.open(&changed).len()).then(|| Question { id: shared.id, ..ask(&[]) })
     }
 
-    /// The choice or the open question for each of the `foreign` among the `wanted` changes, by
-    /// the student's id. If they are most, one question stands for all.
-    fn decide<'a>(
+    /// Returns the instructor's choice, or the open question, for each of the `foreign` changes.
+    /// The result is keyed by student ID.
+    ///
+    /// A foreign change would overwrite a grade that the grader did not export. If most of the
+    /// `wanted` changes have an open question, a single combined question is asked.
+    fn resolve_conflicts<'a>(
         &self,
         sheet: &Sheet,
-        foreign: &[&Change<'a>],
-        wanted: &[Change<'_>],
+        foreign: &[&GradeChange<'a>],
+        wanted: &[GradeChange<'_>],
         answers: &Answers,
     ) -> BTreeMap<&'a str, Result<String, Question>> {
-        let column = sheet.column();
-        let fact = |Change { line, grade, .. }: &&Change<'_>| {
-            let id = &line.cells[sheet.ids];
-            let (there, changes) = &self.cells[id];
-            format!("{id} {there} {changes} {grade}\0")
+        let column = sheet.grade_heading();
+        let fact = |GradeChange { line, grade, .. }: &&GradeChange<'_>| {
+            let id = &line.cells[sheet.id_column];
+            let (existing, changes) = &self.cells[id];
+            format!("{id} {existing} {changes} {grade}\0")
         };
-        let part = |change: &&Change<'_>| {
+        let part = |change: &&GradeChange<'_>| {
             let text = format!(
                 "The column `{column}` has {}, which is not what was exported last: does {} \
                  replace it?",
-                change.line.cells[sheet.grades], change.grade
+                change.line.cells[sheet.grade_column], change.grade
             );
-            ask_to_replace(&[column, &fact(change)], &text)
+            replacement_question(&[column, &fact(change)], &text)
         };
         let parts: Vec<Question> = foreign.iter().map(part).collect();
         let shared =
             answers.share(&parts, &[column, &foreign.iter().map(fact).collect::<String>()]);
         let open = shared.open(foreign).len();
-        let for_all = (open > 1 && open * 2 > wanted.len()).then(|| {
+        let combined = (open > 1 && open * 2 > wanted.len()).then(|| {
             let text = format!(
                 "The column `{column}` has {open} grades that are not those exported last, so it \
                  may be another assignment's: are they replaced?"
             );
-            Question { id: shared.id, ..ask_to_replace(&[], &text) }
+            Question { id: shared.id, ..replacement_question(&[], &text) }
         });
         let decisions = shared.choices.into_iter().zip(parts);
-        let decisions = decisions.map(|(choice, own)| choice.ok_or(for_all.clone().unwrap_or(own)));
+        let decisions =
+            decisions.map(|(choice, question)| choice.ok_or(combined.clone().unwrap_or(question)));
         foreign.iter().map(|change| change.line.id.as_str()).zip(decisions).collect()
     }
 }
 
-fn ask_to_replace(facts: &[&str], text: &str) -> Question {
-    let mut asked = doubt(Topic::Gradebook, facts, text, "replace what the platform has");
-    asked.answers.insert(0, answer(KEEP, "keep what the platform has"));
-    asked
+fn replacement_question(facts: &[&str], text: &str) -> Question {
+    let mut question = doubt(Topic::Gradebook, facts, text, "replace what the platform has");
+    question.answers.insert(0, answer(KEEP_ANSWER, "keep what the platform has"));
+    question
 }
 
-fn points(cell: &str) -> Option<f64> {
+fn parse_points(cell: &str) -> Option<f64> {
     cell.replace(',', ".").parse().ok()
 }
 
-/// Whether two cells have the same grade, as far as a platform shows it.
-fn is_same(one: &str, other: &str) -> bool {
-    points(one).zip(points(other)).is_some_and(|(one, other)| (one - other).abs() < 0.006)
+/// Returns `true` if two cells contain the same grade, at the precision that a platform displays.
+fn is_same_grade(first: &str, second: &str) -> bool {
+    parse_points(first)
+        .zip(parse_points(second))
+        .is_some_and(|(first, second)| (first - second).abs() < 0.006)
 }
 
-/// The grades for the column of `sheet` in the exported file. Version 1.0 kept no other record.
-fn in_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> Grades {
-    let file = Some(facts.out.join(importer.file())).filter(|_| facts.out.is_dir());
-    let bytes = file.and_then(|file| files::bytes(&file, LIST_CAP, Links::Followed).ok());
+/// Reads the grades for the column of `sheet` from the previously exported file. Version 1.0 stored
+/// no other record of its exports.
+fn grades_in_exported_file(importer: &Importer, sheet: &Sheet, facts: &Facts) -> GradesById {
+    let file = Some(facts.out_folder.join(importer.file())).filter(|_| facts.out_folder.is_dir());
+    let bytes = file.and_then(|file| files::bytes(&file, MAX_LIST_BYTES, Links::Followed).ok());
     let text = files::decoded(&bytes.unwrap_or_default()).0;
     let mut reader = csv::Reader::from_reader(text.as_bytes());
-    if reader.headers().ok().and_then(|headings| headings.get(sheet.grades)) != Some(sheet.column())
+    if reader.headers().ok().and_then(|headings| headings.get(sheet.grade_column))
+        != Some(sheet.grade_heading())
     {
-        return Grades::new();
+        return GradesById::new();
     }
     let grade = |line: csv::StringRecord| {
-        Some((line.get(sheet.ids)?.to_owned(), line.get(sheet.grades)?.to_owned()))
+        Some((line.get(sheet.id_column)?.to_owned(), line.get(sheet.grade_column)?.to_owned()))
     };
     reader.into_records().flatten().filter_map(grade).collect()
 }

@@ -1,4 +1,4 @@
-//! The commits of a student's repository.
+//! Reads the commits of a student's Git repository.
 
 pub mod history;
 pub mod merged;

@@ -1,7 +1,9 @@
-//! The doubts about one upload.
+//! Collects the uncertain facts about one upload. Each fact is a `Doubt`, which may become a
+//! question for the instructor.
 //!
-//! Only the platform can say which of several submissions is the latest. Any other choice is a
-//! doubt, and so is everything that could be work and cannot be read.
+//! Only the platform's metadata can prove which of several submissions is the latest. Any other
+//! choice between submissions is reported as uncertain. Unreadable files that could contain a
+//! solution are reported too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::Metadata;
@@ -15,159 +17,176 @@ use reports::remarks;
 use super::finder::{Finder, Found, digest_of};
 use super::search::{Candidate, content_hash};
 use super::untested::Untested;
-use super::versions::{self, Version};
+use super::versions::{self, AlternativeVersion};
 use crate::unpack::archive;
-use crate::unpack::kind::Kind;
+use crate::unpack::kind::FileKind;
 use crate::upload::{Attempt, Part, Upload};
 use crate::{names, platforms};
 use grader_ledger::doubt::{ACCEPT, Doubt, Role, id_of};
 use grader_ledger::hand_in::Assumptions;
 use handin::folders::is_source;
 
-/// The effect of accepting a choice among candidates.
-const KEEP_FIRST: &str = "keep the provisional choice, which is the first above";
+/// The description of the answer `accept` in a question that offers several candidates.
+const KEEP_FIRST_TEXT: &str = "keep the provisional choice, which is the first above";
 
-/// Words in the name of a folder that was put aside. They only choose the provisional package.
-const BACKUPS: [&str; 6] = ["old", "backup", "bak", "copy", "orig", "original"];
+/// Words that mark a folder name as a backup. These words only affect which package is chosen
+/// provisionally.
+const BACKUP_WORDS: [&str; 6] = ["old", "backup", "bak", "copy", "orig", "original"];
 
-/// The doubts that reading one upload has raised.
-pub(crate) struct Doubts<'a, F> {
+/// Collects the uncertain facts (`Doubt`) that are found while one upload is read.
+pub(crate) struct DoubtCollector<'a, F> {
     finder: &'a F,
     assumptions: &'a Assumptions,
-    /// The upload's name.
-    name: String,
-    /// Those for which no answer is assumed.
-    pub(crate) all: Vec<Doubt>,
+    /// The name of the upload that is being read.
+    upload_name: String,
+    /// The uncertain facts for which `assumptions` contains no answer.
+    pub(crate) unresolved: Vec<Doubt>,
 }
 
-/// A piece of work that can be chosen.
-struct Offer {
+/// A file or package that the instructor can choose for grading.
+struct GradingOption {
     name: String,
-    /// A hash of its content.
+    /// A hash of the content of the file or package.
     hash: String,
     path: PathBuf,
-    /// The Unix time of its newest file, or 0.
+    /// The modification time of the newest file as a Unix timestamp, or 0 if the time is unknown.
     modified: i64,
     role: Role,
 }
 
-impl<'a, F: Finder> Doubts<'a, F> {
-    pub(crate) fn new(finder: &'a F, assumptions: &'a Assumptions, name: String) -> Self {
-        Self { finder, assumptions, name, all: Vec::new() }
+impl<'a, F: Finder> DoubtCollector<'a, F> {
+    pub(crate) fn new(finder: &'a F, assumptions: &'a Assumptions, upload_name: String) -> Self {
+        Self { finder, assumptions, upload_name, unresolved: Vec::new() }
     }
 
-    /// The doubt about which of `offers` counts, without the choice [`ACCEPT`].
-    fn which(&self, why: &str, offers: &[Offer]) -> Doubt {
-        let hashes = offers.iter().flat_map(|offer| [&*offer.name, &offer.hash]);
-        let facts: Vec<&str> = [&*self.name].into_iter().chain(hashes).collect();
-        let mut doubt = Doubt::new(Topic::Upload, &facts, &format!("{why}: which one counts?"));
-        for (offer, label) in offers.iter().zip(labels(offers.iter().map(|offer| &offer.name))) {
-            let newest = Timestamp::from_second(offer.modified).ok().filter(|_| offer.modified > 0);
+    /// Builds the `Doubt` that asks which of the `options` should be graded. The result does not
+    /// include the choice [`ACCEPT`].
+    fn choice_doubt(&self, reason: &str, options: &[GradingOption]) -> Doubt {
+        let hashes = options.iter().flat_map(|option| [&*option.name, &option.hash]);
+        let facts: Vec<&str> = [&*self.upload_name].into_iter().chain(hashes).collect();
+        let mut doubt = Doubt::new(Topic::Upload, &facts, &format!("{reason}: which one counts?"));
+        for (option, label) in
+            options.iter().zip(answer_labels(options.iter().map(|option| &option.name)))
+        {
+            let newest =
+                Timestamp::from_second(option.modified).ok().filter(|_| option.modified > 0);
             let date =
-                newest.map(|at| at.strftime(", with files up to %Y-%m-%d %H:%M").to_string());
+                newest.map(|time| time.strftime(", with files up to %Y-%m-%d %H:%M").to_string());
             doubt = doubt.or(
                 &label,
                 &format!("grade `{label}`{}", date.unwrap_or_default()),
-                offer.role,
+                option.role,
             );
-            doubt.files.push(shown(&offer.path));
+            doubt.files.push(absolute_path_string(&option.path));
         }
         doubt
     }
 
-    /// Raises the doubt about which of `offers` counts, and returns the place of that one.
-    fn pick(&mut self, why: &str, offers: &[Offer]) -> usize {
-        let mut doubt = self.which(why, offers).or_accept(KEEP_FIRST);
+    /// Reports that it is uncertain which of the `options` should be graded. Returns the index of
+    /// the assumed answer, or 0 if there is none.
+    fn pick(&mut self, reason: &str, options: &[GradingOption]) -> usize {
+        let mut doubt = self.choice_doubt(reason, options).or_accept(KEEP_FIRST_TEXT);
         doubt.choices[0].role = Role::Provisional;
-        self.raise(doubt).filter(|at| *at < offers.len()).unwrap_or(0)
+        self.raise(doubt).filter(|index| *index < options.len()).unwrap_or(0)
     }
 
-    /// Returns the place of the choice that is assumed for `doubt`, or else reports it.
+    /// Returns the index of the choice that `assumptions` selects for `doubt`. If there is no
+    /// assumed answer, records `doubt` as unresolved and returns `None`.
     fn raise(&mut self, doubt: Doubt) -> Option<usize> {
         let assumed = self.assumptions.get(&doubt.id).and_then(|answer| doubt.position(answer));
         if assumed.is_none() {
-            self.all.push(doubt);
+            self.unresolved.push(doubt);
         }
         assumed
     }
 
-    /// Whether there is an answer to the question among `offers`, which only version 1.1 asked.
-    fn has_former_answer(&mut self, offers: &[Offer]) -> bool {
-        let mut doubt = self.which("", offers).or_accept("");
+    /// Returns `true` if the instructor has answered the question about `options` that only version
+    /// 1.1 asked.
+    fn has_former_answer(&mut self, options: &[GradingOption]) -> bool {
+        let mut doubt = self.choice_doubt("", options).or_accept("");
         doubt.choices.iter_mut().for_each(|choice| choice.role = Role::IfBetter);
         self.raise(Doubt { is_silent: true, ..doubt }).is_some()
     }
 
-    /// `parts` with only one of the single files that have the same name.
-    pub(crate) fn without_twins(&mut self, parts: &[&Part]) -> Vec<Part> {
-        let is_single = |it: &&Part| it.path.is_file() && !archive::is_archive(&it.path);
+    /// Returns `parts` with only one file from each set of single files that have the same name.
+    /// Reports a `Doubt` if such files are source files with different content.
+    pub(crate) fn without_duplicates(&mut self, parts: &[&Part]) -> Vec<Part> {
+        let is_single = |part: &&Part| part.path.is_file() && !archive::is_archive(&part.path);
         let (files, others): (Vec<&Part>, Vec<&Part>) = parts.iter().copied().partition(is_single);
         let mut by_name = BTreeMap::<&str, Vec<&Part>>::new();
         for file in files {
             by_name.entry(&file.name).or_default().push(file);
         }
-        let mut kept: Vec<Part> = others.into_iter().cloned().collect();
-        for (name, mut twins) in by_name {
-            twins.sort_by_key(|it| u64::MAX - it.rank);
-            let option = |it: &&Part| Offer {
-                name: it.shown(),
-                hash: content_hash(&it.path).to_string(),
-                path: it.path.clone(),
+        let mut unique_parts: Vec<Part> = others.into_iter().cloned().collect();
+        for (name, mut duplicates) in by_name {
+            duplicates.sort_by_key(|part| u64::MAX - part.rank);
+            let option = |part: &&Part| GradingOption {
+                name: part.display_name(),
+                hash: content_hash(&part.path).to_string(),
+                path: part.path.clone(),
                 modified: 0,
-                role: if it.rank == twins[0].rank { Role::IfDifferent } else { Role::IfBetter },
+                role: if part.rank == duplicates[0].rank {
+                    Role::IfDifferent
+                } else {
+                    Role::IfBetter
+                },
             };
-            let has_code = |twin: &&Part| matches!(Kind::of(&twin.path), Kind::Source(_));
-            let is_doubt =
-                twins.len() > 1 && (is_source(name.as_ref()) || twins.iter().any(has_code));
-            let options: Vec<_> = twins.iter().filter(|_| is_doubt).map(option).collect();
-            let why = format!("It has {} files that were called `{name}`", twins.len());
-            let differ = options.iter().any(|it| it.hash != options[0].hash);
-            kept.push(twins[if differ { self.pick(&why, &options) } else { 0 }].clone());
+            let has_code =
+                |part: &&Part| matches!(FileKind::detect(&part.path), FileKind::Source(_));
+            let is_uncertain = duplicates.len() > 1
+                && (is_source(name.as_ref()) || duplicates.iter().any(has_code));
+            let options: Vec<_> = duplicates.iter().filter(|_| is_uncertain).map(option).collect();
+            let reason = format!("It has {} files that were called `{name}`", duplicates.len());
+            let differ = options.iter().any(|candidate| candidate.hash != options[0].hash);
+            unique_parts
+                .push(duplicates[if differ { self.pick(&reason, &options) } else { 0 }].clone());
         }
-        kept
+        unique_parts
     }
 
-    fn offers(&self, work: &[Candidate<F::Package>]) -> Vec<Offer> {
-        let offer = |it: &Candidate<F::Package>| Offer {
-            name: it.place.name.clone(),
-            hash: it.digest(self.finder),
-            path: it.place.folder.clone(),
-            modified: it.place.modified,
-            role: if it.place.order() == work[0].place.order() {
+    fn grading_options(&self, candidates: &[Candidate<F::Package>]) -> Vec<GradingOption> {
+        let to_option = |candidate: &Candidate<F::Package>| GradingOption {
+            name: candidate.location.name.clone(),
+            hash: candidate.digest(self.finder),
+            path: candidate.location.folder.clone(),
+            modified: candidate.location.modified,
+            role: if candidate.location.sort_key() == candidates[0].location.sort_key() {
                 Role::IfDifferent
             } else {
                 Role::IfBetter
             },
         };
-        work.iter().map(offer).collect()
+        candidates.iter().map(to_option).collect()
     }
 
-    /// Whether the instructor has chosen among `work` when version 1.1 asked, as it also did about
-    /// single files beside a package.
-    pub(crate) fn was_ruled_on_before(&mut self, work: &[Candidate<F::Package>]) -> bool {
-        self.has_former_answer(&self.offers(work))
+    /// Returns `true` if the instructor already chose among `candidates` in version 1.1. That
+    /// version also asked about single files that were uploaded next to a package.
+    pub(crate) fn was_chosen_before(&mut self, candidates: &[Candidate<F::Package>]) -> bool {
+        self.has_former_answer(&self.grading_options(candidates))
     }
 
-    /// The piece of `work` that is read, in an upload whose last attempt is `latest`.
-    pub(crate) fn among_work(
+    /// Chooses the candidate to grade, and reports a `Doubt` if the choice is uncertain. `latest`
+    /// is the last attempt of the upload. Returns `None` if there are no candidates.
+    pub(crate) fn choose_candidate(
         &mut self,
-        work: &[Candidate<F::Package>],
+        candidates: &[Candidate<F::Package>],
         latest: Attempt,
         notes: &mut Vec<String>,
     ) -> Option<Candidate<F::Package>> {
-        let mut best = work.first()?;
-        let is_latest = best.place.attempt == latest;
-        if work.len() > 1 {
-            best = &work[self.pick("It has several submissions that differ", &self.offers(work))];
+        let mut best = candidates.first()?;
+        let is_latest = best.location.attempt == latest;
+        if candidates.len() > 1 {
+            best = &candidates[self
+                .pick("It has several submissions that differ", &self.grading_options(candidates))];
         }
-        if work.len() > 1 || !is_latest {
-            notes.push(format!("of all that was handed in, `{}` counts", best.place.name));
+        if candidates.len() > 1 || !is_latest {
+            notes.push(format!("of all that was handed in, `{}` counts", best.location.name));
         }
         for guess in &best.finds.guesses {
             let facts = format!("{guess} {}", best.digest(self.finder));
             let doubt = Doubt::new(
                 Topic::Upload,
-                &[&self.name, &facts],
+                &[&self.upload_name, &facts],
                 &format!("{guess}: is that right?"),
             );
             self.raise(doubt.or_else(Role::IfBetter).or_accept("let the score stand"));
@@ -175,24 +194,27 @@ impl<'a, F: Finder> Doubts<'a, F> {
         Some(best.clone())
     }
 
-    /// Raises a doubt about `all` untested files beside `best`, and returns those that are assumed
-    /// in place of others. If `best` is no work, the doubt is also about entries that an archive
-    /// `has_left_out`, and about the attempts that the platform hides.
-    pub(crate) fn about_untested<'b>(
+    /// Reports a `Doubt` about the untested `all_files` that were uploaded next to `best`. If the
+    /// assumed answer selects some of those files to replace tested files, returns that selection.
+    ///
+    /// If `best` contains no student work, the question also covers archive entries that were not
+    /// unpacked (`has_left_out`), and earlier attempts that the platform's download omits.
+    pub(crate) fn report_untested<'b>(
         &mut self,
-        all: &'b [Untested],
+        all_files: &'b [Untested],
         best: &Candidate<F::Package>,
         upload: &Upload,
         has_left_out: bool,
-    ) -> Option<Version<'b>> {
-        let untested: Vec<&Untested> = all.iter().filter(|file| !file.is_unrelated).collect();
+    ) -> Option<AlternativeVersion<'b>> {
+        let untested: Vec<&Untested> = all_files.iter().filter(|file| !file.is_unrelated).collect();
 
         let quoted: Vec<String> = untested.iter().map(|file| format!("`{}`", file.name)).collect();
-        let listed = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
-        // Whoever hands in the starter has not replaced their work by accident.
-        let hides_attempts = platforms::of(&upload.handed_in)
+        let file_list = remarks::listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>());
+        // Do not ask about earlier attempts if the upload contains the starter. A student who
+        // uploads the starter has not replaced a solution by accident.
+        let hides_attempts = platforms::for_upload(&upload.handed_in)
             .filter(|platform| platform.hides_attempts && !best.finds.has_any());
-        let text = match (listed, best.finds.is_work) {
+        let text = match (file_list, best.finds.is_work) {
             (Some(files), true) if untested.iter().all(|file| file.is_overwritten) => format!(
                 "The student wrote code in {files}, but your folder of tests replaces that: does \
                  the score stand? If not, take yours out, and grade into another --out."
@@ -218,7 +240,8 @@ impl<'a, F: Finder> Doubts<'a, F> {
             ),
             (None, true) => return None,
         };
-        // A commit and its working tree have other files, such as logs, but one question.
+        // Identify the question by the tested code and the untested files only. A commit and its
+        // working tree then share one question, although other files, such as logs, differ.
         let tested = if best.finds.has_any() { best.digest(self.finder) } else { String::new() };
         let facts = |files: &[&Untested]| {
             let hashes: BTreeSet<String> = files.iter().map(|file| file.hash.to_string()).collect();
@@ -226,17 +249,21 @@ impl<'a, F: Finder> Doubts<'a, F> {
                 if hashes.is_empty() { upload.content() } else { Vec::from_iter(hashes).join(" ") };
             format!("untested {tested} {content}")
         };
-        let mut doubt = Doubt::new(Topic::Untested, &[&self.name, &facts(&untested)], &text);
-        if untested.len() < all.len() {
-            // Up to version 1.1, unrelated files were asked about, too.
-            doubt = doubt.formerly(&[&self.name, &facts(&all.iter().collect::<Vec<_>>())]);
+        let mut doubt = Doubt::new(Topic::Untested, &[&self.upload_name, &facts(&untested)], &text);
+        if untested.len() < all_files.len() {
+            // Versions up to 1.1 also asked about unrelated files, so accept answers to that older
+            // question ID.
+            doubt =
+                doubt.formerly(&[&self.upload_name, &facts(&all_files.iter().collect::<Vec<_>>())]);
         }
-        doubt.files = untested.iter().map(|file| shown(&file.path)).collect();
-        let versions = versions::among(&untested);
-        let labels = labels(versions.iter().map(|version| &version[0].0.name));
-        for (at, (version, label)) in versions.iter().zip(&labels).enumerate() {
-            doubt = doubt.or(label, &format!("test {}", versions::words(version)), Role::IfBetter);
-            doubt.choices[at].may_be_incomplete = versions::may_be_incomplete(version, all);
+        doubt.files = untested.iter().map(|file| absolute_path_string(&file.path)).collect();
+        let versions = versions::group_files(&untested);
+        let labels = answer_labels(versions.iter().map(|version| &version[0].0.name));
+        for (index, (version, label)) in versions.iter().zip(&labels).enumerate() {
+            doubt =
+                doubt.or(label, &format!("test {}", versions::describe(version)), Role::IfBetter);
+            doubt.choices[index].may_be_incomplete =
+                versions::may_be_incomplete(version, all_files);
         }
         if versions.iter().map(Vec::len).sum::<usize>() < untested.len().max(1) {
             doubt = doubt.or_else(Role::IfBetter);
@@ -245,80 +272,94 @@ impl<'a, F: Finder> Doubts<'a, F> {
         versions.into_iter().nth(chosen)
     }
 
-    /// Raises a doubt about each archive that was not unpacked.
-    pub(crate) fn about_failures(&mut self, failures: &[String], upload: &Upload) {
-        for (at, failure) in failures.iter().enumerate() {
-            // The part behind the semicolon is advice for the student.
-            let what = failure.rsplit_once("; ").map_or(&**failure, |(what, _)| what);
-            let text =
-                format!("{what}: does the score stand? If not, unpack it yourself after --repair.");
+    /// Reports a `Doubt` for each archive that could not be unpacked.
+    pub(crate) fn report_failures(&mut self, failures: &[String], upload: &Upload) {
+        for (index, failure) in failures.iter().enumerate() {
+            // Remove the text after the semicolon, because that text is advice for the student.
+            let problem = failure.rsplit_once("; ").map_or(&**failure, |(problem, _)| problem);
+            let text = format!(
+                "{problem}: does the score stand? If not, unpack it yourself after --repair."
+            );
             let content = upload.content();
-            let facts = [&*self.name, "not unpacked", &at.to_string(), &content];
+            let facts = [&*self.upload_name, "not unpacked", &index.to_string(), &content];
             let files = upload.parts.iter().filter_map(|part| part.path.metadata().ok());
             let bytes: u64 = files.filter(Metadata::is_file).map(|file| file.len()).sum();
-            let first_facts = [&*self.name, &format!("{what} {bytes}")];
+            let oldest_facts = [&*self.upload_name, &format!("{problem} {bytes}")];
             let mut doubt = Doubt::new(Topic::Upload, &facts, &text)
-                .formerly(&[&id_of(&first_facts), &content])
-                .formerly(&first_facts);
-            doubt.files = upload.parts.iter().map(|part| shown(&part.path)).collect();
+                .formerly(&[&id_of(&oldest_facts), &content])
+                .formerly(&oldest_facts);
+            doubt.files =
+                upload.parts.iter().map(|part| absolute_path_string(&part.path)).collect();
             self.raise(doubt.or_else(Role::IfBetter).or_accept("let the score stand"));
         }
     }
 
-    /// The doubt about which of the packages `found` side by side in `folder` counts. If all but
-    /// one are backups, that one is put first, and they no longer `have_row_each`.
-    pub(crate) fn among_packages(
+    /// Returns a `Doubt` about which of the packages `found` in `folder` should be graded. Returns
+    /// `None` if there are no two different packages.
+    ///
+    /// If all packages except one look like backups, moves that package to the front and sets
+    /// `have_row_each` to false.
+    pub(crate) fn ask_which_package(
         &mut self,
         folder: &Path,
         found: &mut [Found<F::Package>],
         have_row_each: &mut bool,
     ) -> Option<Doubt> {
         found.get(1)?;
-        let offer = |one: &Found<F::Package>| {
-            let inside = names::of_path(one.path.strip_prefix(folder).unwrap_or(&one.path));
-            let name = if inside.is_empty() { ".".to_owned() } else { harmless::line(&inside) };
-            let hash = digest_of(one, self.finder);
-            Offer { name, hash, path: one.path.clone(), modified: 0, role: Role::IfDifferent }
+        let to_option = |package: &Found<F::Package>| {
+            let relative =
+                names::of_path(package.path.strip_prefix(folder).unwrap_or(&package.path));
+            let name = if relative.is_empty() { ".".to_owned() } else { harmless::line(&relative) };
+            let hash = digest_of(package, self.finder);
+            GradingOption {
+                name,
+                hash,
+                path: package.path.clone(),
+                modified: 0,
+                role: Role::IfDifferent,
+            }
         };
-        let mut offers: Vec<_> = found.iter().map(offer).collect();
-        offers.iter().find(|offer| offer.hash != offers[0].hash)?;
-        let current: Vec<usize> =
-            (0..offers.len()).filter(|at| !is_backup(&offers[*at].name)).collect();
-        if let [only] = current[..]
-            && !self.has_former_answer(&offers)
+        let mut options: Vec<_> = found.iter().map(to_option).collect();
+        options.iter().find(|option| option.hash != options[0].hash)?;
+        let non_backups: Vec<usize> =
+            (0..options.len()).filter(|index| !is_backup(&options[*index].name)).collect();
+        if let [only] = non_backups[..]
+            && !self.has_former_answer(&options)
         {
             found[..=only].rotate_right(1);
-            offers[..=only].rotate_right(1);
-            for offer in &mut offers {
-                offer.role = Role::IfBetter;
+            options[..=only].rotate_right(1);
+            for option in &mut options {
+                option.role = Role::IfBetter;
             }
-            // To accept means something else here than where each has a row.
-            offers[0].hash.push_str(" first");
+            // Change the question ID, because `accept` means something else here than in the
+            // question where each package has a separate row.
+            options[0].hash.push_str(" first");
             *have_row_each = false;
         }
-        let doubt = self.which(&format!("It has {} packages", found.len()), &offers);
+        let doubt = self.choice_doubt(&format!("It has {} packages", found.len()), &options);
         Some(match have_row_each {
             true => doubt.or(ACCEPT, "keep a row for each", Role::EachItsOwn),
-            false => doubt.or_accept(KEEP_FIRST),
+            false => doubt.or_accept(KEEP_FIRST_TEXT),
         })
     }
 }
 
-/// The answers that stand for `names`: each its own, and none of them [`ACCEPT`].
-fn labels<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
+/// Returns one answer label for each of the `names`. The labels are distinct, and no label equals
+/// [`ACCEPT`].
+fn answer_labels<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
     let mut labels: Vec<String> = Vec::new();
-    for (at, name) in names.map(|name| names::plain(name)).enumerate() {
+    for (index, name) in names.map(|name| names::plain(name)).enumerate() {
         let is_taken = name == ACCEPT || labels.contains(&name);
-        labels.push(if is_taken { format!("{name} ({})", at + 1) } else { name });
+        labels.push(if is_taken { format!("{name} ({})", index + 1) } else { name });
     }
     labels
 }
 
 fn is_backup(folder: &str) -> bool {
     let mut words = folder.split(|letter: char| !letter.is_alphabetic());
-    words.any(|word| BACKUPS.iter().any(|backup| word.eq_ignore_ascii_case(backup)))
+    words.any(|word| BACKUP_WORDS.iter().any(|backup| word.eq_ignore_ascii_case(backup)))
 }
 
-fn shown(path: &Path) -> String {
+fn absolute_path_string(path: &Path) -> String {
     crate::files::absolute(path).to_string_lossy().into_owned()
 }

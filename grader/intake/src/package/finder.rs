@@ -1,4 +1,4 @@
-//! The interface through which a caller says what a submission is.
+//! Defines the trait through which the caller specifies what a submission is.
 
 use std::path::{Path, PathBuf};
 
@@ -8,56 +8,60 @@ use crate::Result;
 use crate::unpack::workspace::Workspace;
 use handin::folders::files_below;
 
-/// The rules by which submissions are found in folders.
+/// The rules for finding submissions in folders.
 pub trait Finder: Sync {
-    /// The kind of work that it finds.
+    /// The type of submission that this finder returns.
     type Package: Gradable;
 
-    /// Whether `folder` is a submission itself.
+    /// Returns `true` if `folder` itself is a submission.
     fn is_submission(&self, folder: &Path) -> bool;
 
-    /// Whether `folder` is a copy of the toolkit, which is nobody's work.
+    /// Returns `true` if `folder` is a copy of the toolkit, and therefore not a student's work.
     fn is_toolkit(&self, folder: &Path) -> bool;
 
-    /// The submissions in `folder` and at most `depth` folders down. Links are followed as long as
-    /// they stay in `root`.
+    /// Returns the submissions in `folder` and in its subfolders, at most `depth` levels down.
+    /// Symlinks are followed only if their target is inside `root`.
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Finds<Self::Package>;
 
-    /// The digest by which the class knows `package`.
+    /// Returns the digest that identifies the content of `package` in the records of the class.
     fn digest(&self, package: &Self::Package) -> String {
         Self::Package::digest(Ok(package))
     }
 
-    /// The source files of `package` that its tests run, canonical.
+    /// Returns the canonical paths of the source files of `package` that the tests run.
     fn tested(&self, package: &Self::Package) -> Vec<PathBuf> {
         files_below(package.path())
     }
 
-    /// The files of `package` in which the student has written code, but which a file of the
-    /// course replaces. They are not tested, and are no other version of a tested file.
+    /// Returns the files of `package` that contain student code but are replaced by a file from the
+    /// course. These files are not tested, and are not treated as alternative versions of a tested
+    /// file.
     #[doc(hidden)]
     fn overwritten(&self, _package: &Self::Package) -> Vec<PathBuf> {
         Vec::new()
     }
 
-    /// Whether `file` in the folder `top` is a test, a tool or a library, and so no solution.
+    /// Returns `true` if `file` in the folder `top` is a test, a tool or a library, and therefore
+    /// not a solution.
     fn is_auxiliary(&self, _file: &Path, _top: &Path) -> bool {
         false
     }
 
-    /// Whether `file` in the folder `top` is a starter's, unchanged.
+    /// Returns `true` if `file` in the folder `top` is an unchanged file from a starter.
     fn is_given(&self, _file: &Path, _top: &Path) -> bool {
         false
     }
 
-    /// Not asked: [`tested`](Self::tested) says more. Finders for version 1.0 implement it.
+    /// This method is never called, because [`tested`](Self::tested) gives more information. It
+    /// exists because finders written for version 1.0 implement it.
     #[doc(hidden)]
     fn has_single_files(&self, _folder: &Path, _finds: &Finds<Self::Package>) -> bool {
         false
     }
 
-    /// The package that the single files in `folder`, where `finds` were made, make with the
-    /// starter, written to `workspace`. Returns none if no file has a place in it.
+    /// Builds a package in `workspace` by copying the single files in `folder` over the starter.
+    /// `finds` is the result of searching `folder`. Returns `None` if none of the files belongs in
+    /// the starter.
     fn laid_over_starter(
         &self,
         folder: &Path,
@@ -66,28 +70,30 @@ pub trait Finder: Sync {
     ) -> Result<Option<Finds<Self::Package>>>;
 }
 
-/// The submissions in one folder.
+/// The result of searching one folder for submissions.
 #[derive(Clone, Debug)]
 pub struct Finds<S> {
-    /// The submissions, or else one entry that says why there is none.
+    /// The submissions that were found. If there are none, contains one entry with the reason.
     pub found: Vec<Found<S>>,
-    /// Whether they are the student's work, and no untouched starter or part of a package.
+    /// Whether the submissions are the student's work. False for an unchanged starter or for an
+    /// incomplete package.
     pub is_work: bool,
-    /// Sentences on what was chosen and what was left out.
+    /// Notes that tell the user which files were chosen and which were skipped.
     pub notes: Vec<String>,
-    /// A clause for each choice that was a guess.
+    /// A short description of each choice that the finder had to guess.
     pub guesses: Vec<String>,
 }
 
 impl<S> Finds<S> {
-    /// Whether there is any submission.
+    /// Returns `true` if at least one submission was found.
     pub fn has_any(&self) -> bool {
-        self.found.iter().any(|one| one.package.is_ok())
+        self.found.iter().any(|entry| entry.package.is_ok())
     }
 }
 
-/// The digest of what was `found`: see [`Finder::digest`].
+/// Returns the digest of the package in `found`, or of the reason why there is no package. See
+/// [`Finder::digest`].
 pub fn digest_of<F: Finder>(found: &Found<F::Package>, finder: &F) -> String {
     let package = found.package.as_ref();
-    package.map_or_else(|why| F::Package::digest(Err(why)), |package| finder.digest(package))
+    package.map_or_else(|reason| F::Package::digest(Err(reason)), |package| finder.digest(package))
 }

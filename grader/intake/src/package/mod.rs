@@ -1,14 +1,14 @@
-//! The work in an upload, and the doubts about it.
+//! Finds the student's packages in an upload, and reports each uncertain fact as a `Doubt`.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`finder`] | the caller's part: what a submission is |
-//! | `search` | all packages in an upload |
-//! | `similarity` | whether one source file is a version of another |
-//! | `untested` | all else that could be work |
-//! | `versions` | other versions of tested files, and the package with them |
-//! | `doubts` | the doubts that these raise |
-//! | [`reader`] | all of that for one upload |
+//! | [`finder`] | the trait through which the caller defines what a submission is |
+//! | `search` | finds all packages in an upload |
+//! | `similarity` | decides whether one source file is a version of another |
+//! | `untested` | finds files that could be part of a solution but are not tested |
+//! | `versions` | builds a package with alternative versions of the tested files |
+//! | `doubts` | creates a `Doubt` for each uncertain result of these steps |
+//! | [`reader`] | runs all these steps for one upload |
 
 mod doubts;
 pub mod finder;

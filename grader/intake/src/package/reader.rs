@@ -1,4 +1,4 @@
-//! Reads one upload: unpacks it, finds its packages, and reports each doubt about them.
+//! Unpacks one upload, finds its packages, and reports each uncertain fact as a `Doubt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -6,100 +6,117 @@ use std::path::{Path, PathBuf};
 use grader_ledger::doubt::Doubt;
 use grader_ledger::hand_in::Assumptions;
 
-use super::doubts::Doubts;
+use super::doubts::DoubtCollector;
 use super::finder::{Finder, Found, NoPackage};
-use super::search::{Candidate, Place, Search};
-use super::untested::{self, Root};
+use super::search::{Candidate, Location, Search};
+use super::untested::{self, SearchRoot};
 use super::versions;
 use crate::unpack::workspace::Workspace;
 use crate::upload::{Attempt, Part, Upload};
 use crate::{Result, names};
 
-/// All that is needed to read uploads.
+/// Reads uploads with a given `Finder` and a given set of assumed answers.
 #[derive(Debug)]
 pub struct Reader<'a, F> {
     pub finder: &'a F,
-    /// The answers to assume. For any other doubt, the likeliest value is read.
+    /// The answers to assume for uncertain facts. If a fact has no assumed answer, its most likely
+    /// value is used.
     pub assumptions: &'a Assumptions,
-    /// Whether an upload has one row, however many packages lie side by side in it.
+    /// Whether an upload gets a single row in the summary, even if it contains several packages.
     pub has_one_row: bool,
 }
 
-/// What the last attempt of an upload has.
+/// The packages and notes that were read from an upload, as of its last attempt.
 #[derive(Clone, Debug)]
-pub struct Contents<S> {
+pub struct UploadContents<S> {
     /// The folder in which the packages were found.
     pub folder: PathBuf,
-    /// The folder of which `folder` is a copy with other versions of files, or else the same.
-    pub original: PathBuf,
-    /// The packages, the likeliest first, or else one entry that says why there is none.
+    /// The folder that the student uploaded. It equals `folder`, unless `folder` is a copy in which
+    /// some files were replaced by alternative versions.
+    pub original_folder: PathBuf,
+    /// The packages in the upload, starting with the most likely package. If there are none,
+    /// contains one entry with the reason.
     pub found: Vec<Found<S>>,
-    /// Whether they are the student's work, and no untouched starter.
+    /// Whether the packages are the student's work, as opposed to an unchanged starter.
     pub is_work: bool,
-    /// The attempt that they came with.
+    /// The upload attempt that contained the packages.
     pub attempt: Attempt,
-    /// Sentences on what was supplied and what was left out.
+    /// Notes that tell the user which files were added and which were skipped.
     pub notes: Vec<String>,
     pub doubts: Vec<Doubt>,
-    /// The doubt about which of the packages counts.
+    /// The open question about which package should be graded, if the upload has different
+    /// packages.
     pub which_package: Option<Doubt>,
-    /// Whether nothing speaks for the first package.
+    /// Whether each package gets a separate row in the summary, because there is no reason to
+    /// prefer the first package.
     pub has_row_each: bool,
 }
 
 impl<F: Finder> Reader<'_, F> {
-    /// Reads `upload`, and unpacks into `workspace` as much as that takes. Links are followed as
-    /// long as they stay in `root`.
+    /// Reads `upload`, and unpacks archives into `workspace` as needed. Symlinks are followed only
+    /// if their target is inside `root`.
     pub fn read(
         &self,
         upload: &Upload,
         root: &Path,
         workspace: &Workspace,
-    ) -> Result<Contents<F::Package>> {
-        let mut doubts = Doubts::new(self.finder, self.assumptions, names::of_path(&upload.name));
+    ) -> Result<UploadContents<F::Package>> {
+        let mut doubts =
+            DoubtCollector::new(self.finder, self.assumptions, names::of_path(&upload.name));
         let mut search = Search::new(self.finder, workspace);
-        search.failures.extend(upload.refusal.clone());
+        search.failures.extend(upload.rejection_reason.clone());
         let attempts = upload.attempts();
         let latest = attempts.keys().next_back().copied().unwrap_or_default();
-        for parts in attempts.values().rev().filter(|_| upload.refusal.is_none()) {
-            search.add(&doubts.without_twins(parts), root)?;
-            if !search.work.is_empty() {
+        for parts in attempts.values().rev().filter(|_| upload.rejection_reason.is_none()) {
+            search.search_attempt(&doubts.without_duplicates(parts), root)?;
+            if !search.with_work.is_empty() {
                 break;
             }
         }
         let mut notes = std::mem::take(&mut search.notes);
-        // Single files beside a package belong into that, and not into the starter.
-        if search.work.first().is_some_and(|first| !first.place.is_loose)
-            && search.work.iter().any(|one| one.place.is_loose)
-            && !doubts.was_ruled_on_before(&search.work)
+        // If single files were uploaded next to a package and match its files, treat them as part
+        // of that package. Do not grade them as a separate solution on top of the starter.
+        if search.with_work.first().is_some_and(|first| !first.location.has_single_files)
+            && search.with_work.iter().any(|candidate| candidate.location.has_single_files)
+            && !doubts.was_chosen_before(&search.with_work)
         {
-            let first = search.work[0].clone();
-            search
-                .work
-                .retain(|one| !one.place.is_loose || !versions::fit_into(one, &first, self.finder));
+            let first = search.with_work[0].clone();
+            search.with_work.retain(|candidate| {
+                !candidate.location.has_single_files
+                    || !versions::matches_tested_file(candidate, &first, self.finder)
+            });
         }
-        // Without work, a starter as it is counts, or else the innermost complaint.
-        let mut best = doubts.among_work(&search.work, latest, &mut notes).or_else(|| {
-            search.rest.iter().rfind(|rest| rest.finds.has_any()).or(search.rest.last()).cloned()
-        });
-        let original = best.as_ref().map(|best| best.place.folder.clone());
+        // If no student work was found, use an unchanged starter. If there is none, use the
+        // innermost folder, whose error message explains why no package was found.
+        let mut best =
+            doubts.choose_candidate(&search.with_work, latest, &mut notes).or_else(|| {
+                search
+                    .without_work
+                    .iter()
+                    .rfind(|candidate| candidate.finds.has_any())
+                    .or(search.without_work.last())
+                    .cloned()
+            });
+        let original = best.as_ref().map(|best| best.location.folder.clone());
         if let Some(best) = &mut best {
-            let roots = not_superseded(best, &search, &attempts);
-            let untested = untested::below(roots, best, &mut search)?;
+            let roots = remaining_roots(best, &search, &attempts);
+            let untested = untested::find_files(roots, best, &mut search)?;
             if (!untested.is_empty() || search.failures.is_empty())
                 && let Some(version) =
-                    doubts.about_untested(&untested, best, upload, !notes.is_empty())
+                    doubts.report_untested(&untested, best, upload, !notes.is_empty())
             {
-                *best = versions::in_place(best, &version, &search, workspace)?;
+                *best = versions::copy_with_version(best, &version, &search, workspace)?;
             }
         }
-        doubts.about_failures(&search.failures, upload);
-        let attempt = best.as_ref().map_or(latest, |best| best.place.attempt);
+        doubts.report_failures(&search.failures, upload);
+        let attempt = best.as_ref().map_or(latest, |best| best.location.attempt);
         let is_work = best.as_ref().is_some_and(|best| best.finds.is_work);
         let (folder, mut found) = match best {
-            Some(Candidate { place, finds }) if finds.has_any() || search.failures.is_empty() => {
+            Some(Candidate { location, finds })
+                if finds.has_any() || search.failures.is_empty() =>
+            {
                 notes.extend(finds.notes.into_iter().chain(search.failures));
-                (place.folder, finds.found)
+                (location.folder, finds.found)
             }
             _ => {
                 let first = upload.parts.first().map(|part| part.path.clone());
@@ -109,65 +126,72 @@ impl<F: Finder> Reader<'_, F> {
             }
         };
         let mut has_row_each = !self.has_one_row;
-        let which_package = doubts.among_packages(&folder, &mut found, &mut has_row_each);
-        Ok(Contents {
-            original: original.unwrap_or_else(|| folder.clone()),
+        let which_package = doubts.ask_which_package(&folder, &mut found, &mut has_row_each);
+        Ok(UploadContents {
+            original_folder: original.unwrap_or_else(|| folder.clone()),
             has_row_each: has_row_each && found.len() > 1,
             folder,
             found,
             is_work,
             attempt,
             notes,
-            doubts: doubts.all,
+            doubts: doubts.unresolved,
             which_package,
         })
     }
 }
 
-impl<S> Contents<S> {
-    /// The folder of the repository in `upload` that the package at `at` lies in, and the
-    /// package's place as it was handed in.
-    pub fn repository(&self, upload: &Upload, at: usize) -> Option<(PathBuf, PathBuf)> {
+impl<S> UploadContents<S> {
+    /// Finds the Git repository in `upload` that contains the package at `index`. Returns the root
+    /// of the repository and the path of the package in the original upload.
+    pub fn repository(&self, upload: &Upload, index: usize) -> Option<(PathBuf, PathBuf)> {
         let is_top =
-            |part: &&Part| part.path == self.original && upload.handed_in.platform.is_none();
+            |part: &&Part| part.path == self.original_folder && upload.handed_in.platform.is_none();
         let top = &upload.parts.iter().find(is_top)?.path;
-        let path = &self.found[at].path;
-        let place = path
+        let path = &self.found[index].path;
+        let original_path = path
             .strip_prefix(&self.folder)
-            .map_or(path.clone(), |inside| self.original.join(inside));
-        Some((crate::git::repository::around(&place, top)?, place))
+            .map_or(path.clone(), |relative| self.original_folder.join(relative));
+        Some((crate::git::repository::find_enclosing(&original_path, top)?, original_path))
     }
 }
 
-/// All of an upload that `best` does not replace. It replaces its rivals, about which there is a
-/// question, and earlier `attempts`; but single files replace only those of the same name.
-fn not_superseded<F: Finder>(
+/// Returns the files and folders of an upload that are not superseded by `best`, the candidate that
+/// is graded.
+///
+/// `best` supersedes competing candidates, which have a separate question, and earlier `attempts`.
+/// If `best` consists of single files, it supersedes only earlier files with the same name.
+fn remaining_roots<F: Finder>(
     best: &Candidate<F::Package>,
     search: &Search<'_, F>,
     attempts: &BTreeMap<Attempt, Vec<&Part>>,
-) -> Vec<Root> {
-    let Place { attempt, folder, is_loose, .. } = &best.place;
-    let is_rival = |place: &Place| {
-        place.folder != *folder && search.work.iter().any(|work| work.place.folder == place.folder)
+) -> Vec<SearchRoot> {
+    let Location { attempt, folder, has_single_files, .. } = &best.location;
+    let is_rival = |location: &Location| {
+        location.folder != *folder
+            && search.with_work.iter().any(|candidate| candidate.location.folder == location.folder)
     };
-    let counts = |place: &&Place| !best.finds.is_work || place.attempt >= *attempt;
-    let places = search.places.iter().filter(counts).filter(|place| !is_rival(place));
-    let root = |place: &Place| Root {
-        path: place.folder.clone(),
-        name: place.name.clone(),
-        replaced: BTreeSet::new(),
+    let is_current = |location: &&Location| !best.finds.is_work || location.attempt >= *attempt;
+    let locations =
+        search.locations.iter().filter(is_current).filter(|location| !is_rival(location));
+    let root = |location: &Location| SearchRoot {
+        path: location.folder.clone(),
+        name: location.name.clone(),
+        replaced_names: BTreeSet::new(),
     };
-    let mut roots: Vec<Root> = places.map(root).collect();
-    // On a platform with late marks, each attempt is whole.
-    if *is_loose && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
+    let mut roots: Vec<SearchRoot> = locations.map(root).collect();
+    // Include files from earlier attempts, unless the platform has late marks. On such a platform,
+    // each attempt is a complete upload.
+    if *has_single_files && best.finds.is_work && attempt.is_late.is_none() && attempts.len() > 1 {
         let mut names = BTreeSet::new();
         for (other, parts) in attempts.range(..=attempt).rev() {
             let files: Vec<Part> = parts.iter().flat_map(|part| part.files()).collect();
-            let left = files.iter().filter(|file| other != attempt && !names.contains(&file.name));
-            roots.extend(left.map(|file| Root {
+            let remaining =
+                files.iter().filter(|file| other != attempt && !names.contains(&file.name));
+            roots.extend(remaining.map(|file| SearchRoot {
                 path: file.path.clone(),
-                name: file.shown(),
-                replaced: names.clone(),
+                name: file.display_name(),
+                replaced_names: names.clone(),
             }));
             names.extend(files.into_iter().map(|file| file.name));
         }

@@ -1,6 +1,6 @@
-//! Looks through an upload for everything that could be the student's submission.
+//! Searches an upload for everything that could be the student's submission.
 //!
-//! Archives are unpacked level by level, except those that lie inside of a submission.
+//! Nested archives are unpacked level by level. Archives inside a submission are not unpacked.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,147 +17,165 @@ use xxhash_rust::xxh3::Xxh3Default;
 use super::finder::{Finder, Finds, Gradable, digest_of};
 use crate::Result;
 use crate::file_name::without_copy_number;
-use crate::unpack::archive::{self, Failure};
+use crate::unpack::archive::{self, UnpackError};
 use crate::unpack::extract::{self, Extraction, Usage};
 use crate::unpack::workspace::{self, Workspace};
 use crate::upload::{Attempt, Part};
 use handin::clutter::is_metadata;
 use handin::folders::{below, files_below, is_source};
 
-/// Archives inside of each other, and archives in all.
+/// Maximum depth of archives that are nested inside each other.
 const MAX_NESTING: usize = 4;
+/// Maximum number of archives that are unpacked for one upload.
 const MAX_ARCHIVES: usize = 50;
-/// Folders in each other that are looked into first. Deeper ones count only if these have no work:
-/// a package's own folders may hold examples and copies.
-const USUAL_DEPTH: usize = 5;
-/// Bytes of a file that are hashed: as many as an upload may unpack to.
-const MAX_HASHED: u64 = 1 << 30;
+/// The folder depth of the first search for submissions. Deeper folders are searched only if the
+/// first search finds no student work, because the subfolders of a package may contain examples and
+/// copies.
+const INITIAL_SEARCH_DEPTH: usize = 5;
+/// Maximum number of bytes of a file that are hashed. This equals the limit on the unpacked size of
+/// an upload.
+const MAX_HASHED_BYTES: u64 = 1 << 30;
 
-/// A folder in which a submission may lie.
+/// A folder that may contain a submission.
 #[derive(Clone, Debug)]
-pub(crate) struct Place {
+pub(crate) struct Location {
     pub(crate) folder: PathBuf,
-    /// The folder that links may not leave.
+    /// Symlinks are followed only if their target is inside this folder.
     root: PathBuf,
-    /// The name of its file or folder in the upload.
+    /// The name of the uploaded file or folder that this location comes from.
     pub(crate) name: String,
     pub(crate) attempt: Attempt,
-    /// Whether it has single source files, and no package as the student packed it.
-    pub(crate) is_loose: bool,
+    /// Whether the folder contains single source files, instead of a package that the student
+    /// packed.
+    pub(crate) has_single_files: bool,
     rank: u64,
-    /// Archives that lie around it.
+    /// The number of archives in which this folder is nested.
     nesting: usize,
-    /// The time of its newest file, where it came out of an archive.
+    /// The Unix timestamp of the newest file, if the folder was unpacked from an archive. Otherwise
+    /// 0.
     pub(crate) modified: i64,
 }
 
-/// A place, and what is in it.
+/// A folder of an upload, together with the submissions that were found in it.
 #[derive(Clone, Debug)]
 pub(crate) struct Candidate<S> {
-    pub(crate) place: Place,
+    pub(crate) location: Location,
     pub(crate) finds: Finds<S>,
 }
 
 impl<S: Gradable> Candidate<S> {
-    /// A hash of its submissions.
+    /// Returns the concatenated digests of the submissions in this candidate.
     pub(crate) fn digest(&self, finder: &impl Finder<Package = S>) -> String {
-        self.finds.found.iter().map(|one| digest_of(one, finder)).collect()
+        self.finds.found.iter().map(|found| digest_of(found, finder)).collect()
     }
 }
 
+/// The state of the search for submissions in one upload.
 pub(crate) struct Search<'a, F: Finder> {
     pub(crate) finder: &'a F,
     workspace: &'a Workspace,
     usage: Usage,
-    archives: usize,
-    /// How often each kind of folder was asked for in the workspace.
-    written: BTreeMap<&'static str, usize>,
-    /// The archives that were unpacked or refused, canonical.
-    opened: BTreeSet<PathBuf>,
-    /// All places that were looked into.
-    pub(crate) places: Vec<Place>,
+    archive_count: usize,
+    /// How many folders of each kind have been requested in the workspace.
+    folder_counts: BTreeMap<&'static str, usize>,
+    /// The canonical paths of the archives that were already unpacked or rejected.
+    opened_archives: BTreeSet<PathBuf>,
+    /// All folders that were searched for submissions.
+    pub(crate) locations: Vec<Location>,
     pub(crate) notes: Vec<String>,
-    /// A sentence for each archive that was not unpacked.
+    /// An error message for each archive that was not unpacked.
     pub(crate) failures: Vec<String>,
-    /// The different pieces of the student's work, the likeliest first.
-    pub(crate) work: Vec<Candidate<F::Package>>,
-    /// The places without work, the innermost last.
-    pub(crate) rest: Vec<Candidate<F::Package>>,
+    /// The distinct candidates that contain student work, starting with the most likely candidate.
+    pub(crate) with_work: Vec<Candidate<F::Package>>,
+    /// The candidates that contain no student work. The most deeply nested candidate is last.
+    pub(crate) without_work: Vec<Candidate<F::Package>>,
 }
 
 impl<'a, F: Finder> Search<'a, F> {
     pub(crate) fn new(finder: &'a F, workspace: &'a Workspace) -> Self {
-        let (usage, archives, written, opened, places) = Default::default();
-        let (notes, failures, work, rest) = Default::default();
+        let (usage, archive_count, folder_counts, opened_archives, locations) = Default::default();
+        let (notes, failures, with_work, without_work) = Default::default();
         Self {
             finder,
             workspace,
             usage,
-            archives,
-            written,
-            opened,
-            places,
+            archive_count,
+            folder_counts,
+            opened_archives,
+            locations,
             notes,
             failures,
-            work,
-            rest,
+            with_work,
+            without_work,
         }
     }
 
-    /// Looks into the `parts` of one attempt. Links are followed as long as they stay in `root`.
-    pub(crate) fn add(&mut self, parts: &[Part], root: &Path) -> Result<()> {
-        let (mut places, mut archives, mut files) = (Vec::new(), Vec::new(), Vec::new());
+    /// Searches the `parts` of one upload attempt for submissions. Symlinks are followed only if
+    /// their target is inside `root`.
+    pub(crate) fn search_attempt(&mut self, parts: &[Part], root: &Path) -> Result<()> {
+        let (mut locations, mut archives, mut files) = (Vec::new(), Vec::new(), Vec::new());
         for part in parts.iter().cloned() {
             let is_outside = part.path.canonicalize().is_ok_and(|real| !real.starts_with(root));
             match () {
                 () if is_outside || !part.path.is_file() => {
-                    places.push(Place { root: root.to_owned(), ..Place::of(&part, &part.path) });
+                    locations.push(Location {
+                        root: root.to_owned(),
+                        ..Location::from_part(&part, &part.path)
+                    });
                 }
                 () if archive::is_archive(&part.path) => archives.push(part),
                 () => files.push(part),
             }
         }
-        places.extend(self.gather(&files)?);
-        let (mut work, rest): (Vec<_>, Vec<_>) =
-            self.levels(places, archives)?.into_iter().partition(|it| it.finds.is_work);
-        for Candidate { place, finds } in rest {
-            let workspace = self.numbered("laid");
-            match self.finder.laid_over_starter(&place.folder, &finds, &workspace)? {
+        locations.extend(self.gather_single_files(&files)?);
+        let (mut with_work, without_work): (Vec<_>, Vec<_>) = self
+            .search_by_level(locations, archives)?
+            .into_iter()
+            .partition(|candidate| candidate.finds.is_work);
+        for Candidate { location, finds } in without_work {
+            let workspace = self.next_workspace("laid");
+            match self.finder.laid_over_starter(&location.folder, &finds, &workspace)? {
                 Some(finds) => {
-                    work.push(Candidate { place: Place { is_loose: true, ..place }, finds });
+                    with_work.push(Candidate {
+                        location: Location { has_single_files: true, ..location },
+                        finds,
+                    });
                 }
-                None => self.rest.push(Candidate { place, finds }),
+                None => self.without_work.push(Candidate { location, finds }),
             }
         }
-        work.sort_by_key(|Candidate { place, .. }| (place.order(), Reverse(place.name.clone())));
-        for candidate in work {
-            if !self.work.iter().any(|known| is_copy(&candidate, known, self.finder)) {
-                self.work.push(candidate);
+        with_work.sort_by_key(|Candidate { location, .. }| {
+            (location.sort_key(), Reverse(location.name.clone()))
+        });
+        for candidate in with_work {
+            if !self.with_work.iter().any(|existing| is_copy(&candidate, existing, self.finder)) {
+                self.with_work.push(candidate);
             }
         }
         Ok(())
     }
 
-    /// Whether the archive `file` was unpacked or refused already.
+    /// Returns `true` if the archive `file` was already unpacked or rejected.
     pub(crate) fn has_opened(&self, file: &Path) -> bool {
-        !self.opened.is_empty() && file.canonicalize().is_ok_and(|real| self.opened.contains(&real))
+        !self.opened_archives.is_empty()
+            && file.canonicalize().is_ok_and(|real| self.opened_archives.contains(&real))
     }
 
-    /// Unpacks the archive `file`, which is not searched for submissions. Returns its folder, or
-    /// none if it cannot be read whole.
-    pub(crate) fn unpack_aside(&mut self, file: &Path) -> Result<Option<PathBuf>> {
-        if self.archives >= MAX_ARCHIVES {
+    /// Unpacks the archive `file` without searching it for submissions. Returns the folder with its
+    /// content, or `None` if the archive cannot be unpacked completely.
+    pub(crate) fn unpack_without_search(&mut self, file: &Path) -> Result<Option<PathBuf>> {
+        if self.archive_count >= MAX_ARCHIVES {
             return Ok(None);
         }
-        let (folder, done) = self.extract(&Part::new(file.to_owned()))?;
-        self.usage = done.usage;
-        Ok(done.refusal.is_none().then_some(folder))
+        let (folder, extraction) = self.extract(&Part::new(file.to_owned()))?;
+        self.usage = extraction.usage;
+        Ok(extraction.refusal.is_none().then_some(folder))
     }
 
-    /// A workspace for one more folder of this `kind`. The first is the upload's own, so that
-    /// paths in messages read well.
-    fn numbered(&mut self, kind: &'static str) -> Workspace {
-        let count = self.written.entry(kind).or_default();
+    /// Returns a workspace for another folder of the given `kind`. The first folder of each kind
+    /// uses the upload's workspace directly, so that paths in messages are easier to read.
+    fn next_workspace(&mut self, kind: &'static str) -> Workspace {
+        let count = self.folder_counts.entry(kind).or_default();
         *count += 1;
         match *count {
             1 => self.workspace.clone(),
@@ -165,139 +183,161 @@ impl<'a, F: Finder> Search<'a, F> {
         }
     }
 
-    /// Copies single files into one folder, under the names that the student gave them.
-    fn gather(&mut self, files: &[Part]) -> Result<Option<Place>> {
+    /// Copies the single `files` of an upload into one folder, under the names that the student
+    /// gave them.
+    fn gather_single_files(&mut self, files: &[Part]) -> Result<Option<Location>> {
         let Some(last) = files.iter().max_by_key(|file| file.rank) else { return Ok(None) };
         let stamp: String = files.iter().map(|file| workspace::stamp(&file.path)).collect();
-        let (folder, done) = self.numbered("files").part("files").fill(&stamp, |to| {
-            Extraction::new(self.usage, false).run(to, |done| {
-                for file in files {
-                    done.usage.add_file(file.path.metadata()?.len())?;
-                    let name = Path::new(&file.name).file_name().or(file.path.file_name());
-                    fs::copy(&file.path, to.join(name.unwrap_or_default()))
-                        .map_err(Failure::Disk)?;
-                }
-                Ok(())
-            })
-        })?;
+        let (folder, extraction) =
+            self.next_workspace("files").part("files").fill(&stamp, |to| {
+                Extraction::new(self.usage, false).run(to, |extraction| {
+                    for file in files {
+                        extraction.usage.add_file(file.path.metadata()?.len())?;
+                        let name = Path::new(&file.name).file_name().or(file.path.file_name());
+                        fs::copy(&file.path, to.join(name.unwrap_or_default()))
+                            .map_err(UnpackError::Disk)?;
+                    }
+                    Ok(())
+                })
+            })?;
         let source = files.iter().rfind(|file| is_source(file.name.as_ref())).unwrap_or(last);
-        let place = Place { is_loose: true, rank: last.rank, ..Place::of(source, &folder) };
-        Ok(self.admit(place, done))
+        let location = Location {
+            has_single_files: true,
+            rank: last.rank,
+            ..Location::from_part(source, &folder)
+        };
+        Ok(self.record_extraction(location, extraction))
     }
 
-    fn unpack(&mut self, part: &Part, nesting: usize) -> Result<Option<Place>> {
-        let (folder, done) = self.extract(part)?;
-        Ok(self.admit(Place { nesting, ..Place::of(part, &folder) }, done))
+    fn unpack(&mut self, part: &Part, nesting: usize) -> Result<Option<Location>> {
+        let (folder, extraction) = self.extract(part)?;
+        Ok(self.record_extraction(
+            Location { nesting, ..Location::from_part(part, &folder) },
+            extraction,
+        ))
     }
 
     fn extract(&mut self, part: &Part) -> Result<(PathBuf, Extraction)> {
-        self.archives += 1;
-        // The first has its own name, so that paths in messages read well.
-        let name = match self.archives {
+        self.archive_count += 1;
+        // Do not add a number to the name of the first archive, so that paths in messages are
+        // easier to read.
+        let name = match self.archive_count {
             1 => part.name.clone(),
             number => format!("{number} {}", part.name),
         };
-        // The decompressor's aligned buffers leave scraps in the allocator's cache until their
-        // thread ends. Rows that were built in such scraps would fragment the heap.
+        // Unpack on a separate thread. The decompressor's aligned buffers leave small free blocks
+        // in the allocator's cache until their thread exits. If the rows of the class were later
+        // allocated in those blocks, they would fragment the heap.
         let usage = self.usage;
         let unpack = |to: &Path| {
-            let done =
-                thread::scope(|all| all.spawn(|| Extraction::of(&part.path, to, usage)).join());
-            done.unwrap_or_else(|panic| resume_unwind(panic))
+            let result = thread::scope(|scope| {
+                scope.spawn(|| Extraction::unpack_archive(&part.path, to, usage)).join()
+            });
+            result.unwrap_or_else(|panic| resume_unwind(panic))
         };
         self.workspace.part(&name).fill(&workspace::stamp(&part.path), unpack)
     }
 
-    /// `place`, unless the extraction that filled it was refused.
-    fn admit(&mut self, place: Place, done: Extraction) -> Option<Place> {
-        self.usage = done.usage;
-        self.notes.extend(done.notes());
-        if let Some(why) = done.refusal {
-            self.failures.push(format!("`{}` {why}", place.name));
+    /// Records the result of the `extraction` that filled `location`. Returns the location, or
+    /// `None` if the extraction was rejected.
+    fn record_extraction(
+        &mut self,
+        location: Location,
+        extraction: Extraction,
+    ) -> Option<Location> {
+        self.usage = extraction.usage;
+        self.notes.extend(extraction.notes());
+        if let Some(reason) = extraction.refusal {
+            self.failures.push(format!("`{}` {reason}", location.name));
             return None;
         }
-        Some(Place { modified: done.modified, ..place })
+        Some(Location { modified: extraction.modified, ..location })
     }
 
-    /// Looks into `places`, then into `archives` and those that lie in the places, and so on.
-    fn levels(
+    /// Searches the `locations`, then unpacks and searches the `archives` and any archives found in
+    /// the locations. Repeats this for each level of nesting.
+    fn search_by_level(
         &mut self,
-        mut places: Vec<Place>,
+        mut locations: Vec<Location>,
         mut archives: Vec<Part>,
     ) -> Result<Vec<Candidate<F::Package>>> {
-        let mut all = Vec::new();
+        let mut candidates = Vec::new();
         for nesting in 1.. {
-            for place in places {
-                let (finds, depth) = self.look_into(&place);
-                // A starter may come with the course's autograder, which is nobody's work.
-                let is_autograder = place.folder.join("run_autograder").is_file();
-                if is_autograder && !all.is_empty() && !finds.has_any() {
+            for location in locations {
+                let (finds, depth) = self.find_submissions(&location);
+                // Skip the course's autograder, which may be shipped with a starter and is not
+                // student work.
+                let is_autograder = location.folder.join("run_autograder").is_file();
+                if is_autograder && !candidates.is_empty() && !finds.has_any() {
                     continue;
                 }
-                let is_beside =
-                    |part: &Part| !finds.found.iter().any(|it| part.path.starts_with(&it.path));
-                let inside = archives_in(&place, depth, finds.is_work).into_iter();
-                archives.extend(inside.filter(|it| !finds.is_work || is_beside(it)));
-                self.places.push(place.clone());
-                all.push(Candidate { place, finds });
+                let is_beside = |part: &Part| {
+                    !finds.found.iter().any(|found| part.path.starts_with(&found.path))
+                };
+                let inner_archives = archives_in(&location, depth, finds.is_work).into_iter();
+                archives.extend(inner_archives.filter(|part| !finds.is_work || is_beside(part)));
+                self.locations.push(location.clone());
+                candidates.push(Candidate { location, finds });
             }
-            self.opened.extend(archives.iter().filter_map(|part| part.path.canonicalize().ok()));
+            self.opened_archives
+                .extend(archives.iter().filter_map(|part| part.path.canonicalize().ok()));
             let limit = match () {
                 () if archives.is_empty() => break,
                 () if nesting > MAX_NESTING => {
                     format!("{MAX_NESTING} archives inside of each other")
                 }
-                () if self.archives + archives.len() > MAX_ARCHIVES => {
+                () if self.archive_count + archives.len() > MAX_ARCHIVES => {
                     format!("{MAX_ARCHIVES} archives")
                 }
                 () => {
-                    let unpacked = archives.drain(..).map(|it| self.unpack(&it, nesting));
-                    places = unpacked.filter_map(Result::transpose).collect::<Result<_>>()?;
+                    let unpacked = archives.drain(..).map(|part| self.unpack(&part, nesting));
+                    locations = unpacked.filter_map(Result::transpose).collect::<Result<_>>()?;
                     continue;
                 }
             };
             self.failures.push(format!("there are more than {limit}; hand in one archive"));
             break;
         }
-        Ok(all)
+        Ok(candidates)
     }
 
-    /// The submissions in `copy`, which stands for `place`.
-    pub(crate) fn look_again(&self, place: &Place, copy: PathBuf) -> Candidate<F::Package> {
-        let place = Place { folder: copy.clone(), root: copy, ..place.clone() };
-        Candidate { finds: self.look_into(&place).0, place }
+    /// Searches `copy`, which is a modified copy of the folder of `location`, for submissions.
+    pub(crate) fn search_copy(&self, location: &Location, copy: PathBuf) -> Candidate<F::Package> {
+        let copy_location = Location { folder: copy.clone(), root: copy, ..location.clone() };
+        Candidate { finds: self.find_submissions(&copy_location).0, location: copy_location }
     }
 
-    /// The submissions in `place`, and how deep they were looked for.
-    fn look_into(&self, place: &Place) -> (Finds<F::Package>, usize) {
-        let finds = self.finder.all(&place.folder, &place.root, USUAL_DEPTH);
+    /// Returns the submissions in `location`, and the folder depth that was searched.
+    fn find_submissions(&self, location: &Location) -> (Finds<F::Package>, usize) {
+        let finds = self.finder.all(&location.folder, &location.root, INITIAL_SEARCH_DEPTH);
         if finds.is_work {
-            return (finds, USUAL_DEPTH);
+            return (finds, INITIAL_SEARCH_DEPTH);
         }
-        (self.finder.all(&place.folder, &place.root, extract::MAX_DEPTH), extract::MAX_DEPTH)
+        (self.finder.all(&location.folder, &location.root, extract::MAX_DEPTH), extract::MAX_DEPTH)
     }
 }
 
-impl Place {
-    /// A key that is less for a place which seems more likely to have the latest work.
-    pub(crate) fn order(&self) -> impl Ord + use<> {
+impl Location {
+    /// Returns a sort key for this location. The location that most likely contains the latest work
+    /// has the smallest key.
+    pub(crate) fn sort_key(&self) -> impl Ord + use<> {
         (
             Reverse(self.attempt),
-            self.is_loose,
+            self.has_single_files,
             Reverse(self.rank),
             self.nesting,
             Reverse(self.modified),
         )
     }
 
-    /// The place in `folder` that has the content of `part`.
-    fn of(part: &Part, folder: &Path) -> Self {
+    /// Creates the location for `folder`, which contains the content of `part`.
+    fn from_part(part: &Part, folder: &Path) -> Self {
         Self {
             folder: folder.to_owned(),
             root: folder.to_owned(),
             name: harmless::line(&part.path.file_name().unwrap_or_default().to_string_lossy()),
             attempt: part.attempt,
-            is_loose: false,
+            has_single_files: false,
             rank: part.rank,
             nesting: 0,
             modified: 0,
@@ -305,27 +345,31 @@ impl Place {
     }
 }
 
-/// Whether `candidate` has the same submissions as `known`, or only single files out of it.
+/// Returns `true` if `candidate` is from the same attempt as `existing` and duplicates it. A
+/// duplicate has the same submissions, or consists only of single files that `existing` also
+/// contains.
 fn is_copy<S: Gradable>(
     candidate: &Candidate<S>,
-    known: &Candidate<S>,
+    existing: &Candidate<S>,
     finder: &impl Finder<Package = S>,
 ) -> bool {
-    let sources = |it: &Candidate<S>| -> BTreeSet<u64> {
-        let files = files_below(&it.place.folder).into_iter().filter(|file| is_source(file));
+    let sources = |entry: &Candidate<S>| -> BTreeSet<u64> {
+        let files = files_below(&entry.location.folder).into_iter().filter(|file| is_source(file));
         files.map(|file| content_hash(&file)).collect()
     };
-    candidate.place.attempt == known.place.attempt
-        && (candidate.digest(finder) == known.digest(finder)
-            || (candidate.place.is_loose && sources(candidate).is_subset(&sources(known))))
+    candidate.location.attempt == existing.location.attempt
+        && (candidate.digest(finder) == existing.digest(finder)
+            || (candidate.location.has_single_files
+                && sources(candidate).is_subset(&sources(existing))))
 }
 
-/// A hash of the content of `file`, whatever ends its lines. A link or a pipe has none.
+/// Returns a hash of the content of `file` that ignores the line ending style. A symlink or a named
+/// pipe is hashed like an empty file.
 pub(crate) fn content_hash(file: &Path) -> u64 {
     let mut hash = Xxh3Default::new();
-    let is_plain = file.symlink_metadata().is_ok_and(|metadata| metadata.is_file());
-    if let Some(Ok(open)) = is_plain.then(|| File::open(file)) {
-        let mut reader = BufReader::new(open.take(MAX_HASHED));
+    let is_regular_file = file.symlink_metadata().is_ok_and(|metadata| metadata.is_file());
+    if let Some(Ok(handle)) = is_regular_file.then(|| File::open(file)) {
+        let mut reader = BufReader::new(handle.take(MAX_HASHED_BYTES));
         while let Ok(bytes @ [_, ..]) = reader.fill_buf() {
             bytes.split(|byte| *byte == b'\r').for_each(|piece| hash.update(piece));
             let length = bytes.len();
@@ -335,11 +379,13 @@ pub(crate) fn content_hash(file: &Path) -> u64 {
     hash.digest()
 }
 
-/// The archives in `place`; links are none. If it `has_work`, one under another name is no rival.
-fn archives_in(place: &Place, depth: usize, has_work: bool) -> Vec<Part> {
-    let is_archive = if has_work { archive::has_ending } else { archive::is_archive };
-    let is_inside = |it: &PathBuf| it.canonicalize().is_ok_and(|it| it.starts_with(&place.root));
-    let folders = below(&place.folder, depth).into_iter().filter(is_inside);
+/// Returns the archives in `location`, not including symlinks. If the folder contains student work
+/// (`has_work`), only files with an archive extension are considered.
+fn archives_in(location: &Location, depth: usize, has_work: bool) -> Vec<Part> {
+    let is_archive = if has_work { archive::has_extension } else { archive::is_archive };
+    let is_inside =
+        |folder: &PathBuf| folder.canonicalize().is_ok_and(|real| real.starts_with(&location.root));
+    let folders = below(&location.folder, depth).into_iter().filter(is_inside);
     let is_file = |entry: &walk::Entry| entry.kind.is_file() && !is_metadata(entry.name());
     let paths = folders.flat_map(walk::entries).filter(is_file).map(|entry| entry.path);
     let mut paths: Vec<PathBuf> =
@@ -347,8 +393,8 @@ fn archives_in(place: &Place, depth: usize, has_work: bool) -> Vec<Part> {
     paths.sort();
     let part = |path| {
         let part = Part::new(path);
-        let (name, copy) = without_copy_number(&part.name, false);
-        Part { name, rank: place.rank + copy, attempt: place.attempt, ..part }
+        let (name, copy_number) = without_copy_number(&part.name, false);
+        Part { name, rank: location.rank + copy_number, attempt: location.attempt, ..part }
     };
     paths.into_iter().map(part).collect()
 }

@@ -1,58 +1,70 @@
-//! Whether one source file is a version of another, by its lines or by its name.
+//! Decides whether one source file is a version of another, by comparing their lines or their
+//! names.
 
 use std::path::{Path, PathBuf};
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::files::{self, Links, SETTINGS_CAP};
+use crate::files::{self, Links, MAX_SMALL_FILE_BYTES};
 
-/// The text of a source file.
-pub(crate) struct Text {
+/// The content of a source file, prepared for comparison with other files.
+pub(crate) struct SourceText {
     pub(crate) path: PathBuf,
     pub(crate) content: String,
-    /// The hashes of its different lines, sorted; not of those that any source may have.
-    lines: Vec<u64>,
+    /// The sorted hashes of the distinct lines in the file. Lines of up to three bytes are omitted,
+    /// because any source file may contain them.
+    line_hashes: Vec<u64>,
 }
 
-impl Text {
+impl SourceText {
     pub(crate) fn read(path: &Path) -> Option<Self> {
-        let text = files::text(path, SETTINGS_CAP, Links::Refused).ok()?;
+        let text = files::text(path, MAX_SMALL_FILE_BYTES, Links::Refused).ok()?;
         let lines = text.lines().map(str::trim_ascii).filter(|line| line.len() > 3);
-        let mut lines: Vec<u64> = lines.map(|line| xxh3_64(line.as_bytes())).collect();
-        lines.sort_unstable();
-        lines.dedup();
-        Some(Self { path: path.to_owned(), content: text, lines })
+        let mut line_hashes: Vec<u64> = lines.map(|line| xxh3_64(line.as_bytes())).collect();
+        line_hashes.sort_unstable();
+        line_hashes.dedup();
+        Some(Self { path: path.to_owned(), content: text, line_hashes })
     }
 
-    /// The one of `tested` that shares the most lines with this, if that is half of the shorter
-    /// and a fifth of the longer one.
-    pub(crate) fn resembles<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
-        let shared = |other: &'a Self| {
-            let (own, others) = (self.lines.len(), other.lines.len());
-            let shared = self.lines.iter().filter(|it| other.lines.binary_search(it).is_ok());
+    /// Returns the file in `tested` that shares the most lines with this file. The shared lines
+    /// must make up at least half of the shorter file and a fifth of the longer file.
+    pub(crate) fn find_similar<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
+        let overlap_with = |other: &'a Self| {
+            let (self_count, other_count) = (self.line_hashes.len(), other.line_hashes.len());
+            let shared = self
+                .line_hashes
+                .iter()
+                .filter(|hash| other.line_hashes.binary_search(hash).is_ok());
             let shared = shared.count();
-            let is_close = shared * 2 >= own.min(others) && shared * 5 >= own.max(others).max(1);
+            let is_close = shared * 2 >= self_count.min(other_count)
+                && shared * 5 >= self_count.max(other_count).max(1);
             is_close.then_some((shared, other))
         };
-        tested.iter().filter_map(shared).max_by_key(|(shared, _)| *shared).map(|(_, other)| other)
+        tested
+            .iter()
+            .filter_map(overlap_with)
+            .max_by_key(|(shared, _)| *shared)
+            .map(|(_, other)| other)
     }
 
-    /// The one of `tested` after which this is named, as `raft_final.py` is after `raft.py`.
-    pub(crate) fn namesake<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
-        let named = tested.iter().filter(|it| is_named_after(&self.path, &it.path));
-        named.max_by_key(|it| stem(&it.path).len())
+    /// Returns the file in `tested` that this file is named after. For example, `raft_final.py` is
+    /// named after `raft.py`.
+    pub(crate) fn find_by_name<'a>(&self, tested: &'a [Self]) -> Option<&'a Self> {
+        let matching = tested.iter().filter(|text| is_named_after(&self.path, &text.path));
+        matching.max_by_key(|text| file_stem(&text.path).len())
     }
 }
 
-/// Whether the name of `file` has that of `other` in it, without its ending.
+/// Returns `true` if the name of `file` contains the name of `other` without its extension. The
+/// comparison ignores case.
 pub(crate) fn is_named_after(file: &Path, other: &Path) -> bool {
-    name(file).to_lowercase().contains(&stem(other).to_lowercase())
+    file_name(file).to_lowercase().contains(&file_stem(other).to_lowercase())
 }
 
-pub(crate) fn name(path: &Path) -> String {
+pub(crate) fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-pub(crate) fn stem(path: &Path) -> String {
+pub(crate) fn file_stem(path: &Path) -> String {
     path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }

@@ -1,13 +1,14 @@
-//! Finds all in an upload that could be work and is not tested.
+//! Finds the files in an upload that could be student work but are not tested.
 //!
-//! Beside a student's work, that is a source file in the same language, also in an archive, unless
-//! it is a copy of a tested file, was given to the student, or can be no part of a solution.
-//! Without any submission, it is all but documents.
+//! If the upload contains a submission, a source file in the same language is reported, even from
+//! inside an archive. A file is not reported if it is a copy of a tested file, was given to the
+//! student, or cannot be part of a solution. If the upload contains no submission, every file
+//! except documents is reported.
 //!
-//! Tests, hidden folders and the starter's files are not reported, unless a file such as
-//! `raft_test.py` resembles the tested `raft.py`. Neither is a script that uses none of our
-//! libraries and not the protocol, such as one that plots a log. A patch is reported whatever the
-//! submission's language is.
+//! Tests, hidden folders and starter files are not reported, unless a file such as `raft_test.py`
+//! resembles the tested `raft.py`. A script that uses neither the toolkit's libraries nor its
+//! protocol is not reported either, such as a script that plots a log. A patch is always reported,
+//! regardless of the submission's language.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -16,165 +17,171 @@ use std::path::{Path, PathBuf};
 
 use super::finder::Finder;
 use super::search::{Candidate, Search, content_hash};
-use super::similarity::{Text, is_named_after};
-use crate::unpack::kind::{Kind, Language};
+use super::similarity::{SourceText, is_named_after};
+use crate::unpack::kind::{FileKind, Language};
 use crate::{Result, names};
 use handin::folders::files_below;
 
-/// A file that could be work.
+/// An uploaded file that could be student work but is not tested.
 #[derive(Debug)]
 pub(crate) struct Untested {
-    /// Its path in the upload.
+    /// The path of the file within the upload, as shown in messages.
     pub(crate) name: String,
     pub(crate) hash: u64,
     pub(crate) is_source: bool,
     pub(crate) path: PathBuf,
-    /// The tested file of which it is another version.
-    pub(crate) stands_for: Option<PathBuf>,
-    /// Whether a later attempt has replaced it, or it has nothing in common with a solution, like
-    /// a script that plots a log.
+    /// The tested file of which this file is an alternative version, if there is one.
+    pub(crate) version_of: Option<PathBuf>,
+    /// Whether the file is irrelevant for grading. Either a later attempt replaced the file, or the
+    /// file has nothing in common with a solution, like a script that plots a log.
     pub(crate) is_unrelated: bool,
-    /// Whether a file of the course is tested in its place.
+    /// Whether a file from the course is tested instead of this file.
     pub(crate) is_overwritten: bool,
 }
 
-/// A file or a folder to look through, and its name in messages.
+/// A file or folder to search for untested files, and its name in messages.
 #[derive(Debug)]
-pub(crate) struct Root {
+pub(crate) struct SearchRoot {
     pub(crate) path: PathBuf,
     pub(crate) name: String,
-    /// The names of the files that a later attempt has replaced.
-    pub(crate) replaced: BTreeSet<String>,
+    /// The names of the files that a later upload attempt has replaced.
+    pub(crate) replaced_names: BTreeSet<String>,
 }
 
-/// The source files that are tested.
-struct Tested {
+/// The source files of a submission that are tested.
+struct TestedFiles {
     files: BTreeSet<PathBuf>,
-    /// Whether they are the student's own, and no untouched starter.
+    /// Whether the tested files are the student's work, as opposed to an unchanged starter.
     is_work: bool,
 }
 
-impl Tested {
-    fn texts(&self) -> Vec<Text> {
-        let sources = self.files.iter().filter(|file| matches!(Kind::of(file), Kind::Source(_)));
-        sources.filter_map(|file| Text::read(file)).collect()
+impl TestedFiles {
+    fn texts(&self) -> Vec<SourceText> {
+        let sources =
+            self.files.iter().filter(|file| matches!(FileKind::detect(file), FileKind::Source(_)));
+        sources.filter_map(|file| SourceText::read(file)).collect()
     }
 
-    /// Whether a file in `language` could stand in for one of them. A script that plots a log could
-    /// not, and neither could the other packages that come with a lab in Go.
-    fn is_akin(&self, language: &Language) -> bool {
-        // Without a tested file, a command has missed the student's sources.
+    /// Returns `true` if a file in `language` could replace one of the tested files. This is false
+    /// for a script that plots a log, and for the other packages that come with a Go lab.
+    fn accepts_language(&self, language: &Language) -> bool {
+        // If no file is tested, the configured command did not find the student's source files, so
+        // a file in any language is relevant.
         *language == Language::Changes
             || self.files.is_empty()
-            || self.files.iter().any(|file| match Kind::of(file) {
-                Kind::Source(own @ Language::Go(_)) => own == *language,
-                Kind::Source(own) => own == *language || !self.is_work,
+            || self.files.iter().any(|file| match FileKind::detect(file) {
+                FileKind::Source(tested @ Language::Go(_)) => tested == *language,
+                FileKind::Source(tested) => tested == *language || !self.is_work,
                 _ => false,
             })
     }
 }
 
-/// The files below `roots` that could be work and are no part of `best`, source files first.
-pub(crate) fn below<F: Finder>(
-    mut roots: Vec<Root>,
+/// Returns the files below `roots` that could be student work but are not part of `best`, the
+/// graded candidate. Source files come first.
+pub(crate) fn find_files<F: Finder>(
+    mut roots: Vec<SearchRoot>,
     best: &Candidate<F::Package>,
     search: &mut Search<'_, F>,
 ) -> Result<Vec<Untested>> {
     let finder = search.finder;
-    let packages = best.finds.found.iter().filter_map(|one| one.package.as_ref().ok());
+    let packages = best.finds.found.iter().filter_map(|found| found.package.as_ref().ok());
     let overwritten: BTreeSet<PathBuf> =
         packages.clone().flat_map(|package| finder.overwritten(package)).collect();
     let files = packages.flat_map(|package| finder.tested(package));
     let files = files.filter(|file| !overwritten.contains(file)).collect();
-    let tested = Tested { files, is_work: best.finds.is_work };
+    let tested = TestedFiles { files, is_work: best.finds.is_work };
     let has_package = best.finds.has_any();
-    // Each language is judged once: a lab in Go comes with a hundred files.
-    let mut akin: Vec<(Language, bool)> = Vec::new();
-    let mut is_akin = |language: &Language| {
-        let known = akin.iter().find(|(other, _)| other == language).map(|(_, is)| *is);
-        known.unwrap_or_else(|| {
-            akin.push((language.clone(), tested.is_akin(language)));
-            akin[akin.len() - 1].1
+    // Cache the result for each language, because a Go lab comes with about a hundred files.
+    let mut cache: Vec<(Language, bool)> = Vec::new();
+    let mut is_relevant = |language: &Language| {
+        let cached = cache.iter().find(|(other, _)| other == language).map(|(_, result)| *result);
+        cached.unwrap_or_else(|| {
+            cache.push((language.clone(), tested.accepts_language(language)));
+            cache[cache.len() - 1].1
         })
     };
     let texts = LazyCell::new(|| tested.texts());
-    // A student may call a copy of `raft.py` to try something out `raft_test.py`.
+    // A file named like a test may still be a solution. For example, a student may experiment in a
+    // copy of `raft.py` that is called `raft_test.py`.
     let is_version = |file: &Path| {
         is_named_after(file, "test".as_ref())
-            && tested.files.iter().any(|own| is_named_after(file, own))
-            && Text::read(file).is_some_and(|text| text.resembles(&texts).is_some())
+            && tested.files.iter().any(|other| is_named_after(file, other))
+            && SourceText::read(file).is_some_and(|text| text.find_similar(&texts).is_some())
     };
-    let mut all = Vec::new();
+    let mut found = Vec::new();
     let mut archives = BTreeSet::new();
     while let Some(root) = roots.pop() {
-        let (top, files) = listing(&root.path, has_package);
+        let (top, files) = list_files(&root.path, has_package);
         for file in files.into_iter().filter(|file| !tested.files.contains(file)) {
-            let kind = Kind::of(&file);
-            let is_no_work = match &kind {
-                Kind::Document => true,
-                Kind::Archive => search.has_opened(&file),
-                Kind::Source(language) => {
+            let kind = FileKind::detect(&file);
+            let is_ignored = match &kind {
+                FileKind::Document => true,
+                FileKind::Archive => search.has_opened(&file),
+                FileKind::Source(language) => {
                     has_package
                         && ((finder.is_auxiliary(&file, &top) && !is_version(&file))
-                            || !is_akin(language))
+                            || !is_relevant(language))
                 }
-                Kind::Unknown => has_package || search.has_opened(&file),
+                FileKind::Unknown => has_package || search.has_opened(&file),
             };
-            if is_no_work || finder.is_given(&file, &top) {
+            if is_ignored || finder.is_given(&file, &top) {
                 continue;
             }
             let name = match file.strip_prefix(&top) {
                 Ok(_) if file == top => root.name.clone(),
-                Ok(inside) if archives.contains(&root.path) => {
-                    format!("{}/{}", root.name, names::of_path(inside))
+                Ok(relative) if archives.contains(&root.path) => {
+                    format!("{}/{}", root.name, names::of_path(relative))
                 }
-                inside => names::of_path(inside.unwrap_or(&file)),
+                relative => names::of_path(relative.unwrap_or(&file)),
             };
-            if kind == Kind::Archive
-                && let Some(path) = search.unpack_aside(&file)?
+            if kind == FileKind::Archive
+                && let Some(path) = search.unpack_without_search(&file)?
             {
                 archives.insert(path.clone());
-                roots.push(Root { path, name, replaced: root.replaced.clone() });
+                roots.push(SearchRoot { path, name, replaced_names: root.replaced_names.clone() });
                 continue;
             }
-            let (hash, is_source) = (content_hash(&file), matches!(kind, Kind::Source(_)));
-            let is_replaced = |name: &OsStr| root.replaced.contains(&*name.to_string_lossy());
-            let (stands_for, is_unrelated) = (None, file.file_name().is_some_and(is_replaced));
+            let (hash, is_source) = (content_hash(&file), matches!(kind, FileKind::Source(_)));
+            let is_replaced = |name: &OsStr| root.replaced_names.contains(&*name.to_string_lossy());
+            let (version_of, is_unrelated) = (None, file.file_name().is_some_and(is_replaced));
             let (is_overwritten, path) = (overwritten.contains(&file), file);
-            all.push((
-                Untested { name, hash, is_source, path, stands_for, is_unrelated, is_overwritten },
+            found.push((
+                Untested { name, hash, is_source, path, version_of, is_unrelated, is_overwritten },
                 kind,
             ));
         }
     }
-    if !all.is_empty() {
+    if !found.is_empty() {
         let copies: BTreeSet<u64> = tested.files.iter().map(|file| content_hash(file)).collect();
-        all.retain(|(file, _)| !copies.contains(&file.hash));
+        found.retain(|(file, _)| !copies.contains(&file.hash));
     }
-    let relate = |(mut file, kind): (Untested, Kind)| {
-        if let Kind::Source(language) = kind
+    let relate = |(mut file, kind): (Untested, FileKind)| {
+        if let FileKind::Source(language) = kind
             && language != Language::Changes
             && !file.is_overwritten
             && !texts.is_empty()
-            && let Some(own) = Text::read(&file.path)
+            && let Some(text) = SourceText::read(&file.path)
         {
-            let is_of_lab = language.may_solve(&own.content);
-            let twin = || texts.iter().find(|it| it.path.file_name() == file.path.file_name());
-            let namesake = || own.namesake(&texts).filter(|_| is_of_lab);
-            let other = own.resembles(&texts).or_else(twin).or_else(namesake);
-            file.stands_for = other.map(|it| it.path.clone());
-            file.is_unrelated |= other.is_none() && !is_of_lab;
+            let may_solve = language.may_be_solution(&text.content);
+            let same_name =
+                || texts.iter().find(|text| text.path.file_name() == file.path.file_name());
+            let similar_name = || text.find_by_name(&texts).filter(|_| may_solve);
+            let other = text.find_similar(&texts).or_else(same_name).or_else(similar_name);
+            file.version_of = other.map(|text| text.path.clone());
+            file.is_unrelated |= other.is_none() && !may_solve;
         }
         file
     };
-    let mut all: Vec<Untested> = all.into_iter().map(relate).collect();
-    all.sort_by_key(|file| (!file.is_source, file.name.clone()));
-    Ok(all)
+    let mut found: Vec<Untested> = found.into_iter().map(relate).collect();
+    found.sort_by_key(|file| (!file.is_source, file.name.clone()));
+    Ok(found)
 }
 
-/// The real path of `root`, and the files in it. A link is followed only to a package: any other
-/// may lead out of the class.
-fn listing(root: &Path, has_package: bool) -> (PathBuf, Vec<PathBuf>) {
+/// Returns the canonical path of `root` and the files below it. If `root` is a symlink, it is
+/// followed only if the upload has a package, because any other symlink may lead outside the class
+/// folder.
+fn list_files(root: &Path, has_package: bool) -> (PathBuf, Vec<PathBuf>) {
     if !root.is_dir() || (root.is_symlink() && !has_package) {
         return (root.to_owned(), vec![root.to_owned()]);
     }

@@ -1,5 +1,5 @@
-//! The course platforms. To add one, write its module and name it in [`ALL`]. If it imports grades,
-//! `--export` also needs its name as a value.
+//! Defines the supported course platforms. To add a platform, write a module for it and list it in
+//! [`ALL`]. If the platform imports grades, also add its name to the values of `--export`.
 
 mod canvas;
 mod gradescope;
@@ -10,50 +10,53 @@ use grader_ledger::policy::SubmissionStatus;
 use handin::time::Moment;
 use reports::class::HandedIn;
 
-use crate::file_name::FileName;
-use crate::platform::Cells;
+use crate::file_name::ParsedName;
+use crate::platform::CellsByHeading;
 pub use crate::platform::{Importer, Platform};
 
-/// Where two can read a name, the first counts.
+/// All supported platforms. If two platforms can parse the same file name, the first platform in
+/// this list is used.
 pub static ALL: [&Platform; 4] =
     [&moodle::PLATFORM, &canvas::PLATFORM, &gradescope::PLATFORM, &pattern::PLATFORM];
 
-/// The platforms that import grades, by name.
+/// Returns the importers of all platforms that can import grades, sorted by name.
 pub fn importers() -> Vec<&'static Importer> {
-    let mut all: Vec<_> = ALL.iter().filter_map(|platform| platform.importer.as_ref()).collect();
-    all.sort_by_key(|importer| importer.name);
-    all
+    let mut importers: Vec<_> =
+        ALL.iter().filter_map(|platform| platform.importer.as_ref()).collect();
+    importers.sort_by_key(|importer| importer.name);
+    importers
 }
 
-/// The state of a submission and the end of its extension, if the `cells` of a student are of a
-/// platform's list that has them.
-pub fn status(cells: &Cells) -> Option<(SubmissionStatus, Option<Moment>)> {
-    ALL.iter().find_map(|platform| (platform.read_status)(cells))
+/// Parses the submission status and the extended deadline from a student's `cells` in the class
+/// list. Returns `None` if the list is not from a platform that provides a status.
+pub fn status(cells: &CellsByHeading) -> Option<(SubmissionStatus, Option<Moment>)> {
+    ALL.iter().find_map(|platform| (platform.parse_status)(cells))
 }
 
-/// The platform to which something was `handed_in`.
-pub(crate) fn of(handed_in: &HandedIn) -> Option<&'static Platform> {
+/// Returns the platform that an upload came from, according to its `handed_in` metadata.
+pub(crate) fn for_upload(handed_in: &HandedIn) -> Option<&'static Platform> {
     ALL.iter().copied().find(|platform| Some(platform.id) == handed_in.platform)
 }
 
-/// The facts in `name`, if a platform may have given it.
-pub(crate) fn read_name(name: &str) -> Option<FileName> {
-    ALL.iter().find_map(|platform| (platform.read_name)(name))
+/// Parses a file or folder `name`. Returns `None` if no platform could have generated the name.
+pub(crate) fn parse_name(name: &str) -> Option<ParsedName> {
+    ALL.iter().find_map(|platform| (platform.parse_name)(name))
 }
 
-/// Whether `name` is that of a file which describes a download.
-pub(crate) fn is_index(name: &str) -> bool {
-    ALL.iter().any(|platform| platform.index.as_ref().is_some_and(|index| index.file == name))
+/// Returns `true` if `name` is the name of a platform's index file, which describes the uploads in
+/// a download.
+pub(crate) fn is_index_file(name: &str) -> bool {
+    ALL.iter().any(|platform| platform.index_file.as_ref().is_some_and(|index| index.name == name))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::{Hints, NamedItem};
+    use crate::platform::{ListHints, NamedItem};
 
     #[test]
     fn a_name_says_whose_file_it_is() {
-        for (name, facts) in [
+        for (name, expected) in [
             ("leeann_501_9001_lab_3_1_a.zip", "Canvas leeann 501 false 9001 lab_3_1_a.zip"),
             ("müllerjo_LATE_502_9002_lib-1.rs", "Canvas müllerjo 502 true 9002 lib-1.rs"),
             ("team_2_503_9002_lib.rs", "Canvas team_2 503 false 9002 lib.rs"),
@@ -68,18 +71,19 @@ mod tests {
             ("ann_lab_3.zip", ""),
             ("Lee_2026_12_raft.zip", ""),
         ] {
-            let read = read_name(name).map(|facts| {
-                let mut items = [NamedItem { facts: Some(facts), is_folder: false }];
+            let actual = parse_name(name).map(|parsed| {
+                let mut items = [NamedItem { parsed: Some(parsed), is_folder: false }];
                 for platform in ALL {
-                    (platform.check_names)(&mut items, &Hints::default());
+                    (platform.check_names)(&mut items, &ListHints::default());
                 }
-                let FileName { platform, owner, user, is_late, file_id, original, .. } =
-                    items[0].facts.clone().expect("kept");
+                let ParsedName {
+                    platform, owner, user_id: user, is_late, file_id, original, ..
+                } = items[0].parsed.clone().expect("kept");
                 let (is_late, rank) = (is_late == Some(true), file_id.unwrap_or(0));
                 let owner = owner.unwrap_or_default();
                 format!("{platform} {owner} {user} {is_late} {rank} {original}")
             });
-            assert_eq!(read.unwrap_or_default(), facts);
+            assert_eq!(actual.unwrap_or_default(), expected);
         }
     }
 }

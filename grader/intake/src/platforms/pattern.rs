@@ -1,4 +1,4 @@
-//! The file names of any platform, described by a pattern such as `{login}_{attempt}_{file}`.
+//! Parses the file names of any platform with a pattern such as `{login}_{attempt}_{file}`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -7,15 +7,16 @@ use std::sync::LazyLock;
 use anyhow::{Result, bail, ensure};
 use regex_lite::{Captures, Regex, escape};
 
-use crate::file_name::FileName;
+use crate::file_name::ParsedName;
 use crate::lookup::{key, mailbox};
 use crate::platform::Platform;
 
-/// Any platform whose file names a pattern describes.
+/// The generic platform, which is used for all file names that are parsed with a pattern.
 pub(super) static PLATFORM: Platform = Platform::PLAIN;
 
-/// The platforms that are recognised without a setting, with each form of their names. Autolab puts
-/// the address before the last two words of `VERSION_name_of_the_hand-in`.
+/// The platforms that are recognized without configuration, each with the patterns of its file
+/// names. Autolab inserts the email address before the last two words of
+/// `VERSION_name_of_the_hand-in`.
 const PRESETS: [(&str, &[&str]); 3] = [
     (
         "Blackboard",
@@ -43,8 +44,9 @@ const PRESETS: [(&str, &[&str]); 3] = [
     ),
 ];
 
-/// The fields of a pattern, and the text that each stands for.
-const FIELDS: [(&str, &str); 19] = [
+/// The placeholders that a pattern may contain, each with the regular expression that it expands
+/// to.
+const PLACEHOLDERS: [(&str, &str); 19] = [
     ("{login}", "(?<login>.+?)"),
     ("{email}", r"(?<email>[^\s@]+@[^\s@_]+)"),
     ("{sid}", "(?<sid>.+?)"),
@@ -66,36 +68,42 @@ const FIELDS: [(&str, &str); 19] = [
     ("%p", "(?<half>[AaPp][Mm])"),
 ];
 
-/// The fields of which one says whose a file is, the best first.
-const OWNERS: [&str; 5] = ["login", "email", "sid", "id", "name"];
+/// The placeholders that can identify the owner of a file, in order of preference.
+const OWNER_FIELDS: [&str; 5] = ["login", "email", "sid", "id", "name"];
 
-/// The names that a platform gives to the files of its download.
+/// A pattern for the file names that a platform generates in its download.
 #[derive(Clone, Debug)]
 pub struct NamePattern {
-    /// The platform's name, or the pattern itself.
+    /// The name of this pattern in messages. This is the platform's name for a preset, or else the
+    /// pattern text.
     pub(crate) title: String,
-    forms: Vec<Regex>,
+    regexes: Vec<Regex>,
 }
 
 impl FromStr for NamePattern {
     type Err = anyhow::Error;
 
-    /// Reads the name of a preset, or a pattern.
+    /// Parses `text` as the name of a preset or as a pattern.
     fn from_str(text: &str) -> Result<Self> {
-        if let Some(preset) = presets().iter().find(|it| it.title.eq_ignore_ascii_case(text)) {
+        if let Some(preset) =
+            presets().iter().find(|preset| preset.title.eq_ignore_ascii_case(text))
+        {
             return Ok(preset.clone());
         }
         ensure!(
-            OWNERS.iter().any(|field| text.contains(&format!("{{{field}}}"))),
+            OWNER_FIELDS.iter().any(|field| text.contains(&format!("{{{field}}}"))),
             "expected `blackboard`, `brightspace`, `autolab`, or a pattern with one of {{{}}}",
-            OWNERS.join("}, {")
+            OWNER_FIELDS.join("}, {")
         );
         let date = [&["%Y"][..], &["%m", "%b"], &["%d"]];
-        let has = |codes: &&[&str]| codes.iter().any(|code| text.contains(code));
-        ensure!(!text.contains('%') || date.iter().all(has), "a time needs %Y, %m or %b, and %d");
+        let has_any = |codes: &&[&str]| codes.iter().any(|code| text.contains(code));
+        ensure!(
+            !text.contains('%') || date.iter().all(has_any),
+            "a time needs %Y, %m or %b, and %d"
+        );
         Ok(Self {
             title: format!("`{}`", protocol::harmless::line(text)),
-            forms: vec![compile(text)?],
+            regexes: vec![compile(text)?],
         })
     }
 }
@@ -104,7 +112,7 @@ pub(crate) fn presets() -> &'static [NamePattern] {
     static ALL: LazyLock<Vec<NamePattern>> = LazyLock::new(|| {
         let preset = |(title, forms): &(&str, &[&str])| NamePattern {
             title: (*title).to_owned(),
-            forms: forms.iter().map(|form| compile(form).expect("a valid preset")).collect(),
+            regexes: forms.iter().map(|form| compile(form).expect("a valid preset")).collect(),
         };
         PRESETS.iter().map(preset).collect()
     });
@@ -112,26 +120,32 @@ pub(crate) fn presets() -> &'static [NamePattern] {
 }
 
 fn compile(pattern: &str) -> Result<Regex> {
-    // A folder, or the platform's own note on an attempt, ends with the time.
-    let head = pattern.strip_suffix("{file}").map(|it| it.trim_end_matches([' ', '-', '_', '.']));
+    // Make the `{file}` part optional if it directly follows the time. The name of a folder or of
+    // the platform's receipt ends with the time.
+    let head =
+        pattern.strip_suffix("{file}").map(|prefix| prefix.trim_end_matches([' ', '-', '_', '.']));
     let head = head.filter(|head| head.chars().nth_back(1) == Some('%'));
     let body = match head {
         Some(head) => {
-            format!(r"{}(?:{}|\.\w+)?", translate(head)?, translate(&pattern[head.len()..])?)
+            format!(
+                r"{}(?:{}|\.\w+)?",
+                translate_to_regex(head)?,
+                translate_to_regex(&pattern[head.len()..])?
+            )
         }
-        None => translate(pattern)?,
+        None => translate_to_regex(pattern)?,
     };
     Regex::new(&format!("^{body}$")).or_else(|_| bail!("a field stands twice; keep one"))
 }
 
-fn translate(mut rest: &str) -> Result<String> {
+fn translate_to_regex(mut rest: &str) -> Result<String> {
     let mut regex = String::new();
     while let Some(next) = rest.chars().next() {
-        let field = FIELDS.iter().find(|(field, _)| rest.starts_with(field));
+        let field = PLACEHOLDERS.iter().find(|(field, _)| rest.starts_with(field));
         match (field, next) {
             (Some((_, text)), _) => regex += text,
             (None, '{' | '%') => {
-                let known = FIELDS.map(|(field, _)| field).join(" ");
+                let known = PLACEHOLDERS.map(|(field, _)| field).join(" ");
                 bail!("`{rest}` begins with no field; there are {known}");
             }
             (None, ' ') => regex += "[ \u{a0}\u{202f}]?",
@@ -143,76 +157,98 @@ fn translate(mut rest: &str) -> Result<String> {
 }
 
 impl NamePattern {
-    /// The facts in each of `names` that has this pattern. `listed` has the keys of the ids, logins
-    /// and addresses on the list.
-    pub(crate) fn read(
+    /// Parses each of the `names`, giving `None` for a name that does not match this pattern.
+    /// `listed` contains the normalized IDs, logins and email addresses from the class list.
+    pub(crate) fn parse_names(
         &self,
         names: &[String],
         listed: &BTreeSet<String>,
-    ) -> Vec<Option<FileName>> {
-        let found: Vec<_> =
-            names.iter().map(|name| self.forms.iter().find_map(|it| it.captures(name))).collect();
-        let title = shared_title(&found.iter().flatten().collect::<Vec<_>>(), listed);
-        found.iter().map(|found| Some(facts(found.as_ref()?, title))).collect()
+    ) -> Vec<Option<ParsedName>> {
+        let matches: Vec<_> = names
+            .iter()
+            .map(|name| self.regexes.iter().find_map(|regex| regex.captures(name)))
+            .collect();
+        let title = guess_assignment_title(&matches.iter().flatten().collect::<Vec<_>>(), listed);
+        matches.iter().map(|captures| Some(to_parsed_name(captures.as_ref()?, title))).collect()
     }
 }
 
-/// The assignment's title with the `_` or `-` behind it, where a login follows that may have those,
-/// too: `Lab_3_` of `Lab_3_ann_lee`. It is the one that leaves most logins of the `listed`, or else
-/// the longest that most names share.
-fn shared_title<'a>(found: &[&Captures<'a>], listed: &BTreeSet<String>) -> &'a str {
-    let spans = || found.iter().flat_map(|one| OWNERS.iter().filter_map(|field| span(one, field)));
+/// Guesses the assignment title at the start of the file names, including the `_` or `-` after the
+/// title. The split is ambiguous because a login may also contain those characters, as in
+/// `Lab_3_ann_lee` with the title `Lab_3_`.
+///
+/// Chooses the title that leaves the most logins that are in `listed`. On a tie, chooses the
+/// longest title that most names share.
+fn guess_assignment_title<'a>(matches: &[&Captures<'a>], listed: &BTreeSet<String>) -> &'a str {
+    let spans = || {
+        matches.iter().flat_map(|captures| {
+            OWNER_FIELDS.iter().filter_map(|field| title_and_field(captures, field))
+        })
+    };
     let Some(first) = spans().min_by_key(|(title, _)| title.len()).map(|(title, _)| title) else {
         return "";
     };
-    let ends = first.match_indices(['_', '-']).map(|(at, _)| at + 1);
-    // Only before an address may a title be missing.
-    let none = found.iter().any(|one| one.name("email").is_some()).then_some(0);
-    let fit = |title: &&str| {
+    let ends = first.match_indices(['_', '-']).map(|(index, _)| index + 1);
+    // Consider an empty title only for patterns with an email address, because the other patterns
+    // require a title.
+    let empty_title = matches.iter().any(|captures| captures.name("email").is_some()).then_some(0);
+    let score = |title: &&str| {
         let owners = || spans().filter_map(|(_, whole)| whole.strip_prefix(title));
-        let is_listed = |owner: &&str| [key, mailbox].iter().any(|of| listed.contains(&of(owner)));
-        let has_title = |one: &&&Captures<'_>| one.name("assignment").is_some();
-        let untitled = found.len() - found.iter().filter(has_title).count();
+        let is_listed = |owner: &&str| {
+            [key, mailbox].iter().any(|normalize| listed.contains(&normalize(owner)))
+        };
+        let has_title = |captures: &&&Captures<'_>| captures.name("assignment").is_some();
+        let untitled = matches.len() - matches.iter().filter(has_title).count();
         let sharing = owners().count() + if title.is_empty() { untitled } else { 0 };
         (owners().filter(|_| !listed.is_empty()).filter(is_listed).count(), sharing)
     };
-    none.into_iter().chain(ends).map(|end| &first[..end]).max_by_key(fit).unwrap_or_default()
+    empty_title
+        .into_iter()
+        .chain(ends)
+        .map(|end| &first[..end])
+        .max_by_key(score)
+        .unwrap_or_default()
 }
 
-/// If `field` stands right behind the title: the longest text that could be the title, and the text
-/// of both.
-fn span<'a>(found: &Captures<'a>, field: &str) -> Option<(&'a str, &'a str)> {
+/// If `field` directly follows the assignment title, returns the longest possible title, and the
+/// title together with the field. Otherwise returns `None`.
+fn title_and_field<'a>(captures: &Captures<'a>, field: &str) -> Option<(&'a str, &'a str)> {
     let (whole, title, part) =
-        (found.get(0)?.as_str(), found.name("assignment")?, found.name(field)?);
+        (captures.get(0)?.as_str(), captures.name("assignment")?, captures.name(field)?);
     let is_next = matches!(whole.get(title.end()..part.start()), Some("_" | "-"));
     is_next.then(|| (&whole[title.start()..part.start()], &whole[title.start()..part.end()]))
 }
 
-fn facts(found: &Captures<'_>, title: &str) -> FileName {
-    let whole = &found[0];
+fn to_parsed_name(captures: &Captures<'_>, title: &str) -> ParsedName {
+    let whole = &captures[0];
     let mut texts = BTreeMap::new();
-    for field in OWNERS {
-        let Some(part) = found.name(field) else { continue };
-        let longer = span(found, field).and_then(|(_, both)| both.strip_prefix(title));
+    for field in OWNER_FIELDS {
+        let Some(part) = captures.name(field) else { continue };
+        let longer =
+            title_and_field(captures, field).and_then(|(_, both)| both.strip_prefix(title));
         texts.insert(field, longer.unwrap_or(part.as_str()).trim().to_owned());
     }
-    let text = |field| found.name(field).map(|part| part.as_str().to_owned());
-    let written = || {
+    let text = |field| captures.name(field).map(|part| part.as_str().to_owned());
+    let time_from_parts = || {
         let [year, month, day] = ["year", "month", "day"].map(text);
-        let [hour, minute, second] =
-            ["hour", "minute", "second"].map(|it| text(it).unwrap_or_else(|| "00".to_owned()));
+        let [hour, minute, second] = ["hour", "minute", "second"]
+            .map(|field| text(field).unwrap_or_else(|| "00".to_owned()));
         let half = text("half").unwrap_or_default();
         Some(format!("{}-{}-{} {hour}:{minute}:{second} {half}", year?, month?, day?))
     };
-    FileName {
+    ParsedName {
         owner: texts.get("name").cloned(),
-        user: OWNERS.iter().find_map(|field| texts.get(field)).cloned().unwrap_or_default(),
+        user_id: OWNER_FIELDS
+            .iter()
+            .find_map(|field| texts.get(field))
+            .cloned()
+            .unwrap_or_default(),
         email: texts.get("email").cloned(),
-        number: texts.get("login").or(texts.get("sid")).cloned(),
+        school_id: texts.get("login").or(texts.get("sid")).cloned(),
         attempt: text("attempt").and_then(|number| number.parse().ok()).unwrap_or(0),
-        time: text("time").or_else(written),
+        time: text("time").or_else(time_from_parts),
         original: text("file").unwrap_or_else(|| whole.to_owned()),
-        ..FileName::of(PLATFORM.id)
+        ..ParsedName::empty(PLATFORM.id)
     }
 }
 
@@ -224,20 +260,22 @@ mod tests {
     fn read(pattern: &str, names: &[&str]) -> Vec<String> {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
         let calendar = Calendar { zone: jiff::tz::TimeZone::UTC, order: None };
-        let shown = |it: FileName| {
-            let time = it.time.map(|text| text.parse().expect(&text));
-            let time = time.map(|it| calendar.resolve(&it, Meaning::Submitted).expect("a time"));
-            let (owner, time) = (it.owner.unwrap_or_default(), time.as_ref().map(time::shown));
+        let format_name = |parsed: ParsedName| {
+            let time = parsed.time.map(|text| text.parse().expect(&text));
+            let time =
+                time.map(|moment| calendar.resolve(&moment, Meaning::Submitted).expect("a time"));
+            let (owner, time) = (parsed.owner.unwrap_or_default(), time.as_ref().map(time::shown));
             format!(
                 "{}|{owner}|{}|{}|{}",
-                it.user,
-                it.attempt,
+                parsed.user_id,
+                parsed.attempt,
                 time.unwrap_or_default(),
-                it.original
+                parsed.original
             )
         };
-        let all = pattern.parse::<NamePattern>().expect(pattern).read(&names, &BTreeSet::new());
-        all.into_iter().map(|it| it.map(shown).unwrap_or_default()).collect()
+        let results =
+            pattern.parse::<NamePattern>().expect(pattern).parse_names(&names, &BTreeSet::new());
+        results.into_iter().map(|parsed| parsed.map(format_name).unwrap_or_default()).collect()
     }
 
     #[test]
@@ -301,8 +339,8 @@ mod tests {
             ("{login}_{login}", "a field stands twice"),
             ("{login}_%H%M", "a time needs"),
         ] {
-            let said = pattern.parse::<NamePattern>().expect_err(pattern).to_string();
-            assert!(said.starts_with(why), "{said}");
+            let message = pattern.parse::<NamePattern>().expect_err(pattern).to_string();
+            assert!(message.starts_with(why), "{message}");
         }
     }
 }

@@ -1,11 +1,11 @@
-//! The members of a class whose list says where each submission lies.
+//! Determines the students of a class from a class list that specifies the path of each submission.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
-use super::enrolment::{Enrolment, authors, describe_author};
+use super::enrolment::{Enrolment, add_author_details, list_authors};
 use super::matching::{self, Author, Matches};
-use super::owners::Owners;
+use super::owners::OwnerResolver;
 use crate::answers::Answers;
 use crate::download::Download;
 use crate::list::List;
@@ -15,55 +15,63 @@ use crate::table::column::Column;
 use crate::upload::Upload;
 use crate::{Result, names};
 
-/// The students on `list`, with the submissions that it names by their paths. Other uploads are
-/// added only while they may be those of a student who has none.
-pub(super) fn with_list(download: &Download, list: &List, answers: &Answers) -> Result<Enrolment> {
+/// Enrols the students on `list`, with the submissions at the paths that the list specifies. An
+/// unlisted upload is added only while it may still belong to a student without a submission.
+pub(super) fn enrol_with_list(
+    download: &Download,
+    list: &List,
+    answers: &Answers,
+) -> Result<Enrolment> {
     let Download { folder, uploads, .. } = download;
-    let mut places = BTreeMap::new();
+    let mut indices = BTreeMap::new();
     for (at, upload) in uploads.iter().enumerate() {
         let paths = upload.parts.iter().map(|part| part.path.clone());
-        places.extend(paths.chain([folder.join(&upload.name)]).map(|path| (path, at)));
+        indices.extend(paths.chain([folder.join(&upload.name)]).map(|path| (path, at)));
     }
-    let given = |row: &Row| {
+    let resolve = |row: &Row| {
         let path = names::with_slashes(folder, list.table.cell(row, Column::Path)?);
         let is_down = |part| matches!(part, Component::Normal(_) | Component::CurDir);
         let is_inside = Path::new(&path).components().all(is_down);
         Some((names::folder(folder, &path).components().collect::<PathBuf>(), is_inside))
     };
-    let given: Vec<Option<(PathBuf, bool)>> = list.table.rows.iter().map(given).collect();
-    let around = |path: &Path| path.ancestors().find_map(|up| places.get(up).copied());
-    let paths: Vec<_> = given.iter().map(|given| Some(&*given.as_ref()?.0)).collect();
-    check_paths(list, download, &paths, around)?;
-    let named: BTreeSet<usize> = given.iter().flatten().filter_map(|it| around(&it.0)).collect();
-    let others = authors(uploads.iter().enumerate().filter(|(at, _)| !named.contains(at)));
-    let mut matches = Matches::of(&list.without_paths(), &others);
-    let is_there =
-        |(path, _): &(PathBuf, bool)| places.contains_key(path) || path.symlink_metadata().is_ok();
-    let has_path: &Vec<bool> = &given.iter().map(|it| it.as_ref().is_some_and(is_there)).collect();
+    let targets: Vec<Option<(PathBuf, bool)>> = list.table.rows.iter().map(resolve).collect();
+    let upload_at = |path: &Path| path.ancestors().find_map(|dir| indices.get(dir).copied());
+    let paths: Vec<_> = targets.iter().map(|target| Some(&*target.as_ref()?.0)).collect();
+    check_paths(list, download, &paths, upload_at)?;
+    let named: BTreeSet<usize> =
+        targets.iter().flatten().filter_map(|path| upload_at(&path.0)).collect();
+    let others = list_authors(uploads.iter().enumerate().filter(|(at, _)| !named.contains(at)));
+    let mut matches = Matches::find(&list.rows_without_paths(), &others);
+    let exists =
+        |(path, _): &(PathBuf, bool)| indices.contains_key(path) || path.symlink_metadata().is_ok();
+    let has_path: &Vec<bool> =
+        &targets.iter().map(|path| path.as_ref().is_some_and(exists)).collect();
     let mut questions = Vec::new();
     if has_path.iter().zip(&matches.lines).any(|(has_path, found)| !has_path && found.is_none()) {
-        let student = |(row, given): (&Row, &Option<(PathBuf, bool)>)| {
-            let name =
-                given.as_ref().map(|it| names::of_path(it.0.strip_prefix(folder).unwrap_or(&it.0)));
-            list.id(row).or(name).unwrap_or_else(|| list.student(row, None))
+        let student = |(row, target): (&Row, &Option<(PathBuf, bool)>)| {
+            let name = target
+                .as_ref()
+                .map(|path| names::of_path(path.0.strip_prefix(folder).unwrap_or(&path.0)));
+            list.id(row).or(name).unwrap_or_else(|| list.student_id(row, None))
         };
-        let students: &Vec<String> = &list.table.rows.iter().zip(&given).map(student).collect();
+        let students: &Vec<String> = &list.table.rows.iter().zip(&targets).map(student).collect();
         let table = &list.table;
-        questions =
-            Owners { table, students, has_path, authors: &others, answers }.settle(&mut matches);
+        questions = OwnerResolver { table, students, has_path, authors: &others, answers }
+            .resolve_owners(&mut matches);
     }
     let mut class = Enrolment::default();
-    for ((row, given), found) in list.table.rows.iter().zip(&given).zip(&matches.lines) {
-        let name = given
+    for ((row, target), found) in list.table.rows.iter().zip(&targets).zip(&matches.lines) {
+        let name = target
             .as_ref()
             .map(|(path, _)| names::of_path(path.strip_prefix(folder).unwrap_or(path)));
-        let id = list.id(row).or(name.clone()).unwrap_or_else(|| list.student(row, None));
-        let source = match (given, found) {
+        let id = list.id(row).or(name.clone()).unwrap_or_else(|| list.student_id(row, None));
+        let source = match (target, found) {
             (_, Some(found)) => Some((others[found.author()].upload.clone(), folder.clone())),
             (Some((path, is_inside)), None) => {
-                // A path out of the class is meant by the list's author; a link, by a student.
+                // Allow a path outside the class folder only if the list spells it out, because the
+                // instructor wrote the list. A symlink that leads outside may come from a student.
                 let real = path.canonicalize().ok().filter(|_| !is_inside);
-                let mut upload = match (places.get(path), &real) {
+                let mut upload = match (indices.get(path), &real) {
                     (Some(at), None) => uploads[*at].clone(),
                     _ => Upload::named(
                         name.unwrap_or_default().into(),
@@ -71,51 +79,53 @@ pub(super) fn with_list(download: &Download, list: &List, answers: &Answers) -> 
                     ),
                 };
                 upload.handed_in =
-                    around(path).map(|at| uploads[at].handed_in.clone()).unwrap_or_default();
+                    upload_at(path).map(|at| uploads[at].handed_in.clone()).unwrap_or_default();
                 Some((upload, real.unwrap_or(folder.clone())))
             }
             (None, None) => None,
         };
         let mut member = Member::default();
         if let Some((upload, root)) = source {
-            member = class.holder(String::new(), &upload, Some(root));
+            member = class.new_member(String::new(), &upload, Some(root));
             if let [person] = &upload.people[..] {
-                describe_author(
+                add_author_details(
                     &mut member,
-                    &Author { at: 0, upload: &upload, person: Some(person) },
+                    &Author { upload_index: 0, upload: &upload, person: Some(person) },
                 );
             }
             member.questions.extend(found.and_then(|found| questions.get(found.author())?.clone()));
         }
-        class.lines.push(class.members.len());
+        class.member_indices.push(class.members.len());
         class
             .members
-            .push(list.describe(Member { listed_as: Some(id.clone()), id, ..member }, row));
+            .push(list.add_row_details(Member { listed_as: Some(id.clone()), id, ..member }, row));
     }
     let mut ids = BTreeSet::new();
-    if let Some(twin) = class.members.iter().find(|member| !ids.insert(&member.id)) {
-        return Err(list.wrong(format!("two submissions are called {}", twin.id)));
+    if let Some(other) = class.members.iter().find(|member| !ids.insert(&member.id)) {
+        return Err(list.input_error(format!("two submissions are called {}", other.id)));
     }
-    let taken = matches.taken();
+    let taken = matches.matched_authors();
     for (at, author) in others.iter().enumerate().filter(|(at, _)| !taken.contains(at)) {
-        class.unlisted.push(author.shown());
+        class.unlisted.push(author.label());
         if let Some(question) = questions.get(at).and_then(Option::as_ref) {
-            class.account(author.upload, Some(folder.clone()));
-            let member = class.author(author, Some(question));
+            class.register_account(author.upload, Some(folder.clone()));
+            let member = class.author_member(author, Some(question));
             class.members.push(member);
         }
     }
-    class.matched_by = ["`path`".to_owned()].into_iter().chain(matches.by).collect();
+    class.matched_by = ["`path`".to_owned()].into_iter().chain(matches.matched_by).collect();
     Ok(class)
 }
 
-/// Refuses a list that may give one student's work to another. `paths` has the place that each
-/// line's path leads to, and `around` finds the upload in which such a place lies.
+/// Rejects a class list that might assign one student's work to another student.
+///
+/// `paths` contains the resolved path for each row of the list. `upload_at` returns the index of
+/// the upload that contains a path.
 fn check_paths(
     list: &List,
     download: &Download,
     paths: &[Option<&Path>],
-    around: impl Fn(&Path) -> Option<usize>,
+    upload_at: impl Fn(&Path) -> Option<usize>,
 ) -> Result<()> {
     let cell = |row| list.table.cell(row, Column::Path).unwrap_or_default();
     let mut spellings = BTreeMap::new();
@@ -125,22 +135,25 @@ fn check_paths(
         let (first, spelling) = spellings.entry(path).or_insert((row, written.clone()));
         if *spelling != written {
             let (one, other) = (names::plain(cell(first)), names::plain(cell(row)));
-            return Err(list.wrong(format!(
+            return Err(list.input_error(format!(
                 "lines {} and {} have the paths `{one}` and `{other}`, but there is only one such \
                  submission; correct one of them",
                 first.line, row.line
             )));
         }
     }
-    let uploads: Vec<_> = paths.iter().map(|path| path.and_then(&around)).collect();
-    let authors = authors(download.uploads.iter().enumerate());
-    matching::crossed_path(&list.table, &authors, &uploads).map_or(Ok(()), |[row, owner]| {
-        Err(list.wrong(format!(
+    let uploads: Vec<_> = paths.iter().map(|path| path.and_then(&upload_at)).collect();
+    let authors = list_authors(download.uploads.iter().enumerate());
+    matching::find_misdirected_path(&list.table, &authors, &uploads).map_or(
+        Ok(()),
+        |[row, owner]| {
+            Err(list.input_error(format!(
             "line {} names two students: its path `{}` is the upload of the student in line {}; \
              correct the line, or rename the upload",
             row.line,
             names::plain(cell(row)),
             owner.line
         )))
-    })
+        },
+    )
 }

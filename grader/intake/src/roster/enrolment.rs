@@ -1,4 +1,5 @@
-//! The members of a class and their accounts.
+//! Collects the students of a class and their accounts. An account is the name under which uploads
+//! arrive, such as a platform user or a folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::ffi::OsStrExt;
@@ -7,98 +8,123 @@ use std::path::PathBuf;
 use reports::class::{List as StoredList, Question};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::matching::{Author, Match};
+use super::matching::{Author, LineMatch};
 use crate::download::Download;
 use crate::lookup::{key, mailbox, name_keys};
 use crate::member::Member;
 use crate::names;
 use crate::upload::Upload;
 
-/// Said of a student on the list who has no upload.
-pub const ABSENT: &str = "nothing was handed in";
+/// The message that is shown for a listed student who has no upload.
+pub const NO_UPLOAD_MESSAGE: &str = "nothing was handed in";
 
-/// The students of a class, and what each has handed in.
+/// The students of a class and their uploads.
 #[derive(Debug, Default)]
 pub struct Roster {
-    /// In the order of the list.
+    /// The students, in the order of the class list.
     pub members: Vec<Member>,
-    /// The upload of each account that a member has.
+    /// The upload of each account that belongs to a student, keyed by account name.
     pub inboxes: BTreeMap<String, Inbox>,
     pub download: Download,
-    /// The list, for the export of grades.
+    /// The class list in its stored form, which is needed to export grades.
     pub list: Option<StoredList>,
-    /// The columns of the list by which students were found.
+    /// The columns of the class list that were used to match students with uploads.
     pub matched_by: Vec<String>,
-    /// Names of those who handed something in and are not on the list.
+    /// The names of the students who uploaded something but are not on the class list.
     pub unlisted: Vec<String>,
 }
 
-/// What today's download has in one account.
+/// The upload that the current download contains for one account.
 #[derive(Clone, Debug)]
 pub struct Inbox {
     pub upload: Upload,
-    /// The folder that its links may not leave, if the list names it by its path.
+    /// The folder that symlinks in the upload must not leave. Only set if the class list specifies
+    /// the paths of the submissions.
     pub root: Option<PathBuf>,
 }
 
-/// Members, while they are found.
+/// The students and uploads that have been collected so far while a `Roster` is built.
 #[derive(Default)]
 pub(super) struct Enrolment {
     pub(super) members: Vec<Member>,
     pub(super) inboxes: BTreeMap<String, Inbox>,
-    /// The place of the member of each line of the list.
-    pub(super) lines: Vec<usize>,
+    /// For each row of the class list, the index of its student in `members`.
+    pub(super) member_indices: Vec<usize>,
     pub(super) matched_by: Vec<String>,
     pub(super) unlisted: Vec<String>,
 }
 
 impl Enrolment {
-    /// The account of `upload`. Two uploads whose names only look the same get two.
-    pub(super) fn account(&mut self, upload: &Upload, root: Option<PathBuf>) -> String {
-        let first = |upload: &Upload| upload.parts.first().map(|part| part.path.clone());
+    /// Registers `upload` and returns the name of its account. If a different upload already has a
+    /// name that displays the same, the account name gets an apostrophe appended.
+    pub(super) fn register_account(&mut self, upload: &Upload, root: Option<PathBuf>) -> String {
+        let first_path = |upload: &Upload| upload.parts.first().map(|part| part.path.clone());
         let mut name = names::of_path(&upload.name);
-        while self.inboxes.get(&name).is_some_and(|known| first(&known.upload) != first(upload)) {
+        while self
+            .inboxes
+            .get(&name)
+            .is_some_and(|inbox| first_path(&inbox.upload) != first_path(upload))
+        {
             name.push('\'');
         }
         self.inboxes.entry(name.clone()).or_insert_with(|| Inbox { upload: upload.clone(), root });
         name
     }
 
-    /// The student `id`, who has `upload`.
-    pub(super) fn holder(&mut self, id: String, upload: &Upload, root: Option<PathBuf>) -> Member {
+    /// Creates the `Member` for the student `id`, who owns `upload`.
+    pub(super) fn new_member(
+        &mut self,
+        id: String,
+        upload: &Upload,
+        root: Option<PathBuf>,
+    ) -> Member {
         let files = upload.parts.iter().filter_map(|part| part.path.file_name()?.to_str());
         let mut member = Member {
             id,
             aliases: files.map(key).collect(),
             handed_in: upload.handed_in.clone(),
-            accounts: vec![self.account(upload, root)],
-            places: upload.parts.iter().map(|part| part.path.clone()).collect(),
+            accounts: vec![self.register_account(upload, root)],
+            upload_paths: upload.parts.iter().map(|part| part.path.clone()).collect(),
             ..Member::default()
         };
         member.handed_in.notes.clear();
         member
     }
 
-    /// The student after whom the platform or a folder names the upload of `author`.
-    pub(super) fn author(&mut self, author: &Author<'_>, question: Option<&Question>) -> Member {
-        let mut member = self.holder(names::of_path(&author.upload.name), author.upload, None);
+    /// Creates the `Member` for the student that the upload of `author` is named after, either by
+    /// the platform or by its folder name.
+    pub(super) fn author_member(
+        &mut self,
+        author_member: &Author<'_>,
+        question: Option<&Question>,
+    ) -> Member {
+        let mut member =
+            self.new_member(names::of_path(&author_member.upload.name), author_member.upload, None);
         member.questions.extend(question.cloned());
-        member.is_author = author.upload.people.first() == author.person;
-        describe_author(&mut member, author);
+        member.is_author = author_member.upload.people.first() == author_member.person;
+        add_author_details(&mut member, author_member);
         member
     }
 
-    /// The student `id`, who is in the group of `author` or was `found` by the instructor.
-    pub(super) fn partner(&mut self, id: String, author: &Author<'_>, found: Match) -> Member {
-        let mut member = self.holder(id, author.upload, None);
-        let how = if matches!(found, Match::Assigned(_)) { "as" } else { "by the group" };
-        member.handed_in.notes.push(format!("handed in {how} {}", author.shown()));
+    /// Creates the `Member` for the student `id`, who gets the upload of `author`. The student is
+    /// either in the author's group or was assigned by the instructor.
+    pub(super) fn partner_member(
+        &mut self,
+        id: String,
+        author: &Author<'_>,
+        found: LineMatch,
+    ) -> Member {
+        let mut member = self.new_member(id, author.upload, None);
+        let how = if matches!(found, LineMatch::Assigned(_)) { "as" } else { "by the group" };
+        member.handed_in.notes.push(format!("handed in {how} {}", author.label()));
         member
     }
 
-    /// Gives those who look the same ids of their own: a folder may be called as another one is
-    /// shown. Two rows of one name would replace each other for ever.
-    pub(super) fn tell_apart(&mut self) {
+    /// Appends a hash to student IDs that look identical, so that all IDs are distinct. For
+    /// example, one folder's name may equal the escaped name of another folder.
+    ///
+    /// Without this step, two summary rows with the same ID would replace each other forever.
+    pub(super) fn disambiguate_ids(&mut self) {
         loop {
             let mut count = BTreeMap::<String, usize>::new();
             for member in &self.members {
@@ -108,10 +134,12 @@ impl Enrolment {
                 return;
             }
             let mut hashes = BTreeSet::new();
-            for member in self.members.iter_mut().filter(|one| count[&names::seen(&one.id)] > 1) {
-                let place = member.places.first().map(|place| place.as_os_str().as_bytes());
-                let mut hash = xxh3_64(place.unwrap_or_default());
-                // Namesakes in one group, or without a submission, have one place.
+            for member in self.members.iter_mut().filter(|entry| count[&names::seen(&entry.id)] > 1)
+            {
+                let path = member.upload_paths.first().map(|path| path.as_os_str().as_bytes());
+                let mut hash = xxh3_64(path.unwrap_or_default());
+                // Increment the hash on a collision. Students with the same name have the same path
+                // if they are in one group or have no submission.
                 while !hashes.insert(hash) {
                     hash = hash.wrapping_add(1);
                 }
@@ -121,29 +149,34 @@ impl Enrolment {
     }
 }
 
-/// Adds to `member` what the platform says about `author`.
-pub(super) fn describe_author(member: &mut Member, author: &Author<'_>) {
+/// Copies the platform's information about `author`, such as the ID, name and email address, into
+/// `member`.
+pub(super) fn add_author_details(member: &mut Member, author: &Author<'_>) {
     let Some(person) = author.person else { return };
     member.id = names::plain(&person.id);
     let partners = author.upload.people.iter().filter(|other| *other != person);
-    let partners: Vec<&str> = partners.map(|one| one.name.as_deref().unwrap_or(&one.id)).collect();
+    let partners: Vec<&str> =
+        partners.map(|partner| partner.name.as_deref().unwrap_or(&partner.id)).collect();
     if !partners.is_empty() {
         member.handed_in.notes.push(format!("handed in with {}", partners.join(", ")));
     }
-    let ids = [&person.email, &person.number].into_iter().flatten();
+    let ids = [&person.email, &person.school_id].into_iter().flatten();
     member.aliases.extend(ids.flat_map(|id| [key(id), mailbox(id)]));
     member.aliases.extend(person.name.iter().flat_map(|name| name_keys(name)));
     member.name.clone_from(&person.name);
     member.handed_in.email.clone_from(&person.email);
     member.handed_in.user =
-        if person.email.is_some() { person.number.clone() } else { Some(person.id.clone()) };
+        if person.email.is_some() { person.school_id.clone() } else { Some(person.id.clone()) };
 }
 
-/// Each of `uploads`, which come with their places, once for each student whom it names.
-pub(super) fn authors<'a>(uploads: impl Iterator<Item = (usize, &'a Upload)>) -> Vec<Author<'a>> {
-    let of_upload = |(at, upload): (usize, &'a Upload)| {
+/// Returns one `Author` for each student that an upload identifies, or one `Author` without a
+/// person if the upload identifies no student. `uploads` yields each upload with its index.
+pub(super) fn list_authors<'a>(
+    uploads: impl Iterator<Item = (usize, &'a Upload)>,
+) -> Vec<Author<'a>> {
+    let upload_authors = |(upload_index, upload): (usize, &'a Upload)| {
         let people = upload.people.iter().map(Some).chain(upload.people.is_empty().then_some(None));
-        people.map(move |person| Author { at, upload, person })
+        people.map(move |person| Author { upload_index, upload, person })
     };
-    uploads.flat_map(of_upload).collect()
+    uploads.flat_map(upload_authors).collect()
 }

@@ -1,11 +1,12 @@
-//! Students who were on the class's list and are no longer on it.
+//! Handles students who were removed from the class list (*leavers*).
 //!
-//! No grade of theirs can be exported, so they have no row and raise no question. But a student
-//! whom a new list only calls differently has not left, and must not get 0 for a missing upload.
+//! A leaver's grade cannot be exported, so a leaver gets no summary row and causes no question.
+//! However, a student who only has a different name or ID in a new list is not a leaver, and must
+//! not get 0 points for a missing upload.
 //!
-//! The instructor is still asked who owns such a student's upload if a partner needs it, or if a
-//! student who is new on the list may be the same person. The student's line in the exceptions may
-//! stay or be removed.
+//! The instructor is still asked who owns a leaver's upload if a partner needs the upload, or if a
+//! newly listed student may be the same person. A leaver's line in the table of exceptions may stay
+//! or be removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -21,8 +22,8 @@ use crate::table::Table;
 use crate::{list, names};
 
 impl Facts {
-    /// Notes who has left since the `last` summary, and takes their uploads out of `roster`.
-    /// Returns the names of these students and uploads.
+    /// Records the students who have left the class since the `last` summary, and removes their
+    /// uploads from `roster`. Returns the names of these students and uploads.
     pub fn drop_leavers(
         &mut self,
         roster: &mut Roster,
@@ -33,29 +34,30 @@ impl Facts {
         let listed: BTreeSet<&str> = list.lines.iter().map(|line| line.id.as_str()).collect();
         let left = &mut self.noted.left;
         if let Some(last) = last {
-            let change = Change { last, roster, listed: &listed, answers };
+            let change = ListChange { last_summary: last, roster, listed_ids: &listed, answers };
             change.apply(left);
         }
         left.retain(|id, _| !listed.contains(&**id));
-        let uploads: BTreeSet<&String> = left.values().flat_map(|one| &one.uploads).collect();
+        let uploads: BTreeSet<&String> = left.values().flat_map(|leaver| &leaver.uploads).collect();
         let is_left =
             |member: &mut Member| uploads.contains(&member.id) && !listed.contains(&*member.id);
-        let shown = |(id, leaver): (&String, &Leaver)| {
+        let label = |(id, leaver): (&String, &Leaver)| {
             let name = leaver.name.as_ref().filter(|name| *name != id);
             name.map_or_else(|| id.clone(), |name| format!("{id} ({name})"))
         };
-        let mut dropped: Vec<String> = left.iter().map(shown).collect();
+        let mut dropped: Vec<String> = left.iter().map(label).collect();
         for member in roster.members.extract_if(.., is_left) {
             member.questions.iter().for_each(|question| answers.waive(question));
             let with_name = format!("{} (", member.id);
-            let is_own = |shown: &mut String| *shown == member.id || shown.starts_with(&with_name);
-            let uploads = roster.unlisted.extract_if(.., is_own);
+            let is_this_member =
+                |name: &mut String| *name == member.id || name.starts_with(&with_name);
+            let uploads = roster.unlisted.extract_if(.., is_this_member);
             dropped.extend(uploads.filter(|_| !left.contains_key(&member.id)));
         }
         dropped
     }
 
-    /// Each student who has left.
+    /// Returns the students who were removed from the class list.
     pub fn leavers(&self) -> Vec<Member> {
         let member = |(id, Leaver { name, aliases, .. }): (&String, &Leaver)| Member {
             id: id.clone(),
@@ -67,74 +69,88 @@ impl Facts {
     }
 }
 
-/// The way from the list of the last summary to today's.
-struct Change<'a> {
-    last: &'a Class,
+/// The change from the class list in the previous summary to the current class list.
+struct ListChange<'a> {
+    last_summary: &'a Class,
     roster: &'a Roster,
-    /// The students on today's list.
-    listed: &'a BTreeSet<&'a str>,
+    /// The IDs of the students on the current class list.
+    listed_ids: &'a BTreeSet<&'a str>,
     answers: &'a Answers,
 }
 
-impl Change<'_> {
-    /// Adds those who have gone to `left`, and removes those who are back.
+impl ListChange<'_> {
+    /// Adds the students who were removed from the class list to `left`, and removes the students
+    /// who have returned.
     fn apply(&self, left: &mut BTreeMap<String, Leaver>) {
-        let Some((before, today)) = self.last.list.as_ref().zip(self.roster.list.as_ref()) else {
+        let Some((old_list, new_list)) =
+            self.last_summary.list.as_ref().zip(self.roster.list.as_ref())
+        else {
             return;
         };
-        let were: BTreeSet<&str> = before.lines.iter().map(|line| line.id.as_str()).collect();
-        let is_new =
-            |member: &&Member| self.listed.contains(&*member.id) && !were.contains(&*member.id);
+        let old_ids: BTreeSet<&str> = old_list.lines.iter().map(|line| line.id.as_str()).collect();
+        let is_new = |member: &&Member| {
+            self.listed_ids.contains(&*member.id) && !old_ids.contains(&*member.id)
+        };
         let newcomers: Vec<&Member> = self.roster.members.iter().filter(is_new).collect();
-        let new_keys: BTreeSet<&String> = newcomers.iter().flat_map(|one| &one.aliases).collect();
-        let is_gone = |aliases: &BTreeSet<String>| !aliases.iter().any(|it| new_keys.contains(it));
+        let new_keys: BTreeSet<&String> =
+            newcomers.iter().flat_map(|member| &member.aliases).collect();
+        let is_gone =
+            |aliases: &BTreeSet<String>| !aliases.iter().any(|alias| new_keys.contains(alias));
         left.retain(|_, leaver| is_gone(&leaver.aliases));
-        // Only in a list of the same kind does another name prove another person.
-        let is_same_kind = today.headings.first() == before.headings.first();
+        // A different name proves that a newcomer is a different person only if both lists have the
+        // same format.
+        let is_same_kind = new_list.headings.first() == old_list.headings.first();
         let mut absent = newcomers.iter().filter(|member| member.accounts.is_empty());
         let may_be_renamed = absent.any(|member| !is_same_kind || member.name.is_none());
-        for line in before.lines.iter().filter(|line| !self.listed.contains(&*line.id)) {
-            let table = Table::of_lines(&before.headings, [line.cells.clone()].into_iter());
+        for line in old_list.lines.iter().filter(|line| !self.listed_ids.contains(&*line.id)) {
+            let table = Table::from_lines(&old_list.headings, [line.cells.clone()].into_iter());
             let Ok(table) = table else { continue };
             let Some(row) = table.rows.first() else { continue };
-            let aliases = list::aliases(&table, row).into_iter().collect();
+            let aliases = list::row_aliases(&table, row).into_iter().collect();
             if is_gone(&aliases) {
-                let uploads = (!may_be_renamed).then(|| self.uploads(&line.id, &aliases));
+                let uploads = (!may_be_renamed).then(|| self.leaver_uploads(&line.id, &aliases));
                 let (name, uploads) = (table.name(row), uploads.unwrap_or_default());
                 left.insert(line.id.clone(), Leaver { name, aliases, uploads });
             }
         }
     }
 
-    /// The ids of the uploads of the leaver `id`, who is known by `aliases`. There are none if the
-    /// owner was in doubt, or a partner who stays would be left without work.
-    fn uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
-        let (rows, members) = (&self.last.submissions, &self.roster.members);
-        let own: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();
-        let is_own = |path: &Path| own.iter().any(|row| path == Path::new(&row.path));
+    /// Returns the IDs of the uploads of the student `id`, who has left the class and has the given
+    /// `aliases`.
+    ///
+    /// The result is empty if the owner of an upload was uncertain, or if a remaining partner would
+    /// be left without a submission.
+    fn leaver_uploads(&self, id: &str, aliases: &BTreeSet<String>) -> BTreeSet<String> {
+        let (rows, members) = (&self.last_summary.submissions, &self.roster.members);
+        let leaver_rows: Vec<&Row> = rows.iter().filter(|row| names::is_in(&row.id, id)).collect();
+        let is_leaver_path =
+            |path: &Path| leaver_rows.iter().any(|row| path == Path::new(&row.path));
         let is_stranded = |row: &Row| {
-            is_own(row.path.as_ref())
+            is_leaver_path(row.path.as_ref())
                 && members
                     .iter()
-                    .any(|one| one.accounts.is_empty() && names::is_in(&row.id, &one.id))
+                    .any(|member| member.accounts.is_empty() && names::is_in(&row.id, &member.id))
                 && !names::is_in(&row.id, id)
         };
-        let mut asked = own.iter().flat_map(|row| &row.questions);
-        if asked.any(|question| question.topic == Topic::Student) || rows.iter().any(is_stranded) {
+        let mut questions = leaver_rows.iter().flat_map(|row| &row.questions);
+        if questions.any(|question| question.topic == Topic::Student)
+            || rows.iter().any(is_stranded)
+        {
             return BTreeSet::new();
         }
         let has_work_in =
-            |place: &Path| own.iter().any(|row| Path::new(&row.path).starts_with(place));
-        let is_called = |name: &str| name == id || aliases.contains(&key(name));
-        let is_theirs = |member: &&Member| {
-            let mut given = member.questions.iter().filter_map(|one| self.answers.given(one));
-            let was_theirs = is_called(&member.id)
-                || member.places.iter().any(|place| has_work_in(place))
-                || given.any(is_called);
-            was_theirs && rows.iter().all(|row| !names::is_in(&row.id, &member.id))
+            |path: &Path| leaver_rows.iter().any(|row| Path::new(&row.path).starts_with(path));
+        let is_leaver_name = |name: &str| name == id || aliases.contains(&key(name));
+        let belongs_to_leaver = |member: &&Member| {
+            let mut choices =
+                member.questions.iter().filter_map(|question| self.answers.stored_choice(question));
+            let was_leavers = is_leaver_name(&member.id)
+                || member.upload_paths.iter().any(|path| has_work_in(path))
+                || choices.any(is_leaver_name);
+            was_leavers && rows.iter().all(|row| !names::is_in(&row.id, &member.id))
         };
-        let unlisted = members.iter().filter(|member| !self.listed.contains(&*member.id));
-        let others = unlisted.filter(is_theirs).map(|member| member.id.clone());
+        let unlisted = members.iter().filter(|member| !self.listed_ids.contains(&*member.id));
+        let others = unlisted.filter(belongs_to_leaver).map(|member| member.id.clone());
         others.chain([id.to_owned()]).collect()
     }
 }

@@ -1,13 +1,13 @@
-//! The students of a class, and the uploads of each. No upload is opened for this.
+//! Matches the students of a class with their uploads. This step does not unpack any upload.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `matching` | the line of the list for each upload, as far as ids and names say it |
-//! | `owners` | questions about the uploads and students that are left |
-//! | `enrolment` | the members and their accounts, while they are found |
-//! | `by_names`, `by_paths` | the members of a class by a list without and with paths |
-//! | `read` | all of that for a download |
-//! | [`leavers`] | students who are no longer on the list |
+//! | `matching` | finds the row of the class list for each upload, by IDs and names |
+//! | `owners` | asks about the uploads and students that remain unmatched |
+//! | `enrolment` | collects the students and their accounts during the matching |
+//! | `by_names`, `by_paths` | enrol the students from a class list without paths or with paths |
+//! | `read` | runs all these steps for a download |
+//! | [`leavers`] | handles students who were removed from the class list |
 
 mod by_names;
 mod by_paths;
@@ -17,5 +17,5 @@ mod matching;
 mod owners;
 mod read;
 
-pub use enrolment::{ABSENT, Inbox, Roster};
+pub use enrolment::{Inbox, NO_UPLOAD_MESSAGE, Roster};
 pub use read::{RosterReader, UNPACKED};

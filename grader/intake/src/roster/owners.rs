@@ -1,51 +1,55 @@
-//! Questions about whose work an upload is, where ids and names do not say it for certain.
+//! Asks the instructor who owns an upload if IDs and names do not determine the owner.
 
 use reports::class::{Question, Topic};
 
-use super::matching::{self, Author, Match, Matches};
+use super::matching::{self, Author, LineMatch, Matches};
 use crate::answers::{ACCEPT, Answers, answer, doubt, question};
-use crate::lookup::{key, letters, mailbox, name_keys};
+use crate::lookup::{key, letters_key, mailbox, name_keys};
 use crate::names;
 use crate::platform::{GroupIds, Identity};
 use crate::table::Table;
 use crate::table::column::Column;
 use std::collections::BTreeSet;
 
-/// Students who are offered as the owner of an upload.
-const OFFERED: usize = 3;
-/// A larger group is a tutorial or a section, whose members hand in alone.
-pub(crate) const MAX_TEAM: usize = 6;
+/// Maximum number of students that a question suggests as the owner of an upload.
+const MAX_SUGGESTIONS: usize = 3;
+/// Maximum number of students in a team. A larger group is treated as a tutorial or section, whose
+/// members submit individually.
+pub(crate) const MAX_TEAM_SIZE: usize = 6;
 
-/// The answer by which a student keeps an upload, although another was given to them.
-const OTHER: &str = "other";
+/// The answer that keeps a student's existing upload, although the instructor assigned another
+/// upload to that student.
+const KEEP_OTHER_UPLOAD: &str = "other";
 
-/// Beginnings of names that platforms and students give to groups.
-const GROUP_WORDS: [&str; 6] = ["team", "group", "gruppe", "grupo", "equipe", "projectgroup"];
+/// Prefixes that are common in the group names that platforms and students choose.
+const GROUP_PREFIXES: [&str; 6] = ["team", "group", "gruppe", "grupo", "equipe", "projectgroup"];
 
-/// A list, and the uploads that are to be found in it.
-pub(crate) struct Owners<'a> {
+/// Resolves the owners of uploads with a class list and the instructor's answers.
+pub(crate) struct OwnerResolver<'a> {
     pub(crate) table: &'a Table,
-    /// The id of each line's student.
+    /// The student ID for each row of the class list.
     pub(crate) students: &'a [String],
-    /// Whether each line has its submission already, by its path.
+    /// For each row of the class list, whether the row's path already points to a submission.
     pub(crate) has_path: &'a [bool],
     pub(crate) authors: &'a [Author<'a>],
     pub(crate) answers: &'a Answers,
 }
 
-impl Owners<'_> {
-    /// Applies the instructor's answers to `matches`. Returns the open question of each author.
-    pub(crate) fn settle(&self, matches: &mut Matches) -> Vec<Option<Question>> {
-        let groups = self.table.groups(letters);
+impl OwnerResolver<'_> {
+    /// Applies the instructor's answers to `matches`. Returns the open question for each author, if
+    /// there is one.
+    pub(crate) fn resolve_owners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
+        let groups = self.table.groups(letters_key);
         let mut open = vec![None; self.authors.len()];
         for line in 0..self.students.len() {
-            let Some(Match::Author(at)) = matches.lines[line] else { continue };
-            let author = &self.authors[at];
-            let name = author.person.and_then(|it| it.name.as_deref()).unwrap_or_default();
-            if groups.contains_key(&letters(name)) || self.resembles(author, line) {
+            let Some(LineMatch::Author(index)) = matches.lines[line] else { continue };
+            let author = &self.authors[index];
+            let name = author.person.and_then(|person| person.name.as_deref()).unwrap_or_default();
+            if groups.contains_key(&letters_key(name)) || self.could_be_student(author, line) {
                 continue;
             }
-            // Elsewhere the match is an accident: a mistyped id, or a group's own number.
+            // Unless the platform files a group's upload under a member's ID, the ID matched by
+            // accident. The ID was mistyped, or is the ID of a group.
             if !author.has_group_ids(GroupIds::OfMember) {
                 matches.set_line(line, None);
                 continue;
@@ -55,188 +59,217 @@ impl Owners<'_> {
                 "{} has the id of {student} and another name, as a group's upload has: whose is \
                  it? Name all members with commas between them, or add a column `group` to the \
                  list.",
-                author.shown()
+                author.label()
             );
-            open[at] = self.ask(at, &text, Some(line), matches);
+            open[index] = self.ask_for_owner(index, &text, Some(line), matches);
         }
-        let taken = matches.taken();
-        for at in (0..self.authors.len()).filter(|at| !taken.contains(at)) {
+        let matched = matches.matched_authors();
+        for index in (0..self.authors.len()).filter(|index| !matched.contains(index)) {
             let text = format!(
                 "The list has nobody for the upload of {}: whose is it? If the student has \
                  enrolled since, download the list again. Any id on the list is an answer, and so \
                  are several with commas between them.",
-                self.authors[at].shown()
+                self.authors[index].label()
             );
-            let earlier = self.namesake(at, matches).and_then(|line| matches.lines[line]);
-            open[at] = self.ask(at, &text, None, matches);
-            if let Some(earlier) = earlier.filter(|it| open[it.author()].is_none()) {
-                let asked = open[at].clone();
-                open[earlier.author()] = asked;
+            let earlier =
+                self.line_with_name_prefix(index, matches).and_then(|line| matches.lines[line]);
+            open[index] = self.ask_for_owner(index, &text, None, matches);
+            if let Some(earlier) = earlier.filter(|found| open[found.author()].is_none()) {
+                let question = open[index].clone();
+                open[earlier.author()] = question;
             }
         }
         open
     }
 
-    /// Asks whose the upload of the author `at` is, which has the line `own` so far.
-    fn ask(
+    /// Asks who owns the upload of the author at `index`, and applies the answer to `matches`.
+    /// `matched_line` is the row that currently has the upload. Returns the question that remains
+    /// open, if any.
+    fn ask_for_owner(
         &self,
-        at: usize,
+        index: usize,
         text: &str,
-        own: Option<usize>,
+        matched_line: Option<usize>,
         matches: &mut Matches,
     ) -> Option<Question> {
-        let namesake = self.namesake(at, matches);
-        let rival = namesake.and_then(|line| matches.lines[line]).map(Match::author);
-        let contents = [Some(at), rival].into_iter().flatten();
-        let contents: String = contents.map(|at| self.authors[at].upload.content()).collect();
-        let asked = question(Topic::Student, &["whose", &self.authors[at].shown()], text);
-        let mut asked = self.answers.resting_on(asked, &[&contents]);
-        if let Some(student) = namesake.map(|line| &self.students[line]) {
-            asked.answers.push(answer(student, &format!("it replaces the upload of {student}")));
+        let prefix_line = self.line_with_name_prefix(index, matches);
+        let rival = prefix_line.and_then(|line| matches.lines[line]).map(LineMatch::author);
+        let contents = [Some(index), rival].into_iter().flatten();
+        let contents: String = contents.map(|index| self.authors[index].upload.content()).collect();
+        let prompt = question(Topic::Student, &["whose", &self.authors[index].label()], text);
+        let mut prompt = self.answers.resting_on(prompt, &[&contents]);
+        if let Some(student) = prefix_line.map(|line| &self.students[line]) {
+            prompt.answers.push(answer(student, &format!("it replaces the upload of {student}")));
         }
-        for line in self.likeliest(at, matches) {
+        for line in self.most_similar_lines(index, matches) {
             let name = self.table.name(&self.table.rows[line]);
             let student = &self.students[line];
-            let name = name.filter(|it| it != student).map(|it| format!(" ({it})"));
-            let whose = format!("{student}{}", name.unwrap_or_default());
-            asked.answers.push(match own.map(|own| &self.students[own]) {
-                Some(own) => answer(&format!("{own},{student}"), &format!("{whose} is a member")),
-                None => answer(student, &format!("it belongs to {whose}")),
+            let name = name.filter(|name| name != student).map(|name| format!(" ({name})"));
+            let owner = format!("{student}{}", name.unwrap_or_default());
+            prompt.answers.push(match matched_line.map(|current| &self.students[current]) {
+                Some(current) => {
+                    answer(&format!("{current},{student}"), &format!("{owner} is a member"))
+                }
+                None => answer(student, &format!("it belongs to {owner}")),
             });
         }
-        asked.answers.push(match own {
-            Some(own) => answer(ACCEPT, &format!("it belongs to {} alone", self.students[own])),
+        prompt.answers.push(match matched_line {
+            Some(current) => {
+                answer(ACCEPT, &format!("it belongs to {} alone", self.students[current]))
+            }
             None => answer(ACCEPT, "it belongs to nobody on the list"),
         });
-        let given = self.answers.given(&asked);
-        let lines = |choice: &str| self.lines(choice, given == Some(choice));
-        let fits = |choice: &str| choice == ACCEPT || lines(choice).is_some();
-        // That an upload is nobody's holds only until somebody enrols.
+        let stored_choice = self.answers.stored_choice(&prompt);
+        let lines = |choice: &str| self.parse_choice(choice, stored_choice == Some(choice));
+        let is_valid = |choice: &str| choice == ACCEPT || lines(choice).is_some();
+        // Pass the listed students, because the answer that an upload belongs to no listed student
+        // expires when a new student enrols.
         let mut listed: Vec<&str> = self.students.iter().map(String::as_str).collect();
         listed.sort_unstable();
-        let listed = if own.is_none() { &listed[..] } else { &[] };
-        let Some(choice) = self.answers.choice_if(&asked, fits, listed) else { return Some(asked) };
+        let listed = if matched_line.is_none() { &listed[..] } else { &[] };
+        let Some(choice) = self.answers.choice_if(&prompt, is_valid, listed) else {
+            return Some(prompt);
+        };
         let lines = lines(&choice).filter(|_| choice != ACCEPT)?;
-        if let Some(own) = own.filter(|own| !lines.contains(own)) {
-            matches.set_line(own, None);
+        if let Some(current) = matched_line.filter(|current| !lines.contains(current)) {
+            matches.set_line(current, None);
         }
         let mut open = None;
-        for line in lines.into_iter().filter(|line| Some(*line) != own) {
-            let rival = matches.lines[line].map(Match::author).filter(|rival| *rival != at);
-            if let Some(rival) = rival.filter(|_| Some(line) != namesake) {
-                let asked = self.which(line, at, rival);
-                match self.answers.choice(&asked).as_deref() {
-                    Some(OTHER) => continue,
+        for line in lines.into_iter().filter(|line| Some(*line) != matched_line) {
+            let rival = matches.lines[line].map(LineMatch::author).filter(|rival| *rival != index);
+            if let Some(rival) = rival.filter(|_| Some(line) != prefix_line) {
+                let prompt = self.two_uploads_question(line, index, rival);
+                match self.answers.choice(&prompt).as_deref() {
+                    Some(KEEP_OTHER_UPLOAD) => continue,
                     Some(_) => {}
-                    None => open = open.or(Some(asked)),
+                    None => open = open.or(Some(prompt)),
                 }
             }
-            matches.assign(line, at);
+            matches.assign(line, index);
         }
         open
     }
 
-    /// Asks which counts for `line`: the upload of the author `given`, or that of its `rival`.
-    fn which(&self, line: usize, given: usize, rival: usize) -> Question {
-        let (student, authors) = (&self.students[line], [given, rival].map(|at| self.authors[at]));
-        let [given, rival] = authors.map(|author| author.shown());
+    /// Builds the question about which of two uploads is graded for the student in the row `line`.
+    /// `given` is the author that the instructor assigned, and `rival` is the author that was
+    /// matched before.
+    fn two_uploads_question(&self, line: usize, given: usize, rival: usize) -> Question {
+        let (student, authors) =
+            (&self.students[line], [given, rival].map(|index| self.authors[index]));
+        let [given, rival] = authors.map(|author| author.label());
         let text = format!(
             "The upload of {given} was given to {student}, who also has that of {rival}: which \
              counts?"
         );
         let contents = authors.map(|author| author.upload.content()).concat();
         let facts = [student, &*contents];
-        let mut asked = doubt(Topic::Student, &facts, &text, &format!("grade that of {given}"));
-        asked.answers.insert(0, answer(OTHER, &format!("grade that of {rival}")));
-        asked
+        let mut prompt = doubt(Topic::Student, &facts, &text, &format!("grade that of {given}"));
+        prompt.answers.insert(0, answer(KEEP_OTHER_UPLOAD, &format!("grade that of {rival}")));
+        prompt
     }
 
-    /// The line whose upload's name begins that of the author `at`, as `ann` begins `ann_v2`.
-    fn namesake(&self, at: usize, matches: &Matches) -> Option<usize> {
-        let name = |at: usize| self.authors[at].upload.name.to_string_lossy();
-        // A platform's ids are no names that a student could have varied.
-        let own = self.authors[at].person.is_none().then(|| name(at))?;
-        let begins = |found: Match| {
-            let rest = own.strip_prefix(&*name(found.author()));
+    /// Returns the row whose upload name is a prefix of the upload name of the author at `index`.
+    /// For example, `ann` is a prefix of `ann_v2`.
+    fn line_with_name_prefix(&self, index: usize, matches: &Matches) -> Option<usize> {
+        let name = |index: usize| self.authors[index].upload.name.to_string_lossy();
+        // Skip uploads that are named by a platform's ID, because a student cannot add a suffix to
+        // such a name.
+        let upload_name = self.authors[index].person.is_none().then(|| name(index))?;
+        let is_prefix = |found: LineMatch| {
+            let rest = upload_name.strip_prefix(&*name(found.author()));
             rest.is_some_and(|rest| rest.starts_with(['-', '_', ' ', '.']))
         };
-        matches.lines.iter().position(|found| found.is_some_and(begins))
+        matches.lines.iter().position(|found| found.is_some_and(is_prefix))
     }
 
-    /// The lines that `choice` names: one student, or several between commas. Of a group that
-    /// `was_given` in an earlier call, some may have left since.
-    fn lines(&self, choice: &str, was_given: bool) -> Option<Vec<usize>> {
+    /// Returns the rows of the students in `choice`, which is one ID or several IDs separated by
+    /// commas.
+    ///
+    /// All IDs must match, unless the choice is stored from an earlier invocation (`is_stored`).
+    /// Some students in a stored choice may have left the class since then.
+    fn parse_choice(&self, choice: &str, is_stored: bool) -> Option<Vec<usize>> {
         let line = |name: &str| {
-            let line = matching::line_called(self.table, self.students, name);
+            let line = matching::find_line(self.table, self.students, name);
             line.filter(|line| !self.has_path[*line])
         };
         line(choice).map(|line| vec![line]).or_else(|| {
             let found: Vec<usize> = choice.split(',').filter_map(line).collect();
-            let needed = if was_given { 1 } else { choice.split(',').count() };
+            let needed = if is_stored { 1 } else { choice.split(',').count() };
             (found.len() >= needed).then_some(found)
         })
     }
 
-    /// The students without an upload whose ids or names are most like the author's.
-    fn likeliest(&self, at: usize, matches: &Matches) -> Vec<usize> {
-        let shown = letters(&self.authors[at].shown());
-        let likeness = |line: usize| {
-            let cells =
-                self.table.identifying().map(|it| letters(&self.table.rows[line].cells[it]));
-            cells.map(|cell| strsim::sorensen_dice(&cell, &shown)).fold(0.0, f64::max)
+    /// Returns the rows without an upload whose IDs or names are most similar to the label of the
+    /// author at `index`.
+    fn most_similar_lines(&self, index: usize, matches: &Matches) -> Vec<usize> {
+        let author_key = letters_key(&self.authors[index].label());
+        let similarity = |line: usize| {
+            let cells = self
+                .table
+                .identifying()
+                .map(|column| letters_key(&self.table.rows[line].cells[column]));
+            cells.map(|cell| strsim::sorensen_dice(&cell, &author_key)).fold(0.0, f64::max)
         };
         let is_free = |line: &usize| matches.lines[*line].is_none() && !self.has_path[*line];
         let mut free: Vec<(usize, f64)> =
-            (0..self.students.len()).filter(is_free).map(|it| (it, likeness(it))).collect();
+            (0..self.students.len()).filter(is_free).map(|line| (line, similarity(line))).collect();
         free.sort_by(|a, b| b.1.total_cmp(&a.1));
-        free.into_iter().take(OFFERED).map(|(line, _)| line).collect()
+        free.into_iter().take(MAX_SUGGESTIONS).map(|(line, _)| line).collect()
     }
 
-    /// Whether the platform's name or address for `author` can be that of the student in `line`.
-    fn resembles(&self, author: &Author<'_>, line: usize) -> bool {
+    /// Returns `true` if the name or email address that the platform gives for `author` could
+    /// belong to the student in the row `line`.
+    fn could_be_student(&self, author: &Author<'_>, line: usize) -> bool {
         let (table, row) = (self.table, &self.table.rows[line]);
         let Some(person) = author.person else { return true };
-        let name = letters(person.name.as_deref().unwrap_or_default());
-        let has_address = person.email.as_deref().is_some_and(|email| {
-            let mut cells = table.identifying().map(|at| key(&row.cells[at]));
+        let name = letters_key(person.name.as_deref().unwrap_or_default());
+        let has_same_email = person.email.as_deref().is_some_and(|email| {
+            let mut cells = table.identifying().map(|column| key(&row.cells[column]));
             cells.any(|cell| cell == key(email) || cell == mailbox(email))
         });
-        // A platform may call everybody so under anonymous marking.
-        if name.is_empty() || name == "participant" || has_address {
+        // With anonymous marking, a platform may call every student "Participant".
+        if name.is_empty() || name == "participant" || has_same_email {
             return true;
         }
         let Some(listed) = table.name(row) else { return !is_group_name(&name) };
-        // Some platforms drop the letters that are not ASCII.
-        let forms =
-            |word: &str| [letters(word), letters(&word.replace(|it: char| !it.is_ascii(), ""))];
+        // Also try each word without its non-ASCII letters, because some platforms drop those
+        // letters.
+        let forms = |word: &str| {
+            [letters_key(word), letters_key(&word.replace(|c: char| !c.is_ascii(), ""))]
+        };
         let is_part = |form: &String| form.chars().count() > 1 && name.contains(form);
-        let words = listed.split(|it: char| it.is_ascii() && !it.is_ascii_alphanumeric());
-        let shared = words.filter(|word| forms(word).iter().any(is_part)).count();
+        let words = listed.split(|c: char| c.is_ascii() && !c.is_ascii_alphanumeric());
+        let shared_words = words.filter(|word| forms(word).iter().any(is_part)).count();
         let is_whole = name_keys(&listed).iter().any(|whole| name.ends_with(whole));
-        // Groups call themselves after their members, and may have one member's id.
+        // Require two matching words if a group's upload may have one member's ID, because groups
+        // often name themselves after their members.
         let needed = if author.has_group_ids(GroupIds::OfMember) { 2 } else { 1 };
-        is_whole || (shared >= needed && !is_group_name(&name))
+        is_whole || (shared_words >= needed && !is_group_name(&name))
     }
 
-    /// Gives each student without an upload that of their team, if it has exactly one. That is
-    /// asked about only if the list spells the team's name in several ways. Returns the open
-    /// question of each line.
-    pub(crate) fn settle_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
+    /// Gives each student without an upload the upload of the student's team, if the team has
+    /// exactly one upload.
+    ///
+    /// The instructor is asked only if the class list spells the team's name in several ways.
+    /// Returns the open question for each row, if there is one.
+    pub(crate) fn resolve_partners(&self, matches: &mut Matches) -> Vec<Option<Question>> {
         let mut open = vec![None; self.students.len()];
         let exact: BTreeSet<Vec<usize>> = self.table.groups(names::plain).into_values().collect();
         let similar =
-            self.table.groups(letters).into_values().filter(|lines| !exact.contains(lines));
+            self.table.groups(letters_key).into_values().filter(|lines| !exact.contains(lines));
         for lines in exact.iter().cloned().chain(similar) {
             let is_exact = exact.contains(&lines);
-            if lines.len() > MAX_TEAM {
+            if lines.len() > MAX_TEAM_SIZE {
                 continue;
             }
             let mut authors = lines.iter().filter_map(|line| Some(matches.lines[*line]?.author()));
-            let Some(at) = authors.next() else { continue };
-            if authors.any(|other| self.authors[other].at != self.authors[at].at) {
+            let Some(index) = authors.next() else { continue };
+            if authors
+                .any(|other| self.authors[other].upload_index != self.authors[index].upload_index)
+            {
                 continue;
             }
-            let shown = self.authors[at].shown();
+            let shown = self.authors[index].label();
             for line in lines {
                 if matches.lines[line].is_some() || self.has_path[line] {
                     continue;
@@ -248,20 +281,21 @@ impl Owners<'_> {
                      `{group}` did: does that count for both?"
                 );
                 let facts = ["partner", &self.students[line], &shown];
-                let asked = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
-                let mut asked =
-                    self.answers.resting_on(asked, &[&self.authors[at].upload.content()]);
-                asked.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
-                // Earlier versions asked in any case, and their answers still count.
+                let prompt = doubt(Topic::Upload, &facts, &text, "nothing was handed in");
+                let mut prompt =
+                    self.answers.resting_on(prompt, &[&self.authors[index].upload.content()]);
+                prompt.answers.insert(0, answer("partner", &format!("grade the work of {shown}")));
+                // Earlier versions also asked if the team name was spelled consistently, and their
+                // stored answers still apply.
                 let choice = if is_exact {
-                    Some(self.answers.former(&asked.id).unwrap_or("partner").to_owned())
+                    Some(self.answers.former(&prompt.id).unwrap_or("partner").to_owned())
                 } else {
-                    self.answers.choice(&asked)
+                    self.answers.choice(&prompt)
                 };
                 match choice.as_deref() {
                     Some(ACCEPT) => {}
-                    Some(_) => matches.set_line(line, Some(Match::Partner(at))),
-                    None => open[line] = Some(asked),
+                    Some(_) => matches.set_line(line, Some(LineMatch::Partner(index))),
+                    None => open[line] = Some(prompt),
                 }
             }
         }
@@ -269,30 +303,32 @@ impl Owners<'_> {
     }
 }
 
-/// Whether the `letters` of a name are those of a group: `team3`, and not `teamanjo`.
+/// Returns `true` if the normalized name in `letters` looks like a group name. For example, `team3`
+/// is a group name, but `teamanjo` is not.
 fn is_group_name(letters: &str) -> bool {
-    let rest = GROUP_WORDS.iter().find_map(|word| letters.strip_prefix(word));
-    rest.is_some_and(|rest| {
-        rest.chars().count() < 2 || rest.contains(|it: char| it.is_ascii_digit())
-    })
+    let rest = GROUP_PREFIXES.iter().find_map(|word| letters.strip_prefix(word));
+    rest.is_some_and(|rest| rest.chars().count() < 2 || rest.contains(|c: char| c.is_ascii_digit()))
 }
 
-/// The open question about an `author` in a class without a list, if the platform names no student.
-pub(crate) fn without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
+/// Returns the open question about the owner of an upload in a class that has no class list. A
+/// question is asked if the upload comes from a platform that identifies no individual student for
+/// it.
+pub(crate) fn question_without_list(author: &Author<'_>, answers: &Answers) -> Option<Question> {
     author.platform()?;
-    let shown = author.shown();
-    let what = match author.person {
+    let shown = author.label();
+    let issue = match author.person {
         None => "names no student",
-        Some(person) if author.is_known_by(Identity::Email) || person.email.is_some() => {
+        Some(person) if author.is_identified_by(Identity::Email) || person.email.is_some() => {
             return None;
         }
-        Some(it) if is_group_name(&letters(it.name.as_ref().unwrap_or(&it.id))) => {
+        Some(person) if is_group_name(&letters_key(person.name.as_ref().unwrap_or(&person.id))) => {
             "looks like a group"
         }
         Some(_) => return None,
     };
-    let text = format!("{shown} {what}: whose is it? A --list with a column `group` can say that.");
-    let asked = doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it");
-    let asked = answers.resting_on(asked, &[&author.upload.content()]);
-    answers.choice(&asked).is_none().then_some(asked)
+    let text =
+        format!("{shown} {issue}: whose is it? A --list with a column `group` can say that.");
+    let prompt = doubt(Topic::Student, &["unnamed", &shown], &text, "keep one row for it");
+    let prompt = answers.resting_on(prompt, &[&author.upload.content()]);
+    answers.choice(&prompt).is_none().then_some(prompt)
 }

@@ -1,47 +1,48 @@
-//! The meanings of a table's headings, and the times in its columns.
+//! Recognizes the column headings of a table, and parses columns that contain times.
 
 use anyhow::{Result, anyhow, bail, ensure};
 use jiff::{Span, Zoned};
 
 use handin::time::{Calendar, Meaning, Moment};
 
-/// The meaning of a column.
+/// The meaning of a column in a table of students.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
-    /// The submission's folder or archive.
+    /// The path of the submission's folder or archive.
     Path,
-    /// An id of the course's choice, or Canvas's.
+    /// An ID that the course chose, or the student's ID on Canvas.
     Id,
-    /// Moodle's "Participant 12", or an id of the course's choice.
+    /// A Moodle identifier such as "Participant 12", or an ID that the course chose.
     Identifier,
-    /// The school's number for the student.
+    /// The student number that the school assigned.
     Number,
-    /// The student's account, at the school or at GitHub.
+    /// The student's login at the school or on GitHub.
     Login,
-    /// The student's address.
+    /// The student's email address.
     Email,
-    /// The student's whole name.
+    /// The student's full name.
     Name,
-    /// The given name.
+    /// The student's given name.
     FirstName,
-    /// The family name.
+    /// The student's family name.
     LastName,
-    /// The group with which the student hands in.
+    /// The group with which the student submits.
     Group,
-    /// When the work was handed in.
+    /// The time at which the work was submitted.
     Submitted,
-    /// When it was due for this student.
+    /// The deadline for this student.
     Due,
-    /// Points that are set by hand.
+    /// A score that the instructor sets manually.
     Points,
-    /// Points that are added by hand.
+    /// Points that the instructor adds manually.
     Bonus,
-    /// The reason for an exception.
+    /// The reason why the student was granted an exception.
     Reason,
 }
 
-/// The headings of each column, in small letters and without anything but letters. The first is the
-/// standard one.
+/// The recognized headings for each kind of column, separated by spaces. The headings are in
+/// lowercase, without spaces or punctuation. The first heading in each string is the standard
+/// heading.
 const HEADINGS: [(Column, &str); 15] = [
     (Column::Path, "path folder directory dir repository repo studentrepositoryname"),
     (Column::Id, "id canvasid canvasuserid userid"),
@@ -76,44 +77,49 @@ const HEADINGS: [(Column, &str); 15] = [
 ];
 
 impl Column {
-    /// The meaning of `heading`, if it is a usual one.
+    /// Returns the meaning of `heading`, or `None` if the heading is not recognized.
     pub fn of(heading: &str) -> Option<Self> {
         let letters = heading.chars().filter(|letter| letter.is_alphanumeric());
-        let plain: String = letters.flat_map(char::to_lowercase).collect();
-        let has = |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == plain);
-        HEADINGS.iter().find(has).map(|(column, _)| *column)
+        let normalized: String = letters.flat_map(char::to_lowercase).collect();
+        let has_heading =
+            |(_, names): &&(Self, &str)| names.split(' ').any(|name| name == normalized);
+        HEADINGS.iter().find(has_heading).map(|(column, _)| *column)
     }
 
-    /// Its standard heading.
+    /// Returns the standard heading for this kind of column.
     pub fn heading(self) -> &'static str {
         let names = HEADINGS.iter().find(|(column, _)| *column == self);
         names.and_then(|(_, names)| names.split(' ').next()).unwrap_or_default()
     }
 
-    /// Whether it says whose a line is.
+    /// Returns `true` if this kind of column identifies the student of a row.
     pub fn identifies(self) -> bool {
         use Column::{Bonus, Due, Group, Points, Reason, Submitted};
         !matches!(self, Group | Submitted | Due | Points | Bonus | Reason)
     }
 }
 
-/// Whether `cell` stands for no value, as Moodle's dash does.
+/// Returns `true` if `cell` is empty or is a placeholder for a missing value, such as Moodle's
+/// dash.
 pub fn is_blank(cell: &str) -> bool {
     matches!(&*cell.to_lowercase(), "" | "-" | "–" | "—" | "--" | "n/a" | "na" | "none" | "null")
 }
 
-/// The times in the `cells` of one column, each of which comes with the words that say where it
-/// stands. A date such as `21/12/2026` settles the order of the others.
+/// Parses the times in the `cells` of one column. Each cell is a pair of its location, for error
+/// messages, and its text.
+///
+/// An unambiguous date such as `21/12/2026` determines the order of day and month for the other
+/// dates.
 pub fn times(
     cells: &[(String, &str)],
     calendar: &Calendar,
     meaning: Meaning,
 ) -> Result<Vec<Option<Zoned>>> {
-    let read = |(place, text): &(String, &str)| {
+    let parse = |(place, text): &(String, &str)| {
         let moment = (!is_blank(text)).then(|| text.parse::<Moment>()).transpose();
-        moment.map_err(|why| anyhow!("{place}: {why}, not {text:?}"))
+        moment.map_err(|error| anyhow!("{place}: {error}, not {text:?}"))
     };
-    let moments = cells.iter().map(read).collect::<Result<Vec<_>>>()?;
+    let moments = cells.iter().map(parse).collect::<Result<Vec<_>>>()?;
     let mut calendar = calendar.clone();
     for ((place, text), moment) in cells.iter().zip(&moments) {
         let Some(order) = moment.as_ref().and_then(Moment::order) else { continue };
@@ -126,19 +132,20 @@ pub fn times(
     }
     let resolve = |((place, text), moment): (&(String, &str), &Option<Moment>)| {
         let time = moment.as_ref().map(|moment| calendar.resolve(moment, meaning)).transpose();
-        time.map_err(|why| anyhow!("{place}, {text:?}: {why}"))
+        time.map_err(|error| anyhow!("{place}, {text:?}: {error}"))
     };
     cells.iter().zip(&moments).map(resolve).collect()
 }
 
-/// Like [`times`] for a column of deadlines, in which `+2 days` extends the class's `due` time.
+/// Parses a column of deadlines like [`times`]. A cell may also be an extension such as `+2 days`,
+/// which is added to the deadline of the class (`due`).
 #[doc(hidden)]
 pub fn deadlines(
     cells: &[(String, &str)],
     calendar: &Calendar,
     due: Option<&Zoned>,
 ) -> Result<Vec<Option<Zoned>>> {
-    let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| extension(text)).collect();
+    let spans: Vec<Option<Span>> = cells.iter().map(|(_, text)| parse_extension(text)).collect();
     for ((place, text), span) in cells.iter().zip(&spans) {
         ensure!(
             span.is_some() || !text.starts_with('+'),
@@ -148,20 +155,21 @@ pub fn deadlines(
     let dates = cells.iter().zip(&spans);
     let dates = dates.map(|((place, text), span)| (place.clone(), span.map_or(*text, |_| "")));
     let mut times = times(&dates.collect::<Vec<_>>(), calendar, Meaning::Due)?;
-    for (at, span) in spans.into_iter().enumerate() {
-        let (Some(span), (place, text)) = (span, &cells[at]) else { continue };
+    for (index, span) in spans.into_iter().enumerate() {
+        let (Some(span), (place, text)) = (span, &cells[index]) else { continue };
         let Some(due) = due else {
             bail!(
                 "{place}: {text:?} needs the class's deadline; set `due` in [late] of grader.toml"
             );
         };
-        times[at] = Some(due.checked_add(span)?);
+        times[index] = Some(due.checked_add(span)?);
     }
     Ok(times)
 }
 
-/// The length of an extension such as `+2 days` or `36h`. A spreadsheet makes `2` of `+2`.
-fn extension(text: &str) -> Option<Span> {
+/// Parses the length of a deadline extension, such as `+2 days` or `36h`. A bare number means days,
+/// because a spreadsheet turns `+2` into `2`.
+fn parse_extension(text: &str) -> Option<Span> {
     let text = text.trim_start_matches(['\'', '=']).trim_start_matches('+').trim_start();
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));

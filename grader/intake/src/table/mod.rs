@@ -1,9 +1,9 @@
-//! A table that a course keeps about its students, as a platform or a spreadsheet writes it.
+//! Parses a table of students, as exported by a course platform or saved from a spreadsheet.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `grid` | the cells of a CSV file or a workbook |
-//! | [`column`](mod@column) | the meanings of headings |
+//! | `grid` | reads the cells of a CSV file or a workbook |
+//! | [`column`](mod@column) | recognizes the column headings |
 
 pub mod column;
 mod grid;
@@ -20,25 +20,26 @@ use grid::Grid;
 pub use grid::Row;
 pub use handin::Points;
 
-/// Lines that may stand above the headings.
+/// Maximum number of lines at the top of a file that are searched for the heading line.
 const MAX_TITLE_LINES: usize = 20;
 
-/// First cells of a line that sums up the others.
-const SUMS: [&str; 8] =
+/// Labels that mark a line as a summary of the other lines, if they appear in its first cell.
+const SUMMARY_LABELS: [&str; 8] =
     ["Total", "Totals", "Grand Total", "Sum", "Count", "Average", "Mean", "Median"];
 
-/// The table.
+/// A parsed table with one row for each student.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// The headings, no two alike.
+    /// The column headings, which are all distinct.
     pub headings: Vec<String>,
-    /// The meaning of each heading.
+    /// The recognized meaning of each heading, or `None` if the heading is unknown.
     meanings: Vec<Option<Column>>,
-    /// The lines about students.
+    /// The rows that describe students.
     pub rows: Vec<Row>,
-    /// Canvas's line "Points Possible"; empty if there is none.
+    /// The cells of the line "Points Possible" in a Canvas gradebook. Empty if there is no such
+    /// line.
     pub points_possible: Vec<String>,
-    /// Sentences on what was not read, or not for certain.
+    /// Warnings about parts of the file that were ignored or may have been read incorrectly.
     pub remarks: Vec<String>,
 }
 
@@ -46,14 +47,14 @@ impl Table {
     /// Reads the table in `file`.
     ///
     /// # Errors
-    /// One line on what is wrong with the file, without its name.
+    /// Returns a one-line description of the problem, which does not include the file name.
     pub fn read(file: &Path) -> Result<Self> {
         let (grids, remarks) = grid::read(file)?;
-        Self::of(grids, remarks)
+        Self::from_grids(grids, remarks)
     }
 
-    /// The table with these `headings` and the cells of these `lines`.
-    pub(crate) fn of_lines(
+    /// Creates a table from `headings` and the cells of each of the `lines`.
+    pub(crate) fn from_lines(
         headings: &[String],
         lines: impl Iterator<Item = Vec<String>>,
     ) -> Result<Self> {
@@ -62,17 +63,23 @@ impl Table {
         table.fill(headings, rows.collect(), Vec::new()).map(|()| table)
     }
 
-    /// The table whose headings are the line with most known ones, in any of `grids`.
-    fn of(mut grids: Vec<Grid>, mut remarks: Vec<String>) -> Result<Self> {
-        let known = |row: &Row| {
-            let meanings: Vec<Column> = row.cells.iter().filter_map(|it| Column::of(it)).collect();
-            // A title such as "Name" alone loses against `id,section`.
+    /// Creates the table from the best of the `grids`. The line with the most recognized headings,
+    /// in any grid, becomes the heading line.
+    fn from_grids(mut grids: Vec<Grid>, mut remarks: Vec<String>) -> Result<Self> {
+        let heading_score = |row: &Row| {
+            let meanings: Vec<Column> =
+                row.cells.iter().filter_map(|cell| Column::of(cell)).collect();
+            // Break ties by the number of filled cells, so that a title line such as "Name" loses
+            // against the headings `id,section`.
             let filled = row.cells.iter().filter(|cell| !cell.is_empty()).count();
-            meanings.iter().any(|it| it.identifies()).then_some((meanings.len(), filled.min(2)))
+            meanings
+                .iter()
+                .any(|column| column.identifies())
+                .then_some((meanings.len(), filled.min(2)))
         };
-        let lines = grids.iter().enumerate().flat_map(|(grid, it)| {
-            let top = it.rows.iter().take(MAX_TITLE_LINES).enumerate();
-            top.filter_map(move |(row, cells)| Some((known(cells)?, (grid, row))))
+        let lines = grids.iter().enumerate().flat_map(|(grid, candidate)| {
+            let top = candidate.rows.iter().take(MAX_TITLE_LINES).enumerate();
+            top.filter_map(move |(row, cells)| Some((heading_score(cells)?, (grid, row))))
         });
         let (_, (grid, top)) = lines.min_by(|a, b| b.0.cmp(&a.0)).context(
             "no column says whose each line is; put a heading `id`, `login`, `email`, `name` or \
@@ -82,8 +89,8 @@ impl Table {
         if let Some(line) = open_quote {
             bail!("line {line} opens a quotation mark that nothing closes; remove or close it");
         }
-        let others = grids.iter().filter(|it| !it.rows.is_empty());
-        let others: Vec<&str> = others.filter_map(|it| it.sheet.as_deref()).collect();
+        let others = grids.iter().filter(|candidate| !candidate.rows.is_empty());
+        let others: Vec<&str> = others.filter_map(|candidate| candidate.sheet.as_deref()).collect();
         if let Some((sheet, others)) = sheet.zip(remarks::listed(&others)) {
             remarks.push(format!("the sheet {sheet} is read, and not {others}"));
         }
@@ -98,7 +105,8 @@ impl Table {
         self.set_headings(headings)?;
         let width = headings.len();
         for mut row in body {
-            let filled = row.cells.iter().rposition(|it| !it.is_empty()).map_or(0, |last| last + 1);
+            let filled =
+                row.cells.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1);
             let is_comment = is_comment(&row.cells[0], filled == 1);
             ensure!(
                 filled <= width || is_comment,
@@ -107,19 +115,20 @@ impl Table {
                 row.line
             );
             row.cells.resize(width, String::new());
-            let is_nobodys = self.identifying().all(|at| row.cells[at].is_empty());
-            let is_sum = self.is_sum(&row);
+            let has_no_student = self.identifying().all(|index| row.cells[index].is_empty());
+            let is_sum = self.is_summary_row(&row);
             if row.cells[0].eq_ignore_ascii_case("Points Possible") {
                 self.points_possible = row.cells;
             } else if row.cells.iter().all(|cell| is_canvas_remark(cell)) {
-                // Canvas's line on how each assignment is posted is about no student.
+                // Skip the line in which Canvas shows how each assignment is posted, because that
+                // line describes no student.
             } else if is_comment
                 || is_sum
                 || row.cells == headings
-                || (is_nobodys && !self.has_values(&row))
+                || (has_no_student && !self.has_grade_values(&row))
             {
                 skipped.push(row.line);
-            } else if is_nobodys {
+            } else if has_no_student {
                 bail!("line {} does not say whose it is; fill in its first columns", row.line);
             } else {
                 self.rows.push(row);
@@ -136,12 +145,12 @@ impl Table {
     }
 
     fn set_headings(&mut self, headings: &[String]) -> Result<()> {
-        for (at, heading) in headings.iter().enumerate() {
+        for (index, heading) in headings.iter().enumerate() {
             let (mut name, meaning) = (harmless::line(heading), Column::of(heading));
             let is_taken = self.headings.iter().any(|other| other.eq_ignore_ascii_case(&name));
             ensure!(!is_taken || meaning.is_none(), "two columns are called `{name}`; remove one");
             if is_taken || name.is_empty() {
-                name = format!("{name}{}(column {})", if is_taken { " " } else { "" }, at + 1);
+                name = format!("{name}{}(column {})", if is_taken { " " } else { "" }, index + 1);
             }
             self.headings.push(name);
             self.meanings.push(meaning);
@@ -149,68 +158,81 @@ impl Table {
         Ok(())
     }
 
-    /// Whether `row` sums up the others. A spreadsheet sums student numbers like any others.
-    fn is_sum(&self, row: &Row) -> bool {
+    /// Returns `true` if `row` is a summary line, such as a total. Such a line may have numbers in
+    /// its ID columns, because a spreadsheet also sums student numbers.
+    fn is_summary_row(&self, row: &Row) -> bool {
         let is_word = |cell: &str| {
-            SUMS.iter().any(|word| word.eq_ignore_ascii_case(cell.trim_end_matches(':')))
+            SUMMARY_LABELS.iter().any(|word| word.eq_ignore_ascii_case(cell.trim_end_matches(':')))
         };
-        let is_number =
-            |cell: &str| cell.chars().all(|it| it.is_ascii_digit() || ".,".contains(it));
+        let is_number = |cell: &str| cell.chars().all(|c| c.is_ascii_digit() || ".,".contains(c));
         row.cells.iter().find(|cell| !cell.is_empty()).is_some_and(|first| is_word(first))
-            && self.identifying().all(|at| is_word(&row.cells[at]) || is_number(&row.cells[at]))
+            && self
+                .identifying()
+                .all(|index| is_word(&row.cells[index]) || is_number(&row.cells[index]))
     }
 
-    /// Whether `row` has something that would change a grade if it were somebody's.
-    fn has_values(&self, row: &Row) -> bool {
+    /// Returns `true` if `row` has a value in a column that can change a grade.
+    fn has_grade_values(&self, row: &Row) -> bool {
         let changes = [Column::Submitted, Column::Due, Column::Points, Column::Bonus];
-        changes.iter().flat_map(|column| self.all(*column)).any(|at| !row.cells[at].is_empty())
+        changes
+            .iter()
+            .flat_map(|column| self.all(*column))
+            .any(|index| !row.cells[index].is_empty())
     }
 
-    /// Drops the columns without a heading and without a cell, which spreadsheets leave behind.
+    /// Removes the columns that have no heading and no content. Spreadsheets often leave such
+    /// columns behind.
     fn drop_blank_columns(&mut self, headings: &[String]) {
-        for at in (0..headings.len()).rev() {
-            if headings[at].is_empty() && self.rows.iter().all(|row| row.cells[at].is_empty()) {
-                self.headings.remove(at);
-                self.meanings.remove(at);
+        for index in (0..headings.len()).rev() {
+            if headings[index].is_empty() && self.rows.iter().all(|row| row.cells[index].is_empty())
+            {
+                self.headings.remove(index);
+                self.meanings.remove(index);
                 let others = self.rows.iter_mut().map(|row| &mut row.cells);
-                let lines = others.chain([&mut self.points_possible]).filter(|it| !it.is_empty());
-                lines.for_each(|cells| drop(cells.remove(at)));
+                let lines =
+                    others.chain([&mut self.points_possible]).filter(|cells| !cells.is_empty());
+                lines.for_each(|cells| drop(cells.remove(index)));
             }
         }
     }
 
-    /// The places of the columns that mean `column`.
+    /// Returns the indices of all columns whose heading has the meaning `column`.
     pub fn all(&self, column: Column) -> impl Iterator<Item = usize> + Clone {
-        (0..self.meanings.len()).filter(move |at| self.meanings[*at] == Some(column))
+        (0..self.meanings.len()).filter(move |index| self.meanings[*index] == Some(column))
     }
 
-    /// The places of the columns that say whose a line is.
+    /// Returns the indices of the columns that identify the student of a row.
     pub fn identifying(&self) -> impl Iterator<Item = usize> {
-        (0..self.meanings.len()).filter(|at| self.meanings[*at].is_some_and(Column::identifies))
+        (0..self.meanings.len())
+            .filter(|index| self.meanings[*index].is_some_and(Column::identifies))
     }
 
-    /// The place of the column that has the standard heading of `column`.
+    /// Returns the index of the column that has exactly the standard heading for `column`.
     pub fn exactly(&self, column: Column) -> Option<usize> {
-        self.all(column).find(|at| self.headings[*at].eq_ignore_ascii_case(column.heading()))
+        self.all(column).find(|index| self.headings[*index].eq_ignore_ascii_case(column.heading()))
     }
 
-    /// The place of the column with the standard heading, or else of the first that means `column`.
+    /// Returns the index of the column with the standard heading for `column`. If there is none,
+    /// returns the first column with a synonymous heading.
     pub fn first(&self, column: Column) -> Option<usize> {
         self.exactly(column).or_else(|| self.all(column).next())
     }
 
-    /// The cell of `row` in the [`first`](Self::first) column that means `column`, if it is filled.
+    /// Returns the cell of `row` in the [`first`](Self::first) column with the meaning `column`.
+    /// Returns `None` if there is no such column or the cell is empty.
     pub fn cell<'a>(&self, row: &'a Row, column: Column) -> Option<&'a str> {
-        self.first(column).map(|at| row.cells[at].as_str()).filter(|cell| !cell.is_empty())
+        self.first(column).map(|index| row.cells[index].as_str()).filter(|cell| !cell.is_empty())
     }
 
-    /// The places of the rows of each group, by the `key` of its name.
+    /// Returns the row indices of each group of students. The map is keyed by the result of calling
+    /// `key` on the group's name.
     pub(crate) fn groups(&self, key: fn(&str) -> String) -> BTreeMap<String, Vec<usize>> {
         let mut groups = BTreeMap::<String, Vec<usize>>::new();
         for (line, row) in self.rows.iter().enumerate() {
             let Some(name) = self.cell(row, Column::Group) else { continue };
-            // A worksheet has a sentence for those without a group.
-            let letters = crate::lookup::letters(name);
+            // Skip students without a group. For such students, a Moodle worksheet has a sentence
+            // in place of the group name.
+            let letters = crate::lookup::letters_key(name);
             if !letters.is_empty() && !letters.ends_with("unabletomakesubmissions") {
                 groups.entry(key(name)).or_default().push(line);
             }
@@ -218,7 +240,7 @@ impl Table {
         groups
     }
 
-    /// The student's name in `row`.
+    /// Returns the name of the student in `row`, if the row has a name.
     pub fn name(&self, row: &Row) -> Option<String> {
         let parts = [Column::FirstName, Column::LastName].map(|part| self.cell(row, part));
         let joined = || Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
@@ -227,8 +249,9 @@ impl Table {
     }
 }
 
-/// Whether a line that begins with this cell is a comment, or the fence around a pasted table. An
-/// id may begin with `#`.
+/// Returns `true` if a line whose `first` cell has this text is a comment or a Markdown code fence.
+/// `is_alone` means that the line has no other filled cell. A `#` alone does not mark a comment,
+/// because an ID may start with `#`.
 fn is_comment(first: &str, is_alone: bool) -> bool {
     first.starts_with("# ") || (is_alone && (first.starts_with('#') || first.starts_with("```")))
 }
@@ -246,7 +269,7 @@ mod tests {
     fn read(text: impl AsRef<[u8]>) -> Result<Vec<Vec<String>>, String> {
         let file = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(&file, text).expect("written");
-        let table = Table::read(file.path()).map_err(|why| why.to_string())?;
+        let table = Table::read(file.path()).map_err(|error| error.to_string())?;
         Ok(std::iter::once(table.headings)
             .chain(table.rows.into_iter().map(|row| row.cells))
             .collect())
@@ -289,8 +312,8 @@ mod tests {
             ("id,points\n,5\n", "line 2 does not say whose it is"),
             ("id,due,Due\n", "two columns are called `Due`"),
         ] {
-            let said = read(text).expect_err(text);
-            assert!(said.starts_with(why), "{said}");
+            let message = read(text).expect_err(text);
+            assert!(message.starts_with(why), "{message}");
         }
     }
 

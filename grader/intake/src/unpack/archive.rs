@@ -1,4 +1,4 @@
-//! Reads zip and tar files entry by entry, in bounded memory.
+//! Reads zip and tar files one entry at a time, using a bounded amount of memory.
 
 use std::cell::Cell;
 use std::ffi::OsStr;
@@ -18,155 +18,167 @@ use zip::unstable::read::ZipIterable;
 
 use super::kind;
 
-/// Endings of the archives that are read, and of those that are named as not readable.
-const ENDINGS: [&str; 12] = [
+/// The file extensions of archives. The list includes unsupported formats, so that they can be
+/// reported as unreadable.
+const ARCHIVE_EXTENSIONS: [&str; 12] = [
     ".tar.gz", ".tar.xz", ".tar.bz2", ".tar.zst", ".zip", ".tgz", ".tar", ".gz", ".7z", ".rar",
     ".xz", ".bz2",
 ];
 
-/// Bytes of a tar file between two entries. The library reads a long name into memory.
+/// Maximum number of header bytes between the contents of two tar entries. The limit is needed
+/// because the `tar` crate reads a long file name into memory.
 const MAX_HEADER_BYTES: u64 = 1 << 20;
 
 const BUFFER_BYTES: usize = 128 << 10;
 
-/// Why an archive was not unpacked.
+/// The reason why an archive could not be unpacked.
 #[derive(Debug)]
-pub(crate) enum Failure {
-    /// It is its author's fault; a clause about the archive, such as "is damaged".
+pub(crate) enum UnpackError {
+    /// The archive is invalid, which is the fault of its author. The string completes a sentence
+    /// about the archive, such as "is damaged".
     Refused(String),
-    /// It is the machine's.
+    /// An I/O error occurred, which is the fault of the grading machine.
     Disk(io::Error),
 }
 
-impl From<io::Error> for Failure {
+impl From<io::Error> for UnpackError {
     fn from(error: io::Error) -> Self {
         Self::Disk(error)
     }
 }
 
-/// The header of an entry.
+/// The header of one entry in an archive.
 #[derive(Debug)]
 pub(crate) struct Entry {
-    /// Its path without a `/` or `../` in front. A `..` further on may still lead anywhere.
+    /// The path of the entry, with any leading `/` or `../` removed. A `..` later in the path may
+    /// still lead outside the target folder.
     pub(crate) path: PathBuf,
-    pub(crate) kind: Kind,
-    /// Bytes of its content; no more are copied.
+    pub(crate) kind: EntryKind,
+    /// The size of the entry's content in bytes. No more than this is copied.
     pub(crate) size: u64,
-    /// Bytes that must be read to get past it.
+    /// The number of bytes that must be read to skip the entry.
     pub(crate) stream_size: u64,
-    pub(crate) is_program: bool,
-    /// When it was changed last, in Unix time.
+    pub(crate) is_executable: bool,
+    /// The modification time of the entry, as a Unix timestamp.
     pub(crate) modified: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum EntryKind {
     File,
     Folder,
-    /// A link, a device or a pipe.
+    /// A link or a special file, such as a device or a named pipe.
     Link,
 }
 
-/// Copies the content of an entry to a file.
-pub(crate) type Content<'a> = &'a mut dyn FnMut(&mut File) -> Result<(), Failure>;
+/// A callback that copies the content of an archive entry to a file.
+pub(crate) type ContentCopier<'a> = &'a mut dyn FnMut(&mut File) -> Result<(), UnpackError>;
 
-/// Takes each entry in turn.
-pub(crate) type Visitor<'a> = &'a mut dyn FnMut(&Entry, Content<'_>) -> Result<(), Failure>;
+/// A callback that is called for each entry of an archive.
+pub(crate) type Visitor<'a> =
+    &'a mut dyn FnMut(&Entry, ContentCopier<'_>) -> Result<(), UnpackError>;
 
-/// `name` without its ending, if it is that of an archive.
+/// Returns `name` without its archive extension, or `None` if `name` has no archive extension.
 pub fn stem(name: &str) -> Option<&str> {
     let lower = name.to_ascii_lowercase();
-    let ending = ENDINGS.iter().find(|ending| lower.ends_with(**ending))?;
-    Some(&name[..name.len() - ending.len()])
+    let suffix = ARCHIVE_EXTENSIONS.iter().find(|suffix| lower.ends_with(**suffix))?;
+    Some(&name[..name.len() - suffix.len()])
 }
 
-/// Whether `path` is a file that is called like an archive.
-pub(crate) fn has_ending(path: &Path) -> bool {
+/// Returns `true` if `path` is a file with an archive extension.
+pub(crate) fn has_extension(path: &Path) -> bool {
     path.file_name().is_some_and(|name| stem(&name.to_string_lossy()).is_some()) && path.is_file()
 }
 
-/// Whether `path` is an archive by its content, or is meant to be one by its name.
+/// Returns `true` if `path` has the content of an archive or has an archive extension.
 pub(crate) fn is_archive(path: &Path) -> bool {
-    has_ending(path) || kind::Kind::of(path) == kind::Kind::Archive
+    has_extension(path) || kind::FileKind::detect(path) == kind::FileKind::Archive
 }
 
-/// Whether `file` is a zip file, whose entries can be listed without unpacking them.
+/// Returns `true` if `file` is a zip file. The entries of a zip file can be listed without
+/// unpacking them.
 pub(crate) fn is_zip(file: &Path) -> bool {
     let mut magic = [0; 2];
     File::open(file).and_then(|mut file| file.read_exact(&mut magic)).is_ok() && magic == *b"PK"
 }
 
-/// Hands each entry of `file` to `visit`. The content says which kind of archive it is: platforms
-/// and browsers rename and decompress files.
-pub(crate) fn read(file: &Path, visit: Visitor<'_>) -> Result<(), Failure> {
+/// Calls `visit` for each entry of the archive `file`. The format is detected from the content,
+/// because platforms and browsers rename and decompress files.
+pub(crate) fn read(file: &Path, visit: Visitor<'_>) -> Result<(), UnpackError> {
     let open = |capacity| File::open(file).map(|file| BufReader::with_capacity(capacity, file));
     if is_zip(file) {
-        // The library seeks before each entry, which empties a buffer.
+        // Use small buffers, because the `zip` crate seeks before each entry, which discards the
+        // buffer.
         return read_zip(open(512)?, open(8 << 10)?, visit);
     }
     let mut stream: Box<dyn BufRead> = Box::new(open(BUFFER_BYTES)?);
     for _ in 0..2 {
-        if stream.fill_buf().map_err(damaged)?.starts_with(&[0x1f, 0x8b]) {
+        if stream.fill_buf().map_err(damaged_error)?.starts_with(&[0x1f, 0x8b]) {
             stream = Box::new(BufReader::with_capacity(BUFFER_BYTES, MultiGzDecoder::new(stream)));
         }
     }
     let mut block = Vec::new();
-    stream.by_ref().take(512).read_to_end(&mut block).map_err(damaged)?;
+    stream.by_ref().take(512).read_to_end(&mut block).map_err(damaged_error)?;
     if block.get(257..262) != Some(b"ustar") {
-        return Err(Failure::Refused("is no zip or tar.gz file; hand in one of those".to_owned()));
+        return Err(UnpackError::Refused(
+            "is no zip or tar.gz file; hand in one of those".to_owned(),
+        ));
     }
     read_tar(&mut block.as_slice().chain(stream), visit)
 }
 
-fn read_zip<R: Read + Seek>(index: R, mut body: R, visit: Visitor<'_>) -> Result<(), Failure> {
-    let mut archive = ZipIterable::try_new(index, Config::default()).map_err(damaged)?;
+fn read_zip<R: Read + Seek>(index: R, mut body: R, visit: Visitor<'_>) -> Result<(), UnpackError> {
+    let mut archive = ZipIterable::try_new(index, Config::default()).map_err(damaged_error)?;
     let mut buffer = vec![0; BUFFER_BYTES];
-    for file in archive.files().map_err(damaged)? {
-        let file = file.map_err(damaged)?;
+    for file in archive.files().map_err(damaged_error)? {
+        let file = file.map_err(damaged_error)?;
         let entry = zip_entry(&file);
         let mut file = Some(file);
         visit(&entry, &mut |to| {
             let file = file.take().expect("an entry is copied once");
             if file.encrypted() {
-                return Err(Failure::Refused("has a password; pack it without one".to_owned()));
+                return Err(UnpackError::Refused("has a password; pack it without one".to_owned()));
             }
             let content = file.with_reader(&mut body, ZipReadOptions::new());
-            copy(&mut content.map_err(damaged)?, to, entry.size, &mut buffer)
+            copy_exact(&mut content.map_err(damaged_error)?, to, entry.size, &mut buffer)
         })?;
     }
     Ok(())
 }
 
 fn zip_entry(file: &ZipFileEntry<'_>) -> Entry {
-    // macOS writes UTF-8 and does not say so; PowerShell separates folders by backslashes.
+    // Try UTF-8 first, because macOS writes UTF-8 names without setting the flag for it. Then
+    // replace backslashes, which PowerShell uses as path separators.
     let name = match str::from_utf8(file.name_raw()) {
         Ok(name) => name.into(),
         Err(_) => file.name().unwrap_or_default(),
     };
     let name = name.replace('\\', "/");
     let kind = match () {
-        () if file.is_symlink() => Kind::Link,
-        () if name.ends_with('/') => Kind::Folder,
-        () => Kind::File,
+        () if file.is_symlink() => EntryKind::Link,
+        () if name.ends_with('/') => EntryKind::Folder,
+        () => EntryKind::File,
     };
-    let modified = file.last_modified().and_then(|at| {
+    let modified = file.last_modified().and_then(|time| {
         let [month, day, hour, minute, second] =
-            [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(u8::cast_signed);
-        let time = DateTime::new(at.year().cast_signed(), month, day, hour, minute, second, 0);
+            [time.month(), time.day(), time.hour(), time.minute(), time.second()]
+                .map(u8::cast_signed);
+        let time = DateTime::new(time.year().cast_signed(), month, day, hour, minute, second, 0);
         TimeZone::UTC.to_timestamp(time.ok()?).ok()
     });
     Entry {
-        path: relative(name.as_ref()),
+        path: to_relative(name.as_ref()),
         kind,
         size: file.size(),
         stream_size: 0,
-        is_program: file.unix_mode().is_some_and(|mode| mode & 0o100 != 0),
+        is_executable: file.unix_mode().is_some_and(|mode| mode & 0o100 != 0),
         modified: modified.map_or(0, jiff::Timestamp::as_second),
     }
 }
 
-/// `path` without the `/`, `C:` or `../` in front that packing from another folder leaves there.
-fn relative(path: &Path) -> PathBuf {
+/// Removes a leading `/`, `C:` or `../` from `path`. Such a prefix remains if the archive was
+/// created from a different folder.
+fn to_relative(path: &Path) -> PathBuf {
     let is_outside = |part: &Component<'_>| match part {
         Component::Normal(name) => matches!(name.as_bytes(), [b'A'..=b'Z', b':']),
         _ => true,
@@ -174,70 +186,78 @@ fn relative(path: &Path) -> PathBuf {
     path.components().skip_while(is_outside).collect()
 }
 
-/// Hands each entry of the tar file in `stream` to `visit`.
-pub(crate) fn read_tar(stream: &mut dyn Read, visit: Visitor<'_>) -> Result<(), Failure> {
-    let allowed = Cell::new(MAX_HEADER_BYTES);
-    let mut archive = tar::Archive::new(Metered { stream, allowed: &allowed });
+/// Calls `visit` for each entry of the tar file in `stream`.
+pub(crate) fn read_tar(stream: &mut dyn Read, visit: Visitor<'_>) -> Result<(), UnpackError> {
+    let remaining = Cell::new(MAX_HEADER_BYTES);
+    let mut archive = tar::Archive::new(LimitedReader { stream, remaining: &remaining });
     let mut buffer = vec![0; BUFFER_BYTES];
-    for file in archive.entries().map_err(damaged)? {
-        let mut file = file.map_err(damaged)?;
+    for file in archive.entries().map_err(damaged_error)? {
+        let mut file = file.map_err(damaged_error)?;
         let header = file.header();
         let kind = match header.entry_type() {
-            tar::EntryType::Directory => Some(Kind::Folder),
+            tar::EntryType::Directory => Some(EntryKind::Folder),
             tar::EntryType::Regular | tar::EntryType::Continuous | tar::EntryType::GNUSparse => {
-                Some(Kind::File)
+                Some(EntryKind::File)
             }
             tar::EntryType::XGlobalHeader if file.size() <= MAX_HEADER_BYTES => None,
-            _ => Some(Kind::Link),
+            _ => Some(EntryKind::Link),
         };
         let entry = Entry {
-            path: relative(OsStr::from_bytes(&file.path_bytes()).as_ref()),
-            kind: kind.unwrap_or(Kind::Link),
+            path: to_relative(OsStr::from_bytes(&file.path_bytes()).as_ref()),
+            kind: kind.unwrap_or(EntryKind::Link),
             size: file.size(),
             stream_size: file.size(),
-            is_program: header.mode().is_ok_and(|mode| mode & 0o100 != 0),
+            is_executable: header.mode().is_ok_and(|mode| mode & 0o100 != 0),
             modified: header.mtime().unwrap_or(0).cast_signed(),
         };
-        allowed.set(u64::MAX);
+        remaining.set(u64::MAX);
         if kind.is_some() {
-            visit(&entry, &mut |to| copy(&mut file, to, entry.size, &mut buffer))?;
+            visit(&entry, &mut |to| copy_exact(&mut file, to, entry.size, &mut buffer))?;
         }
-        while file.read(&mut buffer).map_err(damaged)? > 0 {}
-        allowed.set(MAX_HEADER_BYTES);
+        while file.read(&mut buffer).map_err(damaged_error)? > 0 {}
+        remaining.set(MAX_HEADER_BYTES);
     }
     Ok(())
 }
 
-/// A stream that fails after the bytes that are allowed.
-struct Metered<'a> {
+/// A reader that returns an error if more than the `remaining` number of bytes are read.
+struct LimitedReader<'a> {
     stream: &'a mut dyn Read,
-    allowed: &'a Cell<u64>,
+    remaining: &'a Cell<u64>,
 }
 
-impl Read for Metered<'_> {
+impl Read for LimitedReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let read = self.stream.read(buffer)?;
-        let left = self.allowed.get().checked_sub(read as u64);
-        self.allowed.set(left.ok_or_else(|| io::Error::other("a header is longer than 1 MiB"))?);
+        let left = self.remaining.get().checked_sub(read as u64);
+        self.remaining.set(left.ok_or_else(|| io::Error::other("a header is longer than 1 MiB"))?);
         Ok(read)
     }
 }
 
-/// Copies exactly `size` bytes, which the limits have counted.
-fn copy(from: &mut dyn Read, to: &mut File, size: u64, buffer: &mut [u8]) -> Result<(), Failure> {
+/// Copies exactly `size` bytes, and fails if the content has a different length. The size limits
+/// were checked against `size`.
+fn copy_exact(
+    from: &mut dyn Read,
+    to: &mut File,
+    size: u64,
+    buffer: &mut [u8],
+) -> Result<(), UnpackError> {
     let mut left = size;
     loop {
-        let read = from.read(buffer).map_err(damaged)?;
+        let read = from.read(buffer).map_err(damaged_error)?;
         match left.checked_sub(read as u64) {
             Some(0) if read == 0 => return Ok(()),
             Some(rest) if read > 0 => left = rest,
-            _ => return Err(damaged("a file has another size than its header says")),
+            _ => return Err(damaged_error("a file has another size than its header says")),
         }
         to.write_all(&buffer[..read])?;
     }
 }
 
-fn damaged(why: impl Display) -> Failure {
-    let why = harmless::line(&cut(&why.to_string()));
-    Failure::Refused(format!("cannot be unpacked ({why}); pack it again as a zip or tar.gz file"))
+fn damaged_error(cause: impl Display) -> UnpackError {
+    let message = harmless::line(&cut(&cause.to_string()));
+    UnpackError::Refused(format!(
+        "cannot be unpacked ({message}); pack it again as a zip or tar.gz file"
+    ))
 }

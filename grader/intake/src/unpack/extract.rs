@@ -1,5 +1,5 @@
-//! Writes the entries of an archive to a folder. Only files and folders are made, so no entry can
-//! lead a later one out of it.
+//! Writes the entries of an archive to a folder. Only regular files and folders are created, so no
+//! entry can redirect a later entry to a path outside the folder.
 
 use std::ffi::OsStr;
 use std::fs::{self, OpenOptions};
@@ -11,23 +11,27 @@ use protocol::harmless;
 use reports::remarks;
 use serde::{Deserialize, Serialize};
 
-use super::archive::{self, Content, Entry, Failure, Kind};
+use super::archive::{self, ContentCopier, Entry, EntryKind, UnpackError};
 use handin::clutter::is_metadata;
 pub(crate) use handin::folders::MAX_DEPTH;
 
-/// Limits for all that one student hands in. A package with its build products, logs and history
-/// stays well below them.
+/// Maximum number of bytes that are unpacked for one student. A package with its build output, logs
+/// and Git history stays well below this limit and below `MAX_FILES`.
 const MAX_BYTES: u64 = 1 << 30;
+/// Maximum number of files and folders that are unpacked for one student.
 const MAX_FILES: u64 = 50_000;
-/// The limits with what is not unpacked: build products and history.
+/// Maximum number of bytes that are read for one student, including skipped entries such as build
+/// output and Git history.
 const MAX_STREAM_BYTES: u64 = 4 << 30;
+/// Maximum number of archive entries for one student, including skipped entries.
 const MAX_ENTRIES: u64 = 200_000;
 
-/// Names of left-out entries that are remembered, and characters of each.
-const NAMED: usize = 3;
-const NAME_CHARS: usize = 100;
+/// Maximum number of skipped entries whose names are stored for messages.
+const MAX_LISTED_NAMES: usize = 3;
+/// Maximum number of characters that are stored of the name of a skipped entry.
+const MAX_NAME_CHARS: usize = 100;
 
-/// The part of the limits that is used up.
+/// The bytes and files that have been counted so far against the unpacking limits.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Usage {
     bytes: u64,
@@ -37,96 +41,104 @@ pub(crate) struct Usage {
 }
 
 impl Usage {
-    /// Counts a file that is written.
-    pub(crate) fn add_file(&mut self, size: u64) -> Result<(), Failure> {
+    /// Counts a written file of `size` bytes. Fails if a limit is exceeded.
+    pub(crate) fn add_file(&mut self, size: u64) -> Result<(), UnpackError> {
         self.bytes = self.bytes.saturating_add(size);
         self.files += 1;
-        self.check()
+        self.check_limits()
     }
 
-    fn check(&self) -> Result<(), Failure> {
-        let what = match () {
+    fn check_limits(&self) -> Result<(), UnpackError> {
+        let limit = match () {
             () if self.bytes > MAX_BYTES => format!("{} GiB", MAX_BYTES >> 30),
             () if self.files > MAX_FILES => format!("{MAX_FILES} files"),
             () if self.stream_bytes > MAX_STREAM_BYTES => format!("{} GiB", MAX_STREAM_BYTES >> 30),
             () if self.entries > MAX_ENTRIES => format!("{MAX_ENTRIES} files"),
             () => return Ok(()),
         };
-        Err(Failure::Refused(format!("unpacks to more than {what}; hand in only the sources")))
+        Err(UnpackError::Refused(format!("unpacks to more than {limit}; hand in only the sources")))
     }
 }
 
-/// The outcome of unpacking what one student handed in.
+/// The result of unpacking one student's upload.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Extraction {
     pub(crate) usage: Usage,
-    /// Why nothing was unpacked: a clause about the archive.
+    /// The reason why the archive was rejected and nothing was unpacked. The string completes a
+    /// sentence about the archive.
     pub(crate) refusal: Option<String>,
-    /// When its newest file was changed, in Unix time.
+    /// The modification time of the newest file in the archive, as a Unix timestamp.
     pub(crate) modified: i64,
-    links: LeftOut,
-    escapes: LeftOut,
-    /// Whether a folder `.git` is unpacked, too.
+    /// The links and special files that were not unpacked.
+    links: SkippedEntries,
+    /// The entries that were not unpacked because their paths lead outside the target folder.
+    escapes: SkippedEntries,
+    /// Whether `.git` folders are also unpacked.
     #[serde(skip)]
     keeps_history: bool,
-    /// The folder that was made last, to save a system call for each file.
+    /// The most recently created folder, cached to avoid one system call per file.
     #[serde(skip)]
-    made: PathBuf,
+    last_folder: PathBuf,
 }
 
-/// Entries of one kind that were not unpacked.
+/// The archive entries that were skipped for one particular reason.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct LeftOut {
+struct SkippedEntries {
     names: Vec<String>,
     more: u64,
 }
 
-impl LeftOut {
+impl SkippedEntries {
     fn add(&mut self, path: &Path) {
-        if self.names.len() < NAMED {
-            let name: String = path.to_string_lossy().chars().take(NAME_CHARS).collect();
+        if self.names.len() < MAX_LISTED_NAMES {
+            let name: String = path.to_string_lossy().chars().take(MAX_NAME_CHARS).collect();
             self.names.push(format!("`{}`", harmless::line(&name)));
         } else {
             self.more += 1;
         }
     }
 
-    fn note(&self, what: &str) -> Option<String> {
+    fn note(&self, subject: &str) -> Option<String> {
         let names = remarks::listed(&self.names.iter().map(String::as_str).collect::<Vec<_>>())?;
         let more = if self.more > 0 { format!(" and {} more", self.more) } else { String::new() };
-        Some(format!("{what} not unpacked: {names}{more}"))
+        Some(format!("{subject} not unpacked: {names}{more}"))
     }
 }
 
 impl Extraction {
-    /// An extraction that goes on from `usage`.
+    /// Starts an extraction that continues counting from `usage`.
     pub(crate) fn new(usage: Usage, keeps_history: bool) -> Self {
         Self { usage, keeps_history, ..Self::default() }
     }
 
-    /// Unpacks `archive` into the empty folder `to`, which stays empty if it is refused.
-    pub(crate) fn of(archive: &Path, to: &Path, usage: Usage) -> io::Result<Self> {
-        Self::new(usage, false).run(to, |this| {
-            // A zip file past a limit is refused before anything is written.
+    /// Unpacks `archive` into the empty folder `to`. The folder stays empty if the archive is
+    /// rejected.
+    pub(crate) fn unpack_archive(archive: &Path, to: &Path, usage: Usage) -> io::Result<Self> {
+        Self::new(usage, false).run(to, |state| {
+            // Check the limits for a zip file in a first pass, so that an oversized file is
+            // rejected before anything is written.
             if archive::is_zip(archive) {
-                let mut trial = this.clone();
+                let mut trial = state.clone();
                 archive::read(archive, &mut |entry, _| trial.admit(entry, &entry.path).map(drop))?;
             }
-            archive::read(archive, &mut |entry, content| this.add(entry, &entry.path, content, to))
+            archive::read(archive, &mut |entry, content| {
+                state.add_entry(entry, &entry.path, content, to)
+            })
         })
     }
 
-    /// Lets `unpack` fill the folder `to`, and empties it after a refusal.
+    /// Calls `unpack` to fill the folder `to`. If `unpack` rejects the archive, records the reason
+    /// and empties the folder.
     pub(crate) fn run(
         mut self,
         to: &Path,
-        unpack: impl FnOnce(&mut Self) -> Result<(), Failure>,
+        unpack: impl FnOnce(&mut Self) -> Result<(), UnpackError>,
     ) -> io::Result<Self> {
         match unpack(&mut self) {
             Ok(()) => {}
-            Err(Failure::Disk(error)) => return Err(error),
-            Err(Failure::Refused(why)) => {
-                self.refusal = Some(why);
+            Err(UnpackError::Disk(error)) => return Err(error),
+            Err(UnpackError::Refused(reason)) => {
+                self.refusal = Some(reason);
                 fs::remove_dir_all(to)?;
                 fs::create_dir(to)?;
             }
@@ -134,33 +146,35 @@ impl Extraction {
         Ok(self)
     }
 
-    /// Writes `entry` to `path` below `to`, unless it is left out.
-    pub(crate) fn add(
+    /// Writes `entry` to `path` below the folder `to`, unless the entry is skipped.
+    pub(crate) fn add_entry(
         &mut self,
         entry: &Entry,
         path: &Path,
-        content: Content<'_>,
+        content: ContentCopier<'_>,
         to: &Path,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), UnpackError> {
         if !self.admit(entry, path)? {
             return Ok(());
         }
         self.write(entry, &to.join(path), content).map_err(|failure| match failure {
-            Failure::Disk(error) if is_caused_by_a_name(&error) => {
-                let mut name = LeftOut::default();
+            UnpackError::Disk(error) if is_caused_by_a_name(&error) => {
+                let mut name = SkippedEntries::default();
                 name.add(path);
                 let name = name.names.concat();
-                Failure::Refused(format!("has {name}, which cannot be made ({error}); rename it"))
+                UnpackError::Refused(format!(
+                    "has {name}, which cannot be made ({error}); rename it"
+                ))
             }
             other => other,
         })
     }
 
-    /// Counts `entry`, and says whether it is to be written.
-    fn admit(&mut self, entry: &Entry, path: &Path) -> Result<bool, Failure> {
+    /// Counts `entry` against the limits. Returns `true` if the entry should be written.
+    fn admit(&mut self, entry: &Entry, path: &Path) -> Result<bool, UnpackError> {
         self.usage.entries += 1;
         self.usage.stream_bytes = self.usage.stream_bytes.saturating_add(entry.stream_size);
-        self.usage.check()?;
+        self.usage.check_limits()?;
         let mut parts = Vec::new();
         for part in path.components() {
             match part {
@@ -172,32 +186,34 @@ impl Extraction {
                 }
             }
         }
-        if parts.is_empty() || self.is_needless(&parts) {
+        if parts.is_empty() || self.should_skip(&parts) {
             return Ok(false);
         }
         if parts.len() > MAX_DEPTH {
-            let why = format!("has more than {MAX_DEPTH} folders in each other; use fewer");
-            return Err(Failure::Refused(why));
+            let reason = format!("has more than {MAX_DEPTH} folders in each other; use fewer");
+            return Err(UnpackError::Refused(reason));
         }
         match entry.kind {
-            // Every starter package has this link, and the grader does not need it.
-            Kind::Link if path.ends_with("toolkit") => return Ok(false),
-            Kind::Link => self.links.add(path),
-            Kind::Folder => self.usage.add_file(0)?,
-            Kind::File => {
+            // Skip the `toolkit` symlink without a note. Every starter package contains it, and the
+            // grader does not need it.
+            EntryKind::Link if path.ends_with("toolkit") => return Ok(false),
+            EntryKind::Link => self.links.add(path),
+            EntryKind::Folder => self.usage.add_file(0)?,
+            EntryKind::File => {
                 self.usage.add_file(entry.size)?;
                 self.modified = self.modified.max(entry.modified);
             }
         }
-        Ok(entry.kind != Kind::Link)
+        Ok(entry.kind != EntryKind::Link)
     }
 
-    /// Whether a path leads to cargo's build products, to history, or to an archiver's own files.
-    fn is_needless(&self, parts: &[&OsStr]) -> bool {
+    /// Returns `true` if the path with these `parts` is Cargo's build output, Git history, or
+    /// metadata that an archiver added.
+    fn should_skip(&self, parts: &[&OsStr]) -> bool {
         let mut in_sources = false;
-        for (at, part) in parts.iter().enumerate() {
+        for (index, part) in parts.iter().enumerate() {
             in_sources |= *part == "src";
-            let is_built = *part == "target" && !in_sources && at + 1 < parts.len();
+            let is_built = *part == "target" && !in_sources && index + 1 < parts.len();
             if is_built || is_metadata(part) || (*part == ".git" && !self.keeps_history) {
                 return true;
             }
@@ -205,28 +221,35 @@ impl Extraction {
         false
     }
 
-    fn write(&mut self, entry: &Entry, path: &Path, content: Content<'_>) -> Result<(), Failure> {
-        let folder = if entry.kind == Kind::Folder { path } else { path.parent().unwrap_or(path) };
-        if folder.as_os_str() != self.made {
+    fn write(
+        &mut self,
+        entry: &Entry,
+        path: &Path,
+        content: ContentCopier<'_>,
+    ) -> Result<(), UnpackError> {
+        let folder =
+            if entry.kind == EntryKind::Folder { path } else { path.parent().unwrap_or(path) };
+        if folder.as_os_str() != self.last_folder {
             fs::create_dir_all(folder)?;
-            folder.clone_into(&mut self.made);
+            folder.clone_into(&mut self.last_folder);
         }
-        if entry.kind == Kind::Folder {
+        if entry.kind == EntryKind::Folder {
             return Ok(());
         }
-        let mode = if entry.is_program { 0o755 } else { 0o644 };
+        let mode = if entry.is_executable { 0o755 } else { 0o644 };
         let mut options = OpenOptions::new();
         content(&mut options.write(true).create(true).truncate(true).mode(mode).open(path)?)
     }
 
-    /// A sentence for each kind of entry that was left out.
+    /// Returns one message for each kind of entry that was skipped.
     pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
         let escapes = self.escapes.note("paths that lead out of the archive are");
         escapes.into_iter().chain(self.links.note("links are"))
     }
 }
 
-/// Whether a file could not be made because of its name, on any machine.
+/// Returns `true` if `error` means that a file could not be created because of its name, which
+/// would fail on any machine.
 fn is_caused_by_a_name(error: &io::Error) -> bool {
     use ErrorKind::{AlreadyExists, InvalidFilename, InvalidInput, IsADirectory, NotADirectory};
     matches!(

@@ -1,4 +1,5 @@
-//! What a file is, by its content: platforms, browsers and students rename files.
+//! Detects the type of a file from its content, because platforms, browsers and students rename
+//! files.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,33 +8,37 @@ use std::path::Path;
 use crate::files;
 use handin::folders::is_source;
 
-/// Bytes at the beginning of a file that decide its kind.
+/// The number of bytes at the start of a file that are read to detect its type.
 const HEAD_BYTES: u64 = 16 << 10;
 
-/// The beginnings of PDF files, pictures, and the documents of Office 97.
-const DOCUMENTS: [&[u8]; 5] = [b"%PDF", b"\x89PNG", b"\xff\xd8\xff", b"GIF8", b"\xd0\xcf\x11\xe0"];
-/// The beginnings of zip, gzip, 7z, rar, xz, bzip2 and zstd files.
-const ARCHIVES: [&[u8]; 7] =
+/// The magic bytes of PDF files, images and Office 97 documents.
+const DOCUMENT_MAGIC: [&[u8]; 5] =
+    [b"%PDF", b"\x89PNG", b"\xff\xd8\xff", b"GIF8", b"\xd0\xcf\x11\xe0"];
+/// The magic bytes of zip, gzip, 7z, rar, xz, bzip2 and zstd files.
+const ARCHIVE_MAGIC: [&[u8]; 7] =
     [b"PK\x03\x04", b"\x1f\x8b", b"7z\xbc\xaf", b"Rar!", b"\xfd7zXZ", b"BZh9", b"\x28\xb5\x2f\xfd"];
-/// An office document is a zip file whose first entry has a name that begins so.
-const OFFICE: [&str; 7] =
+/// A zip file is an office document if the name of its first entry starts with one of these
+/// prefixes.
+const OFFICE_ENTRY_PREFIXES: [&str; 7] =
     ["[Content_Types]", "_rels/", "docProps/", "word/", "ppt/", "xl/", "mimetype"];
-/// The places of that name in a zip file, and of the mark in a tar file.
-const ZIP_NAME: usize = 30;
-const TAR_MARK: usize = 257;
+/// The byte offset of the first entry's name in a zip file.
+const ZIP_NAME_OFFSET: usize = 30;
+/// The byte offset of the magic string `ustar` in a tar file.
+const TAR_MAGIC_OFFSET: usize = 257;
 
-/// The kind of a file's content.
+/// The type of a file's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// Certainly no work: a PDF, a picture, an office document, prose in Markdown, or nothing.
+pub(crate) enum FileKind {
+    /// A file that is certainly not a solution, such as a PDF, an image, an office document,
+    /// Markdown prose or an empty file.
     Document,
     Archive,
     Source(Language),
-    /// Anything else, which may lead to work: a text with an address, or a link.
+    /// Any other file. Such a file may point to a solution, like a text with a URL or a symlink.
     Unknown,
 }
 
-/// The language of a source file.
+/// The programming language of a source file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Language {
     Rust,
@@ -42,35 +47,43 @@ pub(crate) enum Language {
     Python,
     Java,
     JavaScript,
-    /// A patch, a bundle of git's or a notebook with a server: work that is no source file yet.
+    /// A patch, a Git bundle, or a notebook that contains a server. Such a file may contain a
+    /// solution, but is not a source file itself.
     Changes,
 }
 
-impl Kind {
-    /// The kind of `file`. No link is followed.
-    pub(crate) fn of(file: &Path) -> Self {
+impl FileKind {
+    /// Detects the type of `file`. Symlinks are not followed.
+    pub(crate) fn detect(file: &Path) -> Self {
         match file.symlink_metadata() {
             Ok(metadata) if metadata.is_file() => {}
             Ok(_) => return Self::Unknown,
             Err(_) => return Self::Document,
         }
         let mut head = Vec::with_capacity(HEAD_BYTES as usize);
-        match File::open(file).and_then(|open| open.take(HEAD_BYTES).read_to_end(&mut head)) {
-            Ok(_) => Self::of_bytes(&head, file),
+        match File::open(file).and_then(|handle| handle.take(HEAD_BYTES).read_to_end(&mut head)) {
+            Ok(_) => Self::from_bytes(&head, file),
             Err(_) => Self::Unknown,
         }
     }
 
-    /// The kind of a file that begins with `head`. Its `name` counts only for a text that shows no
-    /// language.
-    fn of_bytes(head: &[u8], name: &Path) -> Self {
-        let has =
-            |at: usize, mark: &[u8]| head.get(at..).is_some_and(|rest| rest.starts_with(mark));
-        let is_office = has(0, b"PK") && OFFICE.iter().any(|name| has(ZIP_NAME, name.as_bytes()));
-        if head.trim_ascii().is_empty() || is_office || DOCUMENTS.iter().any(|mark| has(0, mark)) {
+    /// Detects the type of a file that starts with the bytes `head`. The extension of `name`
+    /// decides only if the content does not reveal a language.
+    fn from_bytes(head: &[u8], name: &Path) -> Self {
+        let has_magic = |offset: usize, mark: &[u8]| {
+            head.get(offset..).is_some_and(|rest| rest.starts_with(mark))
+        };
+        let is_office = has_magic(0, b"PK")
+            && OFFICE_ENTRY_PREFIXES.iter().any(|name| has_magic(ZIP_NAME_OFFSET, name.as_bytes()));
+        if head.trim_ascii().is_empty()
+            || is_office
+            || DOCUMENT_MAGIC.iter().any(|mark| has_magic(0, mark))
+        {
             return Self::Document;
         }
-        if has(TAR_MARK, b"ustar") || ARCHIVES.iter().any(|mark| has(0, mark)) {
+        if has_magic(TAR_MAGIC_OFFSET, b"ustar")
+            || ARCHIVE_MAGIC.iter().any(|mark| has_magic(0, mark))
+        {
             return Self::Archive;
         }
         let text = files::decoded(head).0;
@@ -78,31 +91,32 @@ impl Kind {
         let is_notebook = text.starts_with('{') && text.contains("\"cell_type\"");
         if is_patch
             || (is_notebook && text.contains("lab_server"))
-            || has(0, b"# v2 git bundle")
-            || has(0, b"# v3 git bundle")
+            || has_magic(0, b"# v2 git bundle")
+            || has_magic(0, b"# v3 git bundle")
         {
             return Self::Source(Language::Changes);
         }
-        // GitHub Classroom puts a badge with an address into each repository.
-        let leads_on = |line: &str| {
+        // Ignore URLs in badges, because GitHub Classroom adds such a badge to every repository.
+        let has_code_or_url = |line: &str| {
             line.starts_with("```") || (line.contains("://") && !line.starts_with("[!["))
         };
-        let ending = name.extension().unwrap_or_default().to_ascii_lowercase();
-        let shown = Language::of(&text).filter(|_| is_source(name) || is_mostly_code(&text));
-        match (shown, ending.to_str()) {
+        let extension = name.extension().unwrap_or_default().to_ascii_lowercase();
+        let detected = Language::detect(&text).filter(|_| is_source(name) || is_mostly_code(&text));
+        match (detected, extension.to_str()) {
             (Some(language), _) => Self::Source(language),
             (None, Some("rs")) => Self::Source(Language::Rust),
             (None, Some("py")) => Self::Source(Language::Python),
-            (None, Some("md")) if !text.lines().any(leads_on) => Self::Document,
+            (None, Some("md")) if !text.lines().any(has_code_or_url) => Self::Document,
             _ => Self::Unknown,
         }
     }
 }
 
 impl Language {
-    /// Whether the source `text` may be part of a solution: it is in a lab's package, uses one of
-    /// our libraries or its own crate, or has the words of the protocol for other languages.
-    pub(crate) fn may_solve(&self, text: &str) -> bool {
+    /// Returns `true` if the source `text` may be part of a solution. This is the case if the code
+    /// is in a lab's package, uses a toolkit library or its own crate, or contains the keywords of
+    /// the protocol for other languages.
+    pub(crate) fn may_be_solution(&self, text: &str) -> bool {
         let marks: &[&str] = match self {
             Self::Rust => &["contracts", "labrt", "labrpc", "crate::", "super::"],
             Self::Go(package) if package == "main" => &["/lab\""],
@@ -115,8 +129,8 @@ impl Language {
             || ["init", "reply", "done"].iter().all(|word| text.contains(word))
     }
 
-    /// The language whose declarations `text` has.
-    fn of(text: &str) -> Option<Self> {
+    /// Detects the language of `text` from the declarations that it contains.
+    fn detect(text: &str) -> Option<Self> {
         let lines: Vec<&str> = text.lines().map(str::trim).collect();
         let lines = || lines.iter().copied();
         let declares = |starts: &[&str], part: &str| {
@@ -124,7 +138,8 @@ impl Language {
             lines().any(|line| begins(line) && line.contains(part))
         };
         let package = lines().find_map(|line| line.strip_prefix("package ")?.split(' ').next());
-        // Java's ends with a semicolon, and Go's may.
+        // A Java `package` line ends with a semicolon, and a Go `package` line may do so too.
+        // Accept a semicolon only if the text has Go functions.
         let has_functions = declares(&["func "], "(");
         let package =
             package.map(|name| name.strip_suffix(';').filter(|_| has_functions).unwrap_or(name));
@@ -140,7 +155,7 @@ impl Language {
     }
 }
 
-/// Whether `text` is a program, and no report that quotes one.
+/// Returns `true` if `text` is a program, as opposed to a report that quotes some code.
 fn is_mostly_code(text: &str) -> bool {
     let is_code = |line: &&str| {
         ["  ", "\t", "//", "#[", "import ", "package "].iter().any(|start| line.starts_with(start))
@@ -159,22 +174,25 @@ mod tests {
     #[test]
     fn the_content_decides_whatever_the_name() {
         let office = [&b"PK\x03\x04"[..], &[0; 26], b"[Content_Types].xml"].concat();
-        let go = Kind::Source(Language::Go("raft".to_owned()));
+        let go = FileKind::Source(Language::Go("raft".to_owned()));
         for (head, kind) in [
-            (&b"%PDF-1.4"[..], Kind::Document),
-            (&office, Kind::Document),
-            (b"PK\x03\x04", Kind::Archive),
-            (b"pub fn vote() {\n    todo!()\n}\n", Kind::Source(Language::Rust)),
+            (&b"%PDF-1.4"[..], FileKind::Document),
+            (&office, FileKind::Document),
+            (b"PK\x03\x04", FileKind::Archive),
+            (b"pub fn vote() {\n    todo!()\n}\n", FileKind::Source(Language::Rust)),
             (b"package raft\n\nfunc Make() {\n}\n", go),
-            (b"--- a/x\n+++ b/x\n@@ -1 +1 @@\n-a\n+b\n", Kind::Source(Language::Changes)),
-            (b"def vote():\n    pass\n", Kind::Source(Language::Python)),
+            (b"--- a/x\n+++ b/x\n@@ -1 +1 @@\n-a\n+b\n", FileKind::Source(Language::Changes)),
+            (b"def vote():\n    pass\n", FileKind::Source(Language::Python)),
         ] {
             for name in ["a", "a.pdf", "a.md", "a.txt", "a.zip", "a.rs"] {
-                assert_eq!(Kind::of_bytes(head, name.as_ref()), kind, "{name}");
+                assert_eq!(FileKind::from_bytes(head, name.as_ref()), kind, "{name}");
             }
         }
         let report = b"# Design\nWe vote so:\n```\nfn vote() {\n    todo!()\n}\n```\n";
-        assert_eq!(Kind::of_bytes(report, "README.md".as_ref()), Kind::Unknown);
-        assert_eq!(Kind::of_bytes(b"# Design\nWe vote.", "README.md".as_ref()), Kind::Document);
+        assert_eq!(FileKind::from_bytes(report, "README.md".as_ref()), FileKind::Unknown);
+        assert_eq!(
+            FileKind::from_bytes(b"# Design\nWe vote.", "README.md".as_ref()),
+            FileKind::Document
+        );
     }
 }

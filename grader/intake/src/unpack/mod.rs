@@ -1,13 +1,13 @@
-//! Archives, and the folder into which they are unpacked.
+//! Reads archives, and manages the folder into which they are unpacked.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `kind` | what a file is, by its content |
-//! | [`content`] | a hash of files |
-//! | [`archive`] | the entries of zip and tar files |
-//! | `extract` | those entries on the disk, within limits |
-//! | [`edits`] | what a person has changed in an unpacked folder |
-//! | [`workspace`] | the folder for all that is unpacked |
+//! | `kind` | detects the type of a file from its content |
+//! | [`content`] | hashes files and folders |
+//! | [`archive`] | reads the entries of zip and tar files |
+//! | `extract` | writes archive entries to disk, within size limits |
+//! | [`edits`] | detects manual changes in an unpacked folder |
+//! | [`workspace`] | manages the folder that contains everything that is unpacked |
 
 pub mod archive;
 pub mod content;

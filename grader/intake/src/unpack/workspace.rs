@@ -1,4 +1,5 @@
-//! The folder into which archives and commits are unpacked. It stays, since replay lines name it.
+//! Manages the folder into which archives and commits are unpacked. The folder is not deleted
+//! afterwards, because the replay commands in reports refer to it.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -8,54 +9,60 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::edits::{self, Edit, KEPT, SCHEMA, hashes, record_of};
+use super::edits::{self, EDITS_FOLDER, Edit, SCHEMA, hashes, record_path};
 use crate::files::{self, Links};
 use crate::{Error, Result, lookup, stored};
 use confine::walk::{self, Walk};
 use runner::parallel;
 
-/// Part of every stamp. Raise it when an archive unpacks to other files than before.
-const VERSION: u32 = 2;
+/// A version number that is included in every stamp. Increase it if an archive unpacks to different
+/// files than before, so that existing folders are unpacked again.
+const STAMP_VERSION: u32 = 2;
 
-/// A folder that is made when something is first put into it.
+/// A folder for unpacked files. The folder is created when it is first filled.
 #[derive(Clone, Debug)]
 pub struct Workspace {
     folder: PathBuf,
-    /// The folder of the whole workspace, if [edits](super::edits) in it are kept.
+    /// The root folder of the whole workspace, if manual [edits](super::edits) must be preserved.
     root: Option<PathBuf>,
 }
 
 impl Workspace {
-    /// The workspace in `folder`.
+    /// Creates a workspace in `folder`.
     pub fn new(folder: &Path) -> Self {
         Self { folder: files::absolute(folder), root: None }
     }
 
-    /// The workspace of a class in `folder`, in which a refill keeps what a person has edited.
+    /// Creates the workspace of a class in `folder`. In this workspace, manual edits are saved
+    /// before a folder is unpacked again.
     #[doc(hidden)]
     pub fn of_class(folder: &Path) -> Self {
         Self { root: Some(files::absolute(folder)), ..Self::new(folder) }
     }
 
-    /// The part of it for the student or the archive called `name`.
+    /// Returns the workspace in the subfolder for the student or archive called `name`.
     #[must_use]
     pub fn part(&self, name: &str) -> Self {
         Self { folder: self.folder.join(files::folder_name(name)), root: self.root.clone() }
     }
 
-    /// The path of its folder.
+    /// Returns the path of the workspace folder.
     pub fn path(&self) -> &Path {
         &self.folder
     }
 
-    /// Whether the folder was last [filled](Self::fill) from a source with this `stamp`.
+    /// Returns `true` if the folder was last [filled](Self::fill) from a source with this `stamp`.
+    /// A stamp is a string that identifies the version of a source.
     pub fn has(&self, stamp: &str) -> bool {
-        let begins = format!("[{},", serde_json::json!(format!("{VERSION} {stamp}")));
-        fs::read(record_of(&self.folder)).is_ok_and(|record| record.starts_with(begins.as_bytes()))
+        let prefix = format!("[{},", serde_json::json!(format!("{STAMP_VERSION} {stamp}")));
+        fs::read(record_path(&self.folder))
+            .is_ok_and(|record| record.starts_with(prefix.as_bytes()))
     }
 
-    /// Lets `fill` fill the empty folder, unless that was done from a source with the same
-    /// `stamp`. Returns the folder and what `fill` returned.
+    /// Empties the folder and calls `fill` to fill it. Returns the folder and the result of `fill`.
+    ///
+    /// `stamp` identifies the version of the source. If the folder was already filled from a source
+    /// with the same stamp, `fill` is not called and the stored result is returned.
     pub fn fill<T: Serialize + DeserializeOwned>(
         &self,
         stamp: &str,
@@ -77,21 +84,23 @@ impl Workspace {
             (self.folder.parent().unwrap_or(&self.folder), self.folder.file_name());
         fs::create_dir_all(parent)?;
         let folder = parent.canonicalize()?.join(name.unwrap_or_default());
-        let record = record_of(&folder);
-        // Shards of one run may unpack the same archive at once. Some file systems have no locks.
+        let record = record_path(&folder);
+        // Lock the record file, because several shards may unpack the same archive at the same
+        // time. Ignore other lock errors, because some file systems do not support locks.
         let lock = File::options().append(true).create(true).open(&record)?;
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             lock.lock()?;
         }
-        let stamp = format!("{VERSION} {stamp}");
-        // An inventory may follow the first value.
+        let stamp = format!("{STAMP_VERSION} {stamp}");
+        // Parse only the first JSON value of the record file, because an inventory may follow it.
         let bytes = fs::read(&record)?;
-        let before = <(String, T)>::deserialize(&mut serde_json::Deserializer::from_slice(&bytes));
-        let value = match before {
-            Ok((before, value)) if before == stamp && folder.is_dir() => value,
+        let previous =
+            <(String, T)>::deserialize(&mut serde_json::Deserializer::from_slice(&bytes));
+        let value = match previous {
+            Ok((old_stamp, value)) if old_stamp == stamp && folder.is_dir() => value,
             _ => {
                 if let Some(root) = &self.root
-                    && let Some(edit) = Edit::of(&self.folder)
+                    && let Some(edit) = Edit::detect(&self.folder)
                 {
                     edit.set_aside(root)?;
                 }
@@ -105,25 +114,31 @@ impl Workspace {
                 value
             }
         };
-        // A process that another thread starts just now has the file open, too.
+        // Unlock explicitly. Closing the file is not enough, because a process that another thread
+        // is spawning at this moment also has the file open.
         let _ = lock.unlock();
         Ok((folder, value))
     }
 }
 
-/// A text that changes whenever `file` does.
+/// Returns a string that changes whenever `file` changes.
 pub(crate) fn stamp(file: &Path) -> String {
-    let of = |it: fs::Metadata| (it.ino(), it.len(), it.mtime(), it.ctime(), it.ctime_nsec());
-    format!("{:?}", file.metadata().ok().map(of))
+    let fields = |meta: fs::Metadata| {
+        (meta.ino(), meta.len(), meta.mtime(), meta.ctime(), meta.ctime_nsec())
+    };
+    format!("{:?}", file.metadata().ok().map(fields))
 }
 
 impl Workspace {
-    /// All edits in it, which stay where they are.
+    /// Returns all edited folders in this workspace, without moving them.
     pub fn edits(&self) -> Vec<Edit> {
-        parallel::map(&self.filled(), |folder| Edit::of(folder)).into_iter().flatten().collect()
+        parallel::map(&self.filled_folders(), |folder| Edit::detect(folder))
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
-    /// Moves each edited folder aside, so that it is unpacked again.
+    /// Moves each edited folder out of the workspace, so that its archive is unpacked again.
     pub fn set_edits_aside(&self) -> Result<()> {
         self.edits().into_iter().try_for_each(|edit| {
             let folder = edit.folder.display().to_string();
@@ -133,21 +148,26 @@ impl Workspace {
         })
     }
 
-    /// Adds an inventory to each record that has none. Unlike the times of files, it still tells
-    /// edits apart when the class was copied. A folder that gets none is judged by those times.
+    /// Records an inventory (the file hashes) for each unpacked folder that has none.
+    ///
+    /// Unlike file times, an inventory still detects edits after the class folder was copied. For a
+    /// folder without an inventory, edits are detected by file times.
     pub fn take_inventory(&self) {
-        parallel::map(&self.filled(), |folder| edits::take_inventory(folder));
+        parallel::map(&self.filled_folders(), |folder| edits::take_inventory(folder));
     }
 
-    /// The edits that were moved aside and not [closed](Edit::close). Call it when the folders are
-    /// unpacked again: a path that is the same there does not count as changed.
+    /// Returns the edits that were moved out of the workspace and are not yet
+    /// [closed](Edit::close).
+    ///
+    /// Call this method after the folders have been unpacked again. A path whose content equals the
+    /// newly unpacked content is not reported as changed.
     pub fn open_edits(&self) -> Result<Vec<Edit>> {
         let root = self.path().canonicalize().unwrap_or_else(|_| self.path().to_owned());
-        let files = walk::entries(self.path().with_file_name(KEPT)).map(|entry| entry.path);
+        let files = walk::entries(self.path().with_file_name(EDITS_FOLDER)).map(|entry| entry.path);
         let notes = files.filter(|file| file.extension().is_some_and(|ending| ending == "json"));
         let read = |note: PathBuf| {
             let mut edit: Edit = stored::read(&note, SCHEMA)
-                .map_err(|why| Error::input(format!("cannot read {why}; remove it")))?;
+                .map_err(|reason| Error::input(format!("cannot read {reason}; remove it")))?;
             (edit.folder, edit.kept) = (root.join(edit.folder), note.with_extension(""));
             let differs =
                 |path: &String| hashes(&edit.kept.join(path)) != hashes(&edit.folder.join(path));
@@ -157,40 +177,42 @@ impl Workspace {
         notes.map(read).collect()
     }
 
-    /// The folders in it that were filled.
-    fn filled(&self) -> Vec<PathBuf> {
-        let is_filled = |entry: &walk::Entry| record_of(&entry.path).is_file();
-        let all = Walk::new(self.path(), Links::Refused).entering(|entry| !is_filled(entry));
-        let filled = all.flatten().filter(|entry| entry.kind.is_dir() && is_filled(entry));
+    /// Returns the folders in this workspace that have been filled.
+    fn filled_folders(&self) -> Vec<PathBuf> {
+        let is_filled = |entry: &walk::Entry| record_path(&entry.path).is_file();
+        let entries = Walk::new(self.path(), Links::Refused).entering(|entry| !is_filled(entry));
+        let filled = entries.flatten().filter(|entry| entry.kind.is_dir() && is_filled(entry));
         filled.map(|entry| entry.path).collect()
     }
 }
 
-/// The upload of a row, as far as an [`Edit`] has to know it.
+/// The information about a student's upload that is needed to match an [`Edit`] with the upload.
 ///
 /// `S` is the type parameter of `classroom`'s `Entry`, which callers of [`Edit::is_of_upload`] may
-/// name.
+/// specify.
 #[doc(hidden)]
 pub trait UploadPlace<S = ()> {
-    /// The folder of its package.
+    /// Returns the folder of the upload's package.
     fn folder(&self) -> &Path;
 
-    /// Whether one of its files has the name with this [key](lookup::key).
+    /// Returns `true` if the upload has a file whose normalized name is this [key](lookup::key).
     fn has_file(&self, key: &str) -> bool;
 }
 
 impl Edit {
-    /// Whether its file `path` belongs to the upload of `entry`, and that upload is the same as
-    /// before the edit. The edited folder lies beside the row's package, or is a whole download.
+    /// Returns `true` if the edited file `path` belongs to the upload of `entry`, and that upload
+    /// has not changed since the edit.
+    ///
+    /// The edited folder is either next to the upload's package or is a whole unpacked download.
     pub fn is_of_upload<S>(
         &self,
         path: &Path,
         entry: &impl UploadPlace<S>,
         workspace: &Workspace,
     ) -> bool {
-        let around = self.folder.parent().unwrap_or(&self.folder);
-        if workspace.path().canonicalize().is_ok_and(|root| root != around) {
-            return entry.folder().starts_with(around) && self.began_as("".as_ref(), &self.folder);
+        let parent = self.folder.parent().unwrap_or(&self.folder);
+        if workspace.path().canonicalize().is_ok_and(|root| root != parent) {
+            return entry.folder().starts_with(parent) && self.began_as("".as_ref(), &self.folder);
         }
         path.iter().next().is_some_and(|item| {
             entry.has_file(&lookup::key(&item.to_string_lossy()))

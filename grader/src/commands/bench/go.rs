@@ -1,115 +1,122 @@
-//! How fast labs in Go are built and graded, and whether seeds fix their runs: a small course of
-//! our own, or a lab that was named.
+//! Measures how fast Go labs are built and graded, and whether the same seed gives the same run.
+//! The benchmark uses a small built-in course, or a lab that the user specifies.
 
 use std::collections::BTreeMap;
 
 use reports::model::Totals;
 
-use super::{COUNT, Figures, Runs, figures, graded};
+use super::{BenchmarkRuns, Metrics, RUNS_PER_TEST, collect_metrics, run_tests};
 use crate::build::{self, Harness};
 use crate::exit::Result;
-use crate::plan::Base;
+use crate::plan::BaseConfig;
 use crate::plan::jobs::Jobs;
 use crate::plan::submission::{GoPackage, Source};
 use crate::session::event::{Event, Reporter};
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// The course, in a clone of the toolkit: a folder of the package `grader`.
-const COURSE: &str = "tests/fixtures/go";
-/// The course's labs, each with the key of its speed-up. The first one is measured in detail.
+/// Path of the built-in Go course in a clone of the toolkit, relative to the package `grader`.
+const COURSE_FOLDER: &str = "tests/fixtures/go";
+/// The folder of each lab in the built-in Go course, and the key of the lab's speed-up metric. The
+/// first lab is also measured in detail.
 const LABS: [(&str, &str); 4] = [
     ("raft", "go_raft_speedup"),
     ("gossip", "go_daemons_speedup"),
     ("kv", "go_kv_speedup"),
     ("mr", "go_mr_speedup"),
 ];
-/// The suite that has a figure of its own, in a lab that has it.
+/// The suite whose speed-up is reported as a separate metric, if the lab has this suite.
 const LONG_SUITE: &str = "4b";
-/// Submissions that are built to see how long it takes.
-const BUILT: usize = 3;
-/// Wall seconds that the runs for one figure may take, unless one run of each test takes longer.
+/// Number of builds that are timed. The median is reported.
+const TIMED_BUILDS: usize = 3;
+/// Wall-clock time budget, in seconds, for the runs of one metric. Each test runs at least once,
+/// even if that exceeds the budget.
 const BUDGET_S: f64 = 2.0;
 
-/// Measures our own course; nothing where that or Go is missing.
-pub(super) fn measure_own(base: &Base, interrupt: &Interrupt) -> Result<Figures> {
+/// Benchmarks the built-in Go course. Returns no metrics if the course's folder or the Go toolchain
+/// is missing.
+pub(super) fn measure_builtin_course(base: &BaseConfig, interrupt: &Interrupt) -> Result<Metrics> {
     let toolkit = base.toolkit()?;
-    let course = toolkit.package("grader").join(COURSE);
-    let (mut figures, mut same) = (Figures::new(), Vec::new());
+    let course = toolkit.package_folder("grader").join(COURSE_FOLDER);
+    let (mut metrics, mut hash_matches) = (Metrics::new(), Vec::new());
     if !course.is_dir() {
-        return Ok(figures);
+        return Ok(metrics);
     }
-    if let Err(stop) = base.go(false, interrupt, false) {
+    if let Err(stop) = base.go_builder(false, interrupt, false) {
         terminal::warn(&format!("labs in Go are not measured: {}", stop.message));
-        return Ok(figures);
+        return Ok(metrics);
     }
     for (folder, key) in LABS {
         let source = Source::find(Some(&course.join(folder)), toolkit.root(), &toolkit)?;
-        let lab = Lab::build(&source, base, interrupt)?;
-        if let Some(package) = source.go().filter(|_| figures.is_empty()) {
-            figures = lab.details(package)?;
+        let lab = BuiltLab::build(&source, base, interrupt)?;
+        if let Some(package) = source.go_package().filter(|_| metrics.is_empty()) {
+            metrics = lab.measure_details(package)?;
         }
-        let whole = lab.whole()?;
-        figures.insert(key.to_owned(), whole.speedup());
-        same.extend(whole.same);
+        let sample = lab.sample_all_tests()?;
+        metrics.insert(key.to_owned(), sample.speedup());
+        hash_matches.extend(sample.hash_matches);
     }
-    figures.insert("go_same_hash_percent".to_owned(), percent(&same));
-    Ok(figures)
+    metrics.insert("go_same_hash_percent".to_owned(), percent_true(&hash_matches));
+    Ok(metrics)
 }
 
-/// Measures `package`, which is `source`.
-pub(super) fn measure(
+/// Benchmarks a Go lab that the user specified. `package` must be the Go package of `source`.
+pub(super) fn measure_package(
     package: &GoPackage,
     source: &Source,
-    base: &Base,
+    base: &BaseConfig,
     interrupt: &Interrupt,
-) -> Result<Figures> {
-    let lab = Lab::build(source, base, interrupt)?;
-    let whole = lab.whole()?;
-    let mut all =
-        figures([("go_speedup", whole.speedup()), ("go_same_hash_percent", percent(&whole.same))]);
-    all.extend(lab.details(package)?);
-    Ok(all)
+) -> Result<Metrics> {
+    let lab = BuiltLab::build(source, base, interrupt)?;
+    let sample = lab.sample_all_tests()?;
+    let mut metrics = collect_metrics([
+        ("go_speedup", sample.speedup()),
+        ("go_same_hash_percent", percent_true(&sample.hash_matches)),
+    ]);
+    metrics.extend(lab.measure_details(package)?);
+    Ok(metrics)
 }
 
-fn percent(same: &[bool]) -> f64 {
-    100.0 * same.iter().filter(|&&is_same| is_same).count() as f64 / same.len() as f64
+fn percent_true(hash_matches: &[bool]) -> f64 {
+    100.0 * hash_matches.iter().filter(|&&is_same| is_same).count() as f64
+        / hash_matches.len() as f64
 }
 
-/// A lab that is built.
-struct Lab<'a> {
+/// A Go lab whose harness has been built and is ready for benchmarks.
+struct BuiltLab<'a> {
     harness: Harness,
     source: &'a Source,
-    base: &'a Base,
+    base: &'a BaseConfig,
     interrupt: &'a Interrupt,
 }
 
-/// Many runs of some tests.
-struct Sample {
+/// The results of running a set of tests repeatedly for a benchmark.
+struct BenchmarkSample {
     totals: Totals,
-    /// For each test, whether two runs with one seed had a trace hash, and the same one.
-    same: Vec<bool>,
+    /// For each test, whether two runs with the same seed produced the same non-empty trace hash.
+    hash_matches: Vec<bool>,
 }
 
-impl Sample {
+impl BenchmarkSample {
     fn speedup(&self) -> f64 {
         self.totals.virtual_s / self.totals.wall_s
     }
 }
 
-impl<'a> Lab<'a> {
-    fn build(source: &'a Source, base: &'a Base, interrupt: &'a Interrupt) -> Result<Self> {
+impl<'a> BuiltLab<'a> {
+    fn build(source: &'a Source, base: &'a BaseConfig, interrupt: &'a Interrupt) -> Result<Self> {
         Ok(Self { harness: build::harness(source, base, interrupt)?, source, base, interrupt })
     }
 
-    /// Runs all tests, two at a time, so that machines can be compared.
-    fn whole(&self) -> Result<Sample> {
-        let sample = self.sample(None, Jobs::Given(2))?;
+    /// Benchmarks all tests of the lab. Two runs execute at a time on every machine, so that
+    /// results from different machines can be compared.
+    fn sample_all_tests(&self) -> Result<BenchmarkSample> {
+        let sample = self.sample_tests(None, Jobs::Fixed(2))?;
         let Totals { runs, failed_runs, errors, .. } = sample.totals;
         if failed_runs + errors > 0 {
-            let (lab, bad) = (&self.harness.catalogue.submission, failed_runs + errors);
+            let (lab, failed) = (&self.harness.catalogue.submission, failed_runs + errors);
             terminal::warn(&format!(
-                "{bad} of {} runs of {lab} did not pass, which distorts its figures; \
+                "{failed} of {} runs of {lab} did not pass, which distorts its figures; \
                  `grader run` says why",
                 runs + errors
             ));
@@ -117,47 +124,53 @@ impl<'a> Lab<'a> {
         Ok(sample)
     }
 
-    /// The time to build a package, in a whole course the first, and the figures of single suites.
-    fn details(&self, package: &GoPackage) -> Result<Figures> {
+    /// Measures the build time of `package` and the speed of individual suites. If `package` is a
+    /// whole course, the build time is measured for its first lab.
+    fn measure_details(&self, package: &GoPackage) -> Result<Metrics> {
         let package = package.labs.first().unwrap_or(package);
-        let builder = self.base.go(package.race, self.interrupt, false)?;
-        let seconds = (0..BUILT).map(|number| builder.build_s(package, number));
+        let builder = self.base.go_builder(package.race, self.interrupt, false)?;
+        let seconds = (0..TIMED_BUILDS).map(|number| builder.build_s(package, number));
         let mut seconds = seconds.collect::<Result<Vec<f64>>>()?;
         seconds.sort_by(f64::total_cmp);
         let suites = &self.harness.catalogue.suites;
-        let first = self.sample(suites.first().map(|suite| &*suite.id), Jobs::new(None)?)?.totals;
-        let mut figures = figures([
-            ("go_runs_per_s", first.runs as f64 / first.wall_s),
-            ("go_build_s", seconds[BUILT / 2]),
+        let first_suite =
+            self.sample_tests(suites.first().map(|suite| &*suite.id), Jobs::new(None)?)?.totals;
+        let mut metrics = collect_metrics([
+            ("go_runs_per_s", first_suite.runs as f64 / first_suite.wall_s),
+            ("go_build_s", seconds[TIMED_BUILDS / 2]),
         ]);
         if suites.iter().any(|suite| suite.id == LONG_SUITE) {
-            let long = self.sample(Some(LONG_SUITE), Jobs::Given(1))?;
-            figures.insert("go_4b_speedup".to_owned(), long.speedup());
+            let long_suite = self.sample_tests(Some(LONG_SUITE), Jobs::Fixed(1))?;
+            metrics.insert("go_4b_speedup".to_owned(), long_suite.speedup());
         }
-        Ok(figures)
+        Ok(metrics)
     }
 
-    /// Runs each test once, and then with the same seed as often as fits into the budget.
-    fn sample(&self, suite: Option<&str>, jobs: Jobs) -> Result<Sample> {
-        let run = |count| -> Result<(Totals, Hashes)> {
-            let (runs, mut hashes) = (Runs { suite, count, jobs }, Hashes::default());
+    /// Runs each test once to estimate the duration. Then repeats the tests with the same base seed
+    /// as often as `BUDGET_S` allows, and returns those results.
+    fn sample_tests(&self, suite: Option<&str>, jobs: Jobs) -> Result<BenchmarkSample> {
+        let run = |count| -> Result<(Totals, FirstRunHashes)> {
+            let (runs, mut hashes) =
+                (BenchmarkRuns { suite, count, jobs }, FirstRunHashes::default());
             let Self { harness, source, base, interrupt } = self;
-            Ok((graded(runs, harness, source, base, interrupt, &mut hashes)?, hashes))
+            Ok((run_tests(runs, harness, source, base, interrupt, &mut hashes)?, hashes))
         };
-        let (trial, Hashes(first)) = run(1)?;
-        let (totals, Hashes(second)) = run(((BUDGET_S / trial.wall_s) as u64).clamp(1, COUNT))?;
+        let (trial, FirstRunHashes(first_hashes)) = run(1)?;
+        let (totals, FirstRunHashes(second_hashes)) =
+            run(((BUDGET_S / trial.wall_s) as u64).clamp(1, RUNS_PER_TEST))?;
         let is_same =
-            |(test, hash): (_, &String)| !hash.is_empty() && second.get(test) == Some(hash);
-        Ok(Sample { totals, same: first.iter().map(is_same).collect() })
+            |(test, hash): (_, &String)| !hash.is_empty() && second_hashes.get(test) == Some(hash);
+        Ok(BenchmarkSample { totals, hash_matches: first_hashes.iter().map(is_same).collect() })
     }
 }
 
-/// The trace hash of each test's first run; empty where that had none.
+/// The trace hash of each test's first run, by test index. The string is empty if the run produced
+/// no hash.
 #[derive(Default)]
-struct Hashes(BTreeMap<usize, String>);
+struct FirstRunHashes(BTreeMap<usize, String>);
 
-impl Reporter for Hashes {
-    fn see(&mut self, event: &Event<'_>) {
+impl Reporter for FirstRunHashes {
+    fn on_event(&mut self, event: &Event<'_>) {
         if let Event::RunFinished { job, outcome, .. } = event
             && job.iteration == 0
         {

@@ -1,4 +1,4 @@
-//! Which languages the doctor checks.
+//! Decides which languages `grader doctor` checks.
 
 use std::path::Path;
 
@@ -8,108 +8,119 @@ use crate::cli::LanguageName;
 use crate::lab::Labs;
 use crate::machine::tools::Tool;
 use crate::package;
-use crate::scaffold::project::{Kind, Project};
+use crate::scaffold::project::{Project, ProjectKind};
 use crate::settings::Settings;
 
-/// One kind of submission, which has a trial of its own.
+/// A kind of submission. `grader doctor` has a separate trial build for each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Work {
-    /// A package in Rust.
+pub(super) enum SubmissionKind {
+    /// A Rust package.
     Rust,
-    /// Servers in the language of this name.
+    /// Servers that speak JSON lines. The string is the name of their programming language.
     Servers(&'static str),
-    /// A lab in Go with a course's own tests.
+    /// A Go lab that is graded with the course's own tests.
     GoTest,
 }
 
-/// How much one kind of work matters on this machine.
+/// Specifies whether this machine must be able to grade one kind of submission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Need {
-    /// It must work, so its trial may compile what it needs.
+pub(super) enum Requirement {
+    /// This kind of submission must work, so its trial may start a long build.
     Required,
-    /// It is tried if that needs no long build, and may fail.
+    /// This kind of submission is tried only if no long build is needed. A failure is not fatal.
     Optional,
-    /// It is not looked at.
+    /// This kind of submission is not checked.
     Unused,
 }
 
-/// The work that is known to be graded here.
-pub(super) struct Scope {
-    required: Vec<Work>,
-    /// Whether nothing says that there is no other work.
-    is_open: bool,
+/// The kinds of submission that are known to be graded on this machine.
+pub(super) struct CheckScope {
+    required: Vec<SubmissionKind>,
+    /// True if no language was specified or detected, so that any kind of submission may be graded.
+    is_unrestricted: bool,
 }
 
-impl Scope {
-    /// The work in the `named` languages, or else that of the current folder and the settings.
-    pub(super) fn new(named: &[LanguageName], settings: &Settings) -> Self {
-        let of_name = |name: &LanguageName| match name {
-            LanguageName::Rust => Work::Rust,
-            LanguageName::Python => Work::Servers("python"),
-            LanguageName::Java => Work::Servers("java"),
-            LanguageName::Go => Work::GoTest,
+impl CheckScope {
+    /// Creates the scope for the given `languages`. If the list is empty, detects the kinds of
+    /// submission from the settings and the current folder.
+    pub(super) fn new(languages: &[LanguageName], settings: &Settings) -> Self {
+        let kind_for_language = |name: &LanguageName| match name {
+            LanguageName::Rust => SubmissionKind::Rust,
+            LanguageName::Python => SubmissionKind::Servers("python"),
+            LanguageName::Java => SubmissionKind::Servers("java"),
+            LanguageName::Go => SubmissionKind::GoTest,
         };
-        let required: Vec<Work> =
-            if named.is_empty() { found(settings) } else { named.iter().map(of_name).collect() };
-        Self { is_open: required.is_empty(), required }
+        let required: Vec<SubmissionKind> = if languages.is_empty() {
+            detect_kinds(settings)
+        } else {
+            languages.iter().map(kind_for_language).collect()
+        };
+        Self { is_unrestricted: required.is_empty(), required }
     }
 
-    pub(super) fn need(&self, work: Work) -> Need {
-        match work {
-            _ if self.required.contains(&work) => Need::Required,
-            _ if self.is_open => Need::Optional,
-            Work::Servers("go") if self.required.contains(&Work::GoTest) => Need::Optional,
-            _ => Need::Unused,
+    pub(super) fn requirement_for(&self, kind: SubmissionKind) -> Requirement {
+        match kind {
+            _ if self.required.contains(&kind) => Requirement::Required,
+            _ if self.is_unrestricted => Requirement::Optional,
+            SubmissionKind::Servers("go") if self.required.contains(&SubmissionKind::GoTest) => {
+                Requirement::Optional
+            }
+            _ => Requirement::Unused,
         }
     }
 
-    /// Whether only labs in Go are graded, which have a judge of their own.
+    /// Returns whether only Go labs are graded. Go labs have a separate judge, so they do not need
+    /// the judge for Rust.
     pub(super) fn is_only_go_test(&self) -> bool {
-        !self.is_open && self.required.iter().all(|work| *work == Work::GoTest)
+        !self.is_unrestricted && self.required.iter().all(|kind| *kind == SubmissionKind::GoTest)
     }
 
-    /// The languages that are checked, for people.
-    pub(super) fn words(&self) -> String {
-        let all = LanguageName::value_variants().iter().filter_map(ValueEnum::to_possible_value);
-        let all: Vec<String> = all.map(|value| value.get_name().to_owned()).collect();
+    /// Returns the list of checked languages as text for the user.
+    pub(super) fn describe(&self) -> String {
+        let names = LanguageName::value_variants().iter().filter_map(ValueEnum::to_possible_value);
+        let names: Vec<String> = names.map(|value| value.get_name().to_owned()).collect();
         let is_required = |name: &&str| {
-            self.required.iter().any(|work| match work {
-                Work::Rust => *name == "rust",
-                Work::Servers(language) => name == language,
-                Work::GoTest => *name == "go",
+            self.required.iter().any(|kind| match kind {
+                SubmissionKind::Rust => *name == "rust",
+                SubmissionKind::Servers(language) => name == language,
+                SubmissionKind::GoTest => *name == "go",
             })
         };
-        if self.is_open {
+        if self.is_unrestricted {
             return "all, since this folder has no lab; `grader doctor go` checks one".to_owned();
         }
-        all.iter().map(String::as_str).filter(is_required).collect::<Vec<_>>().join(", ")
+        names.iter().map(String::as_str).filter(is_required).collect::<Vec<_>>().join(", ")
     }
 }
 
-/// The work that the settings speak of, and that in the submission's, the starter's or this folder.
-fn found(settings: &Settings) -> Vec<Work> {
-    let here = std::env::current_dir().unwrap_or_default();
-    let named = settings.submission.as_deref().or(settings.starter.as_deref());
-    let folder = named.or_else(|| package::around(&here)).unwrap_or(&here);
-    let started = settings.node.as_deref().and_then(Tool::started_by);
+/// Detects the kinds of submission that the settings mention. Also detects the kind of project in
+/// the configured submission or starter, or otherwise in the current folder.
+fn detect_kinds(settings: &Settings) -> Vec<SubmissionKind> {
+    let current_dir = std::env::current_dir().unwrap_or_default();
+    let configured_folder = settings.submission.as_deref().or(settings.starter.as_deref());
+    let folder = configured_folder
+        .or_else(|| package::enclosing_submission(&current_dir))
+        .unwrap_or(&current_dir);
+    let node_tool = settings.node.as_deref().and_then(Tool::started_by);
     [
-        in_folder(folder),
-        settings.build.rust_only.then_some(Work::Rust),
-        started.and_then(|tool| tool.language).map(Work::Servers),
-        settings.go.tests.as_ref().map(|_| Work::GoTest),
+        detect_kind_in_folder(folder),
+        settings.build.rust_only.then_some(SubmissionKind::Rust),
+        node_tool.and_then(|tool| tool.language).map(SubmissionKind::Servers),
+        settings.go.tests.as_ref().map(|_| SubmissionKind::GoTest),
     ]
     .into_iter()
     .flatten()
     .collect()
 }
 
-fn in_folder(folder: &Path) -> Option<Work> {
-    // Which lab it has does not matter here.
+fn detect_kind_in_folder(folder: &Path) -> Option<SubmissionKind> {
+    // If the project's lab cannot be detected, retry with the built-in labs. Only the language
+    // matters here.
     let project =
         Project::read(folder, None).or_else(|_| Project::read(folder, Some(Labs::built_in())));
     match project.ok()?.kind {
-        Kind::Rust(_) => Some(Work::Rust),
-        Kind::Servers(_, language) => Some(Work::Servers(language?.name)),
-        Kind::GoCourse => Some(Work::GoTest),
+        ProjectKind::Rust(_) => Some(SubmissionKind::Rust),
+        ProjectKind::Servers(_, language) => Some(SubmissionKind::Servers(language?.name)),
+        ProjectKind::GoCourse => Some(SubmissionKind::GoTest),
     }
 }

@@ -1,7 +1,8 @@
-//! `grader replay --debug`: makes a run once more, and lets gdb or Python's pdb stop it.
+//! Implements `grader replay --debug`, which repeats a run under gdb or Python's pdb.
 //!
-//! The judge stays outside the debugger. It waits for whichever server has the turn, so simulated
-//! time stands still. The run and its debugger meet in a folder: see [`protocol::debugging`].
+//! The judge runs outside the debugger. It waits for the server that is currently running, so
+//! simulated time does not advance at a breakpoint. The run and the debugger communicate through
+//! files in a folder. See [`protocol::debugging`].
 
 use std::ffi::OsStr;
 use std::io::{self, IsTerminal};
@@ -20,20 +21,20 @@ use crate::build::sources::Sources;
 use crate::build::{Harness, compiler};
 use crate::exit::{MACHINE, Result, Stop, UNDETERMINED};
 use crate::machine;
-use crate::plan::Base;
-use crate::plan::command::Servers;
+use crate::plan::BaseConfig;
+use crate::plan::command::ServerSpec;
 use crate::plan::submission::Source;
 use crate::session::PlannedTest;
 use crate::signals::Interrupt;
 use crate::terminal;
 
-/// Time between two looks at the run and its debugger.
-const LOOK: Duration = Duration::from_millis(20);
+/// Interval at which the state of the run and of the debugger is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The file by which gdb's script says that the run is over.
-const ENDED: &str = "ended";
-/// The file by which pdb says that its user has quit.
-const QUIT: &str = "quit";
+/// Name of the marker file that the gdb script creates when the run has finished.
+const RUN_ENDED_FILE: &str = "ended";
+/// Name of the marker file that is created when the user quits pdb.
+const USER_QUIT_FILE: &str = "quit";
 
 const GDB_HINT: &str = "\
 gdb holds the run at its start. Set a breakpoint, then type `continue`:
@@ -49,10 +50,10 @@ The run stops at each breakpoint() in your code, and at an exception:
 Then try `where`, `p x`, `next` and `continue`. `quit` or Ctrl-C ends the run.
 ";
 
-/// The debugger for a submission's language.
+/// The debugger for the submission's language: gdb for Rust, or pdb for Python.
 pub(super) enum Debugger {
     Gdb {
-        /// The toolchain's `rust-gdb`, or else `gdb`.
+        /// Path of the toolchain's `rust-gdb`, or just `gdb` if the toolchain has no `rust-gdb`.
         program: PathBuf,
         /// The name of the submission's crate.
         crate_name: String,
@@ -61,15 +62,16 @@ pub(super) enum Debugger {
 }
 
 impl Debugger {
-    /// Chooses the debugger for `source`.
+    /// Chooses the debugger for the submission `source`.
     ///
     /// # Errors
-    /// When there is none for it, or it cannot be used here.
-    pub(super) fn of(source: &Source, base: &Base) -> Result<Self> {
+    /// Fails if the language has no supported debugger, the sandbox is required, there is no
+    /// terminal, or gdb is not installed.
+    pub(super) fn for_submission(source: &Source, base: &BaseConfig) -> Result<Self> {
         if source.package().is_none() && !source.servers().is_some_and(is_python) {
-            let why =
+            let message =
                 "--debug is only for sources in Rust and Python; --log shows what yours print";
-            return Err(Stop::usage(why));
+            return Err(Stop::usage(message));
         }
         if base.sandbox.mode() == Mode::Require {
             return Err(Stop::usage(
@@ -83,20 +85,21 @@ impl Debugger {
         let Some(package) = source.package() else { return Ok(Self::Pdb) };
         let mut trial = Command::new("gdb");
         trial.args(["-nx", "-batch", "-ex", "python pass"]).stdin(Stdio::null());
-        if !trial.output().is_ok_and(|tried| tried.status.success()) {
-            let why = "--debug needs gdb with its Python; install it: sudo apt-get install gdb";
-            return Err(Stop::new(MACHINE, why));
+        if !trial.output().is_ok_and(|output| output.status.success()) {
+            let message = "--debug needs gdb with its Python; install it: sudo apt-get install gdb";
+            return Err(Stop::new(MACHINE, message));
         }
-        let for_rust = compiler::find(&base.toolkit()?)?.tool("rust-gdb");
-        let program = if for_rust.is_file() { for_rust } else { "gdb".into() };
-        // If they cannot be read, the build says why.
+        let rust_gdb = compiler::find(&base.toolkit()?)?.tool("rust-gdb");
+        let program = if rust_gdb.is_file() { rust_gdb } else { "gdb".into() };
+        // Ignore an error in reading the sources, because the build reports it later.
         let sources = Sources::read(&package.path).ok();
         let crate_name = sources.map(|sources| sources.manifest.crate_name).unwrap_or_default();
         Ok(Self::Gdb { program, crate_name })
     }
 
-    /// Refuses a test whose time would go on during a stop. Else warns that `source` is trusted.
-    pub(super) fn check(test: &PlannedTest, source: &Source) -> Result<()> {
+    /// Rejects a test whose clock would keep running at a breakpoint. For any other test, warns
+    /// that the code of `source` will run outside the sandbox.
+    pub(super) fn check_debuggable(test: &PlannedTest, source: &Source) -> Result<()> {
         if test.clock == Clock::Sim && !test.allowance.processes {
             let path = source.path().display();
             terminal::warn(&format!("--debug runs the code in {path} outside the sandbox, as you"));
@@ -108,66 +111,75 @@ impl Debugger {
         ))
     }
 
-    /// Makes the run of `request` with the terminal in the debugger's hands. `rebuilt` has the
-    /// programs that were built for the debugger.
+    /// Performs the run of `request` while the debugger controls the terminal. `rebuilt` contains
+    /// the programs that were built for debugging.
     ///
     /// # Errors
-    /// When the debugger cannot start, or its user leaves before the run has ended.
+    /// Fails if the debugger cannot start, or if the user quits it before the run has finished.
     pub(super) fn run(
         &self,
-        Run { program, request, allowance }: Run<'_>,
+        RunSpec { program, request, allowance }: RunSpec<'_>,
         rebuilt: &Harness,
         interrupt: &Interrupt,
     ) -> Result<RunResult> {
-        let failed = |error: io::Error| machine::fault("cannot start the debugger", error);
-        let folder = tempfile::Builder::new().prefix("debugger-").tempdir().map_err(failed)?;
+        let start_error = |error: io::Error| machine::fault("cannot start the debugger", error);
+        let folder = tempfile::Builder::new().prefix("debugger-").tempdir().map_err(start_error)?;
         let folder = folder.path();
-        let mut program = unconfined(program, rebuilt, folder);
+        let mut program = debuggable_program(program, rebuilt, folder);
         if let Self::Pdb = self {
             let hooks = include_str!("debug/sitecustomize.py");
-            fs::write(folder.join("sitecustomize.py"), hooks).map_err(failed)?;
+            fs::write(folder.join("sitecustomize.py"), hooks).map_err(start_error)?;
             program.env.push(("PYTHONPATH".into(), folder.into()));
             terminal::tell(PDB_HINT);
         }
         let allowance = Allowance { wall: Duration::MAX, cpu: None, ..allowance.clone() };
-        let cancel = CancelToken::new().map_err(failed)?;
-        let (attended, result) = thread::scope(|scope| {
+        let cancel = CancelToken::new().map_err(start_error)?;
+        let (gdb_result, result) = thread::scope(|scope| {
             let run = scope.spawn(|| run_once(&program, request, &allowance, &cancel));
             let is_over = || run.is_finished() || interrupt.signal().is_some();
-            wait_until(|| is_over() || [WAITING, QUIT].iter().any(|it| folder.join(it).exists()));
-            let mut attended = Ok(());
-            if let Some(gdb) = self.gdb(folder).filter(|_| !is_over()) {
-                attended = gdb.and_then(|gdb| attend(gdb, folder, interrupt));
-                wait_until(|| is_over() || !folder.join(ENDED).exists());
+            wait_until(|| {
+                is_over() || [WAITING, USER_QUIT_FILE].iter().any(|file| folder.join(file).exists())
+            });
+            let mut gdb_result = Ok(());
+            if let Some(gdb) = self.gdb_command(folder).filter(|_| !is_over()) {
+                gdb_result = gdb.and_then(|gdb| run_gdb(gdb, folder, interrupt));
+                wait_until(|| is_over() || !folder.join(RUN_ENDED_FILE).exists());
             }
             cancel.cancel();
-            (attended, run.join().expect("a run does not panic"))
+            (gdb_result, run.join().expect("a run does not panic"))
         });
         if interrupt.signal().is_some() {
             return Err(interrupt.stop());
         }
-        attended.map_err(failed)?;
-        let has_left = matches!(self, Self::Gdb { .. }) && folder.join(SCRIPT).exists();
-        if result.ending == Ending::Cancelled || (has_left && !folder.join(ENDED).exists()) {
+        gdb_result.map_err(start_error)?;
+        let has_run_gdb = matches!(self, Self::Gdb { .. }) && folder.join(GDB_SCRIPT_FILE).exists();
+        if result.ending == Ending::Cancelled
+            || (has_run_gdb && !folder.join(RUN_ENDED_FILE).exists())
+        {
             return Err(Stop::new(UNDETERMINED, "the debugger was left before the run had ended"));
         }
         Ok(result)
     }
 
-    /// The command that attaches gdb to the run that waits in `folder`, if gdb is the debugger.
-    fn gdb(&self, folder: &Path) -> Option<io::Result<Command>> {
+    /// Writes the gdb scripts to `folder`, and returns the command that attaches gdb to the waiting
+    /// run. Returns `None` if the debugger is not gdb.
+    fn gdb_command(&self, folder: &Path) -> Option<io::Result<Command>> {
         let Self::Gdb { program, crate_name } = self else { return None };
         let mut gdb = Command::new(program);
-        // The folder may be a stranger's, and no symbol is worth a question about downloads.
+        // Do not load a local `.gdbinit`, because the current folder may be untrusted. Also disable
+        // debuginfod, so that gdb does not ask whether to download symbols.
         gdb.args(["-q", "-iex", "set auto-load local-gdbinit off"]).env_remove("DEBUGINFOD_URLS");
-        gdb.arg("-x").arg(folder.join(SCRIPT)).env(MARKER, folder).env("LAB_CRATE", crate_name);
+        gdb.arg("-x")
+            .arg(folder.join(GDB_SCRIPT_FILE))
+            .env(MARKER, folder)
+            .env("LAB_CRATE", crate_name);
         gdb.args([
             "-iex",
             &format!("python import os, sys; sys.path.append(os.environ['{MARKER}'])"),
         ]);
         let files = [
             ("gdb_values.py", include_str!("debug/gdb_values.py")),
-            (SCRIPT, include_str!("debug/gdb_script.py")),
+            (GDB_SCRIPT_FILE, include_str!("debug/gdb_script.py")),
         ];
         Some(
             files
@@ -178,19 +190,20 @@ impl Debugger {
     }
 }
 
-/// The name of gdb's script in the folder.
-const SCRIPT: &str = "gdb_script.py";
+/// File name of the gdb script in the folder that the run and the debugger share.
+const GDB_SCRIPT_FILE: &str = "gdb_script.py";
 
-/// A run as an ordinary replay makes it.
+/// The program, request and resource limits of a run, as used by a normal replay.
 #[derive(Clone, Copy)]
-pub(super) struct Run<'a> {
+pub(super) struct RunSpec<'a> {
     pub(super) program: &'a Program,
     pub(super) request: &'a Request,
     pub(super) allowance: &'a Allowance,
 }
 
-/// Whether the command of `servers` names Python or a file for it, or their folder has such a file.
-pub(super) fn is_python(servers: &Servers) -> bool {
+/// Returns whether `servers` appear to be written in Python. This is true if their command mentions
+/// Python or a `.py` file, or if they have no build command and their folder contains a `.py` file.
+pub(super) fn is_python(servers: &ServerSpec) -> bool {
     let is_source = |path: &Path| path.extension() == Some(OsStr::new("py"));
     let mut files = fs::read_dir(&servers.folder).into_iter().flatten().flatten();
     let mut words = servers.command.split_whitespace();
@@ -198,8 +211,9 @@ pub(super) fn is_python(servers: &Servers) -> bool {
         || (servers.build.is_none() && files.any(|file| is_source(&file.path())))
 }
 
-/// `program` without a sandbox, for a debugger that it meets in `folder`.
-fn unconfined(program: &Program, rebuilt: &Harness, folder: &Path) -> Program {
+/// Returns a copy of `program` that runs the `rebuilt` executables without a sandbox. The run
+/// communicates with the debugger through files in `folder`.
+fn debuggable_program(program: &Program, rebuilt: &Harness, folder: &Path) -> Program {
     let mut program = Program { sandbox: Some(Sandbox::off()), ..program.clone() };
     program.fork_servers = runner::fork_server::ForkServers::default();
     program.env.push((MARKER.into(), folder.into()));
@@ -207,14 +221,16 @@ fn unconfined(program: &Program, rebuilt: &Harness, folder: &Path) -> Program {
     program.joined.clone_from(&rebuilt.program.joined);
     program.command.clone_from(&rebuilt.program.command);
     if let Some(judge) = &mut program.judge {
-        // gdb needs the submission's code in the process that it attaches to.
+        // Do not start the server processes from scratch, because the submission's code must
+        // already be loaded in the process that gdb attaches to.
         judge.anew = false;
     }
     program
 }
 
-/// Lets `gdb` have the terminal and its Ctrl-C until it ends, or until another signal ends us.
-fn attend(mut gdb: Command, folder: &Path, interrupt: &Interrupt) -> io::Result<()> {
+/// Runs `gdb` in the foreground until it exits. Ctrl-C is left to gdb. If `grader` receives another
+/// termination signal, it kills gdb.
+fn run_gdb(mut gdb: Command, folder: &Path, interrupt: &Interrupt) -> io::Result<()> {
     terminal::tell(GDB_HINT);
     let modes = tcgetattr(io::stdin())?;
     interrupt.without_ctrl_c(|| {
@@ -225,7 +241,8 @@ fn attend(mut gdb: Command, folder: &Path, interrupt: &Interrupt) -> io::Result<
         }
         gdb.wait()
     })?;
-    // A gdb that was killed has left the terminal without echo. One that has hung up has no modes.
+    // Restore the terminal modes, because a killed gdb leaves echo turned off. Ignore an error,
+    // which occurs if the terminal has been closed.
     let _ = tcsetattr(io::stdin(), OptionalActions::Now, &modes);
     if folder.join(WAITING).exists() && interrupt.signal().is_none() {
         return Err(io::Error::other("gdb did not attach; a container needs --cap-add SYS_PTRACE"));
@@ -235,6 +252,6 @@ fn attend(mut gdb: Command, folder: &Path, interrupt: &Interrupt) -> io::Result<
 
 fn wait_until(mut is_done: impl FnMut() -> bool) {
     while !is_done() {
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
 }

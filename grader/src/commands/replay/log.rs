@@ -1,32 +1,35 @@
-//! `grader replay --log`: what happened in the run, in columns.
+//! Implements `grader replay --log`, which prints the events of a run in columns.
 
 use reports::trace::{Selection, Trace, columns};
 use reports::units::count;
 use reports::{Writer, terminal::Options};
 
-use super::window::{Opening, Window};
+use super::window::{ExcerptCandidates, TimeWindow};
 use crate::cli::LogArgs;
 use crate::exit::{self, Result, Stop};
 use crate::session::logs::page_files;
 use crate::terminal::{self, Screen};
 
-/// The log shows whole microseconds, so an event may be so far from the time that is copied from
-/// it.
+/// Tolerance in nanoseconds for `--from` and `--to`. The log rounds times to microseconds, so a
+/// time that the user copies from it can be off by this amount.
 const ROUNDING_NS: u64 = 500;
 
-/// A log on the screen with more lines than this opens on the failure.
-const MOST_LINES: usize = 400;
-/// The limit for a Raft that is stuck, which only repeats itself.
-const MOST_LINES_OF_A_STALL: usize = 120;
+/// Maximum number of log lines that are printed to standard output by default. A longer log is
+/// reduced to the part around the failure.
+const MAX_LINES: usize = 400;
+/// Maximum number of log lines that are printed by default for a stalled Raft cluster. The limit is
+/// lower because such a log is repetitive.
+const MAX_LINES_FOR_STALL: usize = 120;
 
-/// A log that was asked for.
-pub(super) struct Log<'a> {
+/// The options and the destination of the log that `--log` requests.
+pub(super) struct LogView<'a> {
     args: &'a LogArgs,
-    to: Writer,
+    writer: Writer,
 }
 
-impl<'a> Log<'a> {
-    /// Looks, before the run, whether there can be a log; none when none is asked for.
+impl<'a> LogView<'a> {
+    /// Validates the log options and opens the destination before the run starts. Returns `None` if
+    /// `--log` was not given.
     pub(super) fn new(args: &'a LogArgs) -> Result<Option<Self>> {
         let Some(file) = &args.log else { return Ok(None) };
         if let (Some(from), Some(to)) = (args.from, args.to)
@@ -35,16 +38,17 @@ impl<'a> Log<'a> {
             let (from, to) = (seconds(from), seconds(to));
             return Err(Stop::usage(format!("--from {from} is after --to {to}")));
         }
-        let to = Writer::open(file).map_err(exit::write_failed)?;
-        Ok(Some(Self { args, to }))
+        let writer = Writer::open(file).map_err(exit::write_failed)?;
+        Ok(Some(Self { args, writer }))
     }
 
     pub(super) fn is_on_screen(&self) -> bool {
-        self.to.is_stdout()
+        self.writer.is_stdout()
     }
 
-    /// Writes the `pages` of a course's tester beside the log, where that goes to a file.
-    pub(super) fn keep_beside(&self, pages: &[Vec<u8>]) -> Result<()> {
+    /// Writes the HTML `pages` that a course's tester produced next to the log file. Does nothing
+    /// if the log goes to standard output.
+    pub(super) fn write_tester_pages(&self, pages: &[Vec<u8>]) -> Result<()> {
         let Some(log) = self.args.log.as_ref().filter(|_| !self.is_on_screen()) else {
             return Ok(());
         };
@@ -53,28 +57,31 @@ impl<'a> Log<'a> {
         })
     }
 
-    /// Shows what happened in a run.
+    /// Writes the events of `trace` to the log's destination. On standard output, a long log is by
+    /// default reduced to the part around the failure.
     pub(super) fn show(self, trace: &Trace) -> Result<()> {
         self.check_servers(trace.servers)?;
-        let to_screen = self.to.is_stdout();
+        let to_screen = self.writer.is_stdout();
         let width = match self.args.width {
             Some(width) => width,
             None if to_screen => Screen::Stdout.width(),
             None => terminal::WIDTH,
         };
-        // Escapes that the screen does not want are taken out when they are printed.
+        // Always use colors for standard output, because printing removes the escape codes if the
+        // terminal does not want them.
         let color = to_screen || terminal::always_colors();
         let options = Options { width, color };
         let text = render(trace, &self.selection(), options);
         if !to_screen {
-            return exit::unless_closed(self.to.write(text.as_bytes()));
+            return exit::unless_closed(self.writer.write(text.as_bytes()));
         }
         let lines = text.lines().count();
         let has_times = self.args.from.is_some() || self.args.to.is_some();
-        let may_cut = lines > most_lines(trace) && !has_times && !self.args.all;
-        let Opening { windows, place } = Opening::of(trace);
-        let opening = may_cut.then(|| self.opening(trace, &windows, options)).flatten();
-        let Some((window, part)) = opening else {
+        let may_cut = lines > line_limit(trace) && !has_times && !self.args.all;
+        let ExcerptCandidates { windows, description: place } =
+            ExcerptCandidates::from_trace(trace);
+        let excerpt = may_cut.then(|| self.render_excerpt(trace, &windows, options)).flatten();
+        let Some((window, part)) = excerpt else {
             return Screen::Stdout.print(&text);
         };
         let (from, to) = (seconds(window.from_ns), seconds(window.to_ns));
@@ -86,23 +93,24 @@ impl<'a> Log<'a> {
         Screen::Stdout.print(&(part + &Screen::Stdout.wrapped(&note)))
     }
 
-    /// The widest of `windows` that is short enough, or else the narrowest, and its text.
-    fn opening(
+    /// Renders the log for the widest of `windows` that fits into the line limit, or for the
+    /// narrowest window if none fits. Returns that window and its text.
+    fn render_excerpt(
         &self,
         trace: &Trace,
-        windows: &[Window],
+        windows: &[TimeWindow],
         options: Options,
-    ) -> Option<(Window, String)> {
-        let mut opening = None;
+    ) -> Option<(TimeWindow, String)> {
+        let mut excerpt = None;
         for &window in windows {
-            let Window { from_ns, to_ns } = window;
+            let TimeWindow { from_ns, to_ns } = window;
             let selection = Selection { from_ns, to_ns: Some(to_ns), ..self.selection() };
-            let (_, text) = opening.insert((window, render(trace, &selection, options)));
-            if text.lines().count() <= most_lines(trace) {
+            let (_, text) = excerpt.insert((window, render(trace, &selection, options)));
+            if text.lines().count() <= line_limit(trace) {
                 break;
             }
         }
-        opening
+        excerpt
     }
 
     fn check_servers(&self, servers: usize) -> Result<()> {
@@ -129,9 +137,9 @@ impl<'a> Log<'a> {
     }
 }
 
-fn most_lines(trace: &Trace) -> usize {
+fn line_limit(trace: &Trace) -> usize {
     let is_stuck = trace.stalled_ns.is_some() && trace.operations.is_empty();
-    if is_stuck { MOST_LINES_OF_A_STALL } else { MOST_LINES }
+    if is_stuck { MAX_LINES_FOR_STALL } else { MAX_LINES }
 }
 
 fn render(trace: &Trace, selection: &Selection, options: Options) -> String {

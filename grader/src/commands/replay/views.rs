@@ -1,4 +1,5 @@
-//! Outputs made from the trace of a run: a log in columns, a page with a picture, the trace itself.
+//! Writes the outputs that come from the trace of a replayed run: the log, the HTML timeline and
+//! the trace file itself.
 
 use std::fs;
 use std::path::PathBuf;
@@ -8,49 +9,53 @@ use reports::timeline::Risk;
 use reports::{Timeline, Trace, Writer, html};
 use runner::RunResult;
 
-use super::log::Log;
+use super::log::LogView;
 use crate::cli::ReplayArgs;
 use crate::exit::{self, Result, SETUP, Stop};
 use crate::files::absolute;
 use crate::terminal::{self, Screen};
 use crate::trace::TraceFile;
 
-/// The outputs that are wanted.
-pub(super) struct Views<'a> {
-    /// The file for the trace, where somebody wants it or something is made of it.
+/// The trace-based outputs that the user requested for a replay.
+pub(super) struct TraceViews<'a> {
+    /// The file to which the run writes its trace. `None` if the user requested neither the trace
+    /// nor an output that needs it.
     trace: Option<TraceFile>,
-    log: Option<Log<'a>>,
-    page: Option<Writer>,
-    /// Whether `--why` searches the run.
-    is_searched: bool,
+    log: Option<LogView<'a>>,
+    html_writer: Option<Writer>,
+    /// Whether `--why` was given, which searches the run for the cause of its failure.
+    searches_cause: bool,
 }
 
-impl<'a> Views<'a> {
-    /// Looks at the places that they go to.
+impl<'a> TraceViews<'a> {
+    /// Opens the destinations of the outputs that `args` requests.
     ///
     /// # Errors
-    /// When one cannot be written.
+    /// Fails if a destination is not writable, or if the log options are invalid.
     pub(super) fn open(args: &'a ReplayArgs) -> Result<Self> {
         if let Some(trace) = &args.trace {
             Writer::open(trace).map_err(exit::write_failed)?;
         }
-        let log = Log::new(&args.log)?;
-        let page =
+        let log = LogView::new(&args.log)?;
+        let html_writer =
             args.html.as_deref().map(Writer::open).transpose().map_err(exit::write_failed)?;
         let trace = match &args.trace {
-            Some(file) => Some(TraceFile::Kept(file.clone())),
-            None if log.is_some() || page.is_some() || args.why => Some(TraceFile::temporary()?),
+            Some(file) => Some(TraceFile::Persistent(file.clone())),
+            None if log.is_some() || html_writer.is_some() || args.why => {
+                Some(TraceFile::temporary()?)
+            }
             None => None,
         };
-        Ok(Self { trace, log, page, is_searched: args.why })
+        Ok(Self { trace, log, html_writer, searches_cause: args.why })
     }
 
-    /// Refuses the real clock to what shows the order of events.
+    /// Rejects the real clock if `--why`, `--log` or `--html` was given. These options need the
+    /// order of events, which only the simulated clock provides.
     pub(super) fn check_clock(&self, clock: Clock) -> Result<()> {
         let flag = match self {
-            Self { is_searched: true, .. } => "--why",
+            Self { searches_cause: true, .. } => "--why",
             Self { log: Some(_), .. } => "--log",
-            Self { page: Some(_), .. } => "--html",
+            Self { html_writer: Some(_), .. } => "--html",
             _ => return Ok(()),
         };
         match clock {
@@ -62,56 +67,66 @@ impl<'a> Views<'a> {
         }
     }
 
-    /// Leaves out what is made of a trace, for a lab in Go that writes none, and says so.
+    /// Disables the trace-based outputs with a warning, for a Go lab that cannot write a trace.
+    /// Returns an error if `--why` was given.
     pub(super) fn without_trace(self) -> Result<Self> {
-        let why = "only the simulated clock `seeded` records a lab in Go, and not with --race";
-        if self.is_searched {
-            return Err(Stop::usage(format!("--why needs a recorded run: {why}")));
+        let reason = "only the simulated clock `seeded` records a lab in Go, and not with --race";
+        if self.searches_cause {
+            return Err(Stop::usage(format!("--why needs a recorded run: {reason}")));
         }
-        Ok(self.none(why))
+        Ok(self.disable_all(reason))
     }
 
-    /// Leaves out what is made of the trace of a lab in Go, if nobody takes part in it, and says
-    /// so. What the run has printed is then shown as it is.
-    pub(super) fn unless_empty(self, result: &RunResult) -> Result<Self> {
+    /// Disables the trace-based outputs with a warning if a Go lab wrote an empty trace. If the log
+    /// was meant for standard output, prints the run's raw output instead.
+    ///
+    /// Also saves the HTML pages of the course's tester next to the log file, even if the trace is
+    /// not empty.
+    pub(super) fn disable_if_trace_empty(self, result: &RunResult) -> Result<Self> {
         if let Some(log) = &self.log {
-            log.keep_beside(&result.pages)?;
+            log.write_tester_pages(&result.pages)?;
         }
-        let is_empty = |trace: &TraceFile| !fs::metadata(trace.path()).is_ok_and(|it| it.len() > 0);
-        if self.is_searched || !self.trace.as_ref().is_some_and(is_empty) {
+        let is_empty =
+            |trace: &TraceFile| !fs::metadata(trace.path()).is_ok_and(|file| file.len() > 0);
+        if self.searches_cause || !self.trace.as_ref().is_some_and(is_empty) {
             return Ok(self);
         }
-        if self.tells_the_story() {
+        if self.is_log_on_screen() {
             terminal::tell(&String::from_utf8_lossy(&result.log.to_bytes()));
         }
-        Ok(self
-            .none("the run made no RPC that grader knows; `calls` in [go] can name its function"))
+        Ok(self.disable_all(
+            "the run made no RPC that grader knows; `calls` in [go] can name its function",
+        ))
     }
 
-    fn none(self, why: &str) -> Self {
+    fn disable_all(self, reason: &str) -> Self {
         if self.trace.is_some() {
-            terminal::warn(&format!("there is no trace, and so no log or picture: {why}"));
+            terminal::warn(&format!("there is no trace, and so no log or picture: {reason}"));
         }
-        Self { trace: None, log: None, page: None, ..self }
+        Self { trace: None, log: None, html_writer: None, ..self }
     }
 
-    /// The screen for everything else that people read.
+    /// Returns the stream for all other messages to the user. This is stderr if the HTML page goes
+    /// to stdout.
     pub(super) fn screen(&self) -> Screen {
-        Screen::beside(self.page.as_ref())
+        Screen::beside(self.html_writer.as_ref())
     }
 
-    /// Whether the log, which ends with what led to a failure, is shown on the screen.
-    pub(super) fn tells_the_story(&self) -> bool {
-        self.log.as_ref().is_some_and(Log::is_on_screen)
+    /// Returns whether the log is printed to standard output. The log ends with the details of the
+    /// failure, so the caller does not have to repeat them.
+    pub(super) fn is_log_on_screen(&self) -> bool {
+        self.log.as_ref().is_some_and(LogView::is_on_screen)
     }
 
-    /// The file that the run writes its trace to.
-    pub(super) fn file(&self) -> Option<PathBuf> {
+    /// Returns the absolute path to which the run writes its trace, or `None` if no trace is
+    /// needed.
+    pub(super) fn trace_path(&self) -> Option<PathBuf> {
         self.trace.as_ref().map(|trace| absolute(trace.path()))
     }
 
-    /// Shows the run called `title`, which ended with `result` and is repeated by `replay`.
-    /// `search` is called for `--why`.
+    /// Writes the requested log and HTML page for the finished run. `title` is the run's name, and
+    /// `replay` is the command that repeats it. If `--why` was given, calls `search` with the
+    /// trace.
     pub(super) fn show(
         self,
         title: &str,
@@ -119,7 +134,10 @@ impl<'a> Views<'a> {
         replay: &str,
         search: impl FnOnce(&Trace) -> Result<Option<Risk>>,
     ) -> Result<()> {
-        let Self { trace: Some(trace), log, page, is_searched } = self else { return Ok(()) };
+        let Self { trace: Some(trace), log, html_writer: page, searches_cause: is_searched } = self
+        else {
+            return Ok(());
+        };
         if log.is_none() && page.is_none() && !is_searched {
             return Ok(());
         }
@@ -129,7 +147,9 @@ impl<'a> Views<'a> {
         }
         let risk = if is_searched { search(&trace)? } else { None };
         let Some(writer) = page else { return Ok(()) };
-        exit::unless_closed(writer.write(page_of(title, result, replay, &trace, risk).as_bytes()))?;
+        exit::unless_closed(
+            writer.write(render_html_page(title, result, replay, &trace, risk).as_bytes()),
+        )?;
         if crate::terminal::is_watched() && !writer.is_stdout() {
             let file = writer.path().display();
             crate::terminal::tell(&format!("the picture is in {file}; open it in a browser\n"));
@@ -138,8 +158,8 @@ impl<'a> Views<'a> {
     }
 }
 
-/// The page with the picture of a run.
-fn page_of(
+/// Renders the HTML page with the timeline of a run.
+fn render_html_page(
     title: &str,
     result: &RunResult,
     replay: &str,
@@ -147,13 +167,14 @@ fn page_of(
     risk: Option<Risk>,
 ) -> String {
     let warnings = result.record.as_ref().map_or(&[][..], |record| &record.warnings);
-    let pass = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
-    let outcome = result.failure().map_or_else(|| pass.to_owned(), protocol::Failure::headline);
-    // The outcome is the first line of it.
-    let story = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
+    let pass_text = if warnings.is_empty() { "passed" } else { "passed, with warnings" };
+    let outcome =
+        result.failure().map_or_else(|| pass_text.to_owned(), protocol::Failure::headline);
+    // The first line of the failure text is skipped below, because `outcome` already contains it.
+    let details = trace.end.iter().flat_map(|end| end.failure.iter().flatten());
     let warnings = warnings.iter().map(|warning| format!("warning: {warning}"));
-    let story: Vec<String> = story.skip(1).cloned().chain(warnings).collect();
+    let details: Vec<String> = details.skip(1).cloned().chain(warnings).collect();
     let passed = result.passed();
-    let run = html::Run { title, outcome: &outcome, passed, replay, story: &story };
+    let run = html::Run { title, outcome: &outcome, passed, replay, story: &details };
     html::run(&run, &Timeline { risk, ..Timeline::of(trace) })
 }

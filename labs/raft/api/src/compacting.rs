@@ -189,7 +189,7 @@ impl Object<Compacting> for HostedServer {
             Call::Inspect => return Answer::Inspected(self.raft.inspect()),
             Call::Kill => self.raft.kill(),
             Call::Pace(pace) => {
-                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed)
+                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed);
             }
             _ => return Answer::Declined,
         }

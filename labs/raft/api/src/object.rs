@@ -163,7 +163,7 @@ impl Object<Server> for HostedServer {
             }
             Call::Kill => raft.kill(),
             Call::Pace(pace) => {
-                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed)
+                self.apply_delay_ns.store(pace.as_nanos() as u64, Ordering::Relaxed);
             }
             call => {
                 return self

@@ -1,12 +1,12 @@
-//! A faulty solution, in words.
+//! Template data for the audit results of a faulty solution.
 
 use serde::Serialize;
 
 use super::super::head::Badge;
 use super::super::rate::RateView;
-use super::again::again;
-use crate::account::words;
+use super::rerun::rerun_command;
 use crate::audit::{Audit, Bug, BugStatus, Detection, Explored, TestDetection};
+use crate::plain_text::sanitize_line;
 use crate::units::{count, duration, plural};
 
 #[derive(Serialize)]
@@ -16,53 +16,54 @@ pub(super) struct BugView {
     verdict: Badge,
     is_lapse: bool,
     title: String,
-    /// Status of the bug, in full.
+    /// The full description of the bug's status. The badge shows a shorter form.
     status: String,
     reason: Option<String>,
     breaks: String,
     origin: String,
     note: Option<String>,
-    seen: Option<SeenView>,
-    groups: Vec<Group>,
-    tests: Vec<Test>,
-    /// The tests that are not listed.
+    seen: Option<DetectionView>,
+    groups: Vec<GroupRow>,
+    tests: Vec<TestRow>,
+    /// A sentence with the number of tests that are omitted from `tests` because they did not
+    /// detect the bug.
     others: Option<String>,
     explored: Option<String>,
     again: String,
 }
 
-/// Result of some tests, in words: how surely and how soon they catch the bug.
+/// Formatted figures on how reliably and how quickly a set of tests detects a bug.
 #[derive(Serialize)]
-struct SeenView {
+struct DetectionView {
     rate: RateView,
     often: String,
     runs: String,
     found_in: String,
 }
 
-/// Some tests taken together.
+/// The combined detection result of a group of suites or tests for one bug.
 #[derive(Serialize)]
-struct Group {
+struct GroupRow {
     what: &'static str,
     ids: Vec<String>,
-    seen: Option<SeenView>,
+    seen: Option<DetectionView>,
 }
 
-/// A test that saw it, or should have.
+/// The result of one test that detected the bug or is meant to detect it.
 #[derive(Serialize)]
-struct Test {
+struct TestRow {
     id: String,
     is_meant: bool,
-    seen: Option<SeenView>,
+    seen: Option<DetectionView>,
     message: Option<String>,
 }
 
-/// The id of the element that tells of `bug`.
-pub(super) fn id(bug: &Bug) -> String {
-    words(&format!("bug-{}/{}", bug.about.lab, bug.about.name))
+/// Returns the ID of the HTML element that describes `bug`.
+pub(super) fn element_id(bug: &Bug) -> String {
+    sanitize_line(&format!("bug-{}/{}", bug.about.lab, bug.about.name))
 }
 
-pub(super) fn verdict(status: BugStatus) -> Badge {
+pub(super) fn status_badge(status: BugStatus) -> Badge {
     match status {
         BugStatus::Caught => Badge::pass("caught"),
         BugStatus::Explored => Badge::pass("explored"),
@@ -75,45 +76,54 @@ pub(super) fn verdict(status: BugStatus) -> Badge {
 }
 
 impl BugView {
-    pub(super) fn of(bug: &Bug, audit: &Audit) -> Self {
+    pub(super) fn from_bug(bug: &Bug, audit: &Audit) -> Self {
         let about = &bug.about;
-        let tests = telling(bug);
+        let tests = relevant_tests(bug);
         let others = bug.by_test.len() - tests.len();
         Self {
-            id: id(bug),
-            name: words(&about.name),
-            verdict: verdict(bug.status),
+            id: element_id(bug),
+            name: sanitize_line(&about.name),
+            verdict: status_badge(bug.status),
             is_lapse: bug.status.is_lapse(),
-            title: words(&about.title),
+            title: sanitize_line(&about.title),
             status: bug.status.to_string(),
-            reason: bug.reason.as_deref().map(words),
-            breaks: words(&about.breaks),
-            origin: words(&about.origin),
-            note: about.note.as_deref().map(words),
-            seen: bug.together.map(SeenView::of),
-            groups: groups(bug),
-            tests: tests.into_iter().map(|test| self::test(test, bug)).collect(),
+            reason: bug.reason.as_deref().map(sanitize_line),
+            breaks: sanitize_line(&about.breaks),
+            origin: sanitize_line(&about.origin),
+            note: about.note.as_deref().map(sanitize_line),
+            seen: bug.together.map(DetectionView::from_detection),
+            groups: group_rows(bug),
+            tests: tests.into_iter().map(|test| self::test_row(test, bug)).collect(),
             others: (others > 0)
                 .then(|| format!("{} did not see it.", plural(others as u64, "other test"))),
-            explored: explored(bug),
-            again: again(&about.lab, &about.name, &format!("--count {}", audit.count), audit),
+            explored: exploration_text(bug),
+            again: rerun_command(
+                &about.lab,
+                &about.name,
+                &format!("--count {}", audit.count),
+                audit,
+            ),
         }
     }
 }
 
-impl SeenView {
-    fn of(seen: Detection) -> Self {
-        let never = || "–".to_owned();
+impl DetectionView {
+    fn from_detection(detection: Detection) -> Self {
+        let dash = || "–".to_owned();
         Self {
-            rate: seen.rate.into(),
-            often: format!("{} of {}", count(seen.caught), plural(seen.iterations, "iteration")),
-            runs: seen.runs_99.map_or_else(never, count),
-            found_in: seen.found_in_s.map_or_else(never, duration),
+            rate: detection.rate.into(),
+            often: format!(
+                "{} of {}",
+                count(detection.caught),
+                plural(detection.iterations, "iteration")
+            ),
+            runs: detection.runs_99.map_or_else(dash, count),
+            found_in: detection.found_in_s.map_or_else(dash, duration),
         }
     }
 }
 
-fn groups(bug: &Bug) -> Vec<Group> {
+fn group_rows(bug: &Bug) -> Vec<GroupRow> {
     if bug.status == BugStatus::Broken {
         return Vec::new();
     }
@@ -121,50 +131,53 @@ fn groups(bug: &Bug) -> Vec<Group> {
         ("its suites", &bug.about.suites, bug.together),
         ("the tests meant for it", &bug.about.tests, bug.meant),
     ];
-    let some = groups.into_iter().filter(|(_, ids, _)| !ids.is_empty());
-    some.map(|(what, ids, seen)| Group {
-        what,
-        ids: ids.iter().map(|id| words(id)).collect(),
-        seen: seen.map(SeenView::of),
-    })
-    .collect()
+    let nonempty_groups = groups.into_iter().filter(|(_, ids, _)| !ids.is_empty());
+    nonempty_groups
+        .map(|(what, ids, detection)| GroupRow {
+            what,
+            ids: ids.iter().map(|id| sanitize_line(id)).collect(),
+            seen: detection.map(DetectionView::from_detection),
+        })
+        .collect()
 }
 
-/// The tests that are meant for the bug, and those that saw it, the surest first.
-fn telling(bug: &Bug) -> Vec<&TestDetection> {
+/// Returns the tests that are meant to catch `bug` or that detected it, highest detection rate
+/// first.
+fn relevant_tests(bug: &Bug) -> Vec<&TestDetection> {
     let is_meant = |test: &TestDetection| bug.about.tests.contains(&test.test);
-    let rate = |test: &TestDetection| test.detection.map_or(0.0, |seen| seen.rate.point);
+    let rate = |test: &TestDetection| test.detection.map_or(0.0, |detection| detection.rate.point);
     let tests = bug.by_test.iter().filter(|test| is_meant(test) || rate(test) > 0.0);
     let mut tests: Vec<_> = tests.collect();
     tests.sort_by(|a, b| rate(b).total_cmp(&rate(a)).then(is_meant(b).cmp(&is_meant(a))));
     tests
 }
 
-fn test(of: &TestDetection, bug: &Bug) -> Test {
-    Test {
-        id: words(&of.test),
-        is_meant: bug.about.tests.contains(&of.test),
-        seen: of.detection.map(SeenView::of),
-        message: of.message.as_deref().map(words),
+fn test_row(result: &TestDetection, bug: &Bug) -> TestRow {
+    TestRow {
+        id: sanitize_line(&result.test),
+        is_meant: bug.about.tests.contains(&result.test),
+        seen: result.detection.map(DetectionView::from_detection),
+        message: result.message.as_deref().map(sanitize_line),
     }
 }
 
-/// The result of exploring for the bug, or a hint that exploring is expected to find it.
-fn explored(bug: &Bug) -> Option<String> {
+/// Describes the result of exploring for `bug`. If no exploration was run, returns a hint to run
+/// one, or `None` if exploring is not expected to find the bug.
+fn exploration_text(bug: &Bug) -> Option<String> {
     let Some(Explored { runs, wall_s, found, message }) = &bug.explored else {
-        let left = "Exploring should find it; add --explore 60s to try.";
-        return bug.about.explore.then(|| left.to_owned());
+        let hint = "Exploring should find it; add --explore 60s to try.";
+        return bug.about.explore.then(|| hint.to_owned());
     };
-    let only = if bug.status == BugStatus::Explored {
+    let prefix = if bug.status == BugStatus::Explored {
         "Only exploring finds it"
     } else {
         "Exploring finds it, too"
     };
     let time = duration(*wall_s);
-    Some(words(&match found {
+    Some(sanitize_line(&match found {
         Some(run) => {
             let message = message.as_deref().unwrap_or_default();
-            format!("{only}: in run {}, after {time}: {message}", count(run + 1))
+            format!("{prefix}: in run {}, after {time}: {message}", count(run + 1))
         }
         None => {
             format!("Exploring did not find it in {}, which took {time}.", plural(*runs, "run"))

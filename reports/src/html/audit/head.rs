@@ -1,13 +1,13 @@
-//! The head of an audit's page.
+//! Builds the header of an audit's HTML page.
 
-use super::super::head::{Badge, Count, FailedTests, Head, Remark};
+use super::super::head::{Badge, FailedTests, Header, Remark, VerdictCount};
 use super::{bug, variant};
-use crate::account::words;
 use crate::audit::{Audit, BugStatus, VariantStatus};
+use crate::plain_text::sanitize_line;
 use crate::units::{count, duration, plural};
 
-/// The statuses in the order in which they are told.
-const BUGS: [BugStatus; 7] = [
+/// All bug statuses, in the order in which the page header lists them.
+const BUG_STATUSES: [BugStatus; 7] = [
     BugStatus::Caught,
     BugStatus::Explored,
     BugStatus::NotExplored,
@@ -16,39 +16,40 @@ const BUGS: [BugStatus; 7] = [
     BugStatus::Missed,
     BugStatus::Broken,
 ];
-const VARIANTS: [VariantStatus; 3] =
+const VARIANT_STATUSES: [VariantStatus; 3] =
     [VariantStatus::LeftAlone, VariantStatus::FalseAlarm, VariantStatus::Broken];
 
-pub(super) fn of(audit: &Audit) -> Head {
-    Head {
+pub(super) fn audit_header(audit: &Audit) -> Header {
+    Header {
         brand: "audit of the suites",
-        subject: words(&audit.labs().join(", ")),
+        subject: sanitize_line(&audit.labs().join(", ")),
         headline: headline(audit),
-        verdict: verdict(audit),
+        verdict: overall_badge(audit),
         failed: FailedTests::default(),
-        counts: counts(audit),
-        facts: facts(audit),
-        remarks: remarks(audit),
+        counts: status_counts(audit),
+        facts: header_facts(audit),
+        remarks: header_remarks(audit),
     }
 }
 
-/// `26 of 30 bugs caught, 10 of 11 correct variants passed`
+/// Summarizes the audit in one line, for example `26 of 30 bugs caught, 10 of 11 correct variants
+/// passed`.
 fn headline(audit: &Audit) -> String {
     let is_caught = |status| matches!(status, BugStatus::Caught | BugStatus::Explored);
     let caught = audit.bugs.iter().filter(|bug| is_caught(bug.status)).count();
-    let alone = audit.variants.len() - audit.false_alarms().count();
+    let passed = audit.variants.len() - audit.false_alarms().count();
     let parts = [
         (caught, audit.bugs.len(), "bug", "caught"),
-        (alone, audit.variants.len(), "correct variant", "passed"),
+        (passed, audit.variants.len(), "correct variant", "passed"),
     ];
-    let parts = parts.into_iter().filter(|(_, all, ..)| *all > 0);
-    let told = parts.map(|(good, all, noun, what)| {
-        format!("{} of {} {what}", count(good as u64), plural(all as u64, noun))
+    let parts = parts.into_iter().filter(|(_, total, ..)| *total > 0);
+    let phrases = parts.map(|(good, total, noun, verb)| {
+        format!("{} of {} {verb}", count(good as u64), plural(total as u64, noun))
     });
-    told.collect::<Vec<_>>().join(", ")
+    phrases.collect::<Vec<_>>().join(", ")
 }
 
-fn verdict(audit: &Audit) -> Badge {
+fn overall_badge(audit: &Audit) -> Badge {
     let is_bad = audit.lapses().next().is_some() || audit.false_alarms().next().is_some();
     if is_bad {
         Badge::fail("needs attention")
@@ -59,25 +60,26 @@ fn verdict(audit: &Audit) -> Badge {
     }
 }
 
-fn counts(audit: &Audit) -> Vec<Count> {
-    let bugs = BUGS.map(|status| {
-        let many = audit.bugs.iter().filter(|bug| bug.status == status).count();
-        (many, status.to_string(), bug::verdict(status))
+fn status_counts(audit: &Audit) -> Vec<VerdictCount> {
+    let bugs = BUG_STATUSES.map(|status| {
+        let total = audit.bugs.iter().filter(|bug| bug.status == status).count();
+        (total, status.to_string(), bug::status_badge(status))
     });
-    let variants = VARIANTS.map(|status| {
-        let many = audit.variants.iter().filter(|variant| variant.status == status).count();
-        let verdict = variant::verdict(status);
-        (many, format!("variant: {}", verdict.word), verdict)
+    let variants = VARIANT_STATUSES.map(|status| {
+        let total = audit.variants.iter().filter(|variant| variant.status == status).count();
+        let verdict = variant::status_badge(status);
+        (total, format!("variant: {}", verdict.word), verdict)
     });
-    let some = bugs.into_iter().chain(variants).filter(|(many, ..)| *many > 0);
-    some.map(|(many, what, verdict)| Count {
-        text: format!("{} {what}", count(many as u64)),
-        verdict,
-    })
-    .collect()
+    let nonzero_totals = bugs.into_iter().chain(variants).filter(|(total, ..)| *total > 0);
+    nonzero_totals
+        .map(|(total, label, verdict)| VerdictCount {
+            text: format!("{} {label}", count(total as u64)),
+            verdict,
+        })
+        .collect()
 }
 
-fn facts(audit: &Audit) -> Vec<(&'static str, String)> {
+fn header_facts(audit: &Audit) -> Vec<(&'static str, String)> {
     let iterations = if audit.exhaustive {
         "iterations of each suite"
     } else {
@@ -92,9 +94,9 @@ fn facts(audit: &Audit) -> Vec<(&'static str, String)> {
     ]
 }
 
-fn remarks(audit: &Audit) -> Vec<Remark> {
+fn header_remarks(audit: &Audit) -> Vec<Remark> {
     let stopped = "Stopped early: not every solution was checked.";
     let stopped = audit.interrupted.then(|| Remark::new(true, stopped));
-    let exploring = audit.exploring().map(|summary| Remark::new(false, &summary));
+    let exploring = audit.exploration_summary().map(|summary| Remark::new(false, &summary));
     stopped.into_iter().chain(exploring).collect()
 }

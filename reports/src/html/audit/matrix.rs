@@ -1,29 +1,29 @@
-//! The bugs of a lab against its suites: how often each suite saw each bug, as a colour and as a
-//! figure.
+//! Builds the table that shows how often each suite of a lab detected each bug. Each cell shows the
+//! rate as a colour and as a number.
 
 use serde::Serialize;
 
 use super::super::head::Badge;
 use super::bug;
-use crate::account::words;
-use crate::audit::{Audit, Bug, Detection, few_iterations, suites_of};
+use crate::audit::{Audit, Bug, Detection, few_iterations_note, suites_run_against};
+use crate::plain_text::sanitize_line;
 use crate::units::{count, duration, percent_number};
 
-/// Shades between never and always.
-const SHADES: f64 = 5.0;
+/// Number of colour shades for detection rates above zero.
+const SHADE_COUNT: f64 = 5.0;
 
 #[derive(Serialize)]
 pub(super) struct Matrix {
     suites: Vec<String>,
-    rows: Vec<Row>,
-    /// On how few iterations some figures stand.
+    rows: Vec<BugRow>,
+    /// A note for the legend if some rates are based on fewer iterations than were requested.
     few: Option<String>,
 }
 
-/// A bug.
+/// The table row for one bug.
 #[derive(Serialize)]
-struct Row {
-    /// Id of the element that tells of the bug.
+struct BugRow {
+    /// ID of the HTML element that describes the bug.
     id: String,
     name: String,
     verdict: Badge,
@@ -33,35 +33,37 @@ struct Row {
     found_in: String,
 }
 
-/// Result of a suite for a bug.
+/// A table cell with the detection rate of one suite for one bug.
 #[derive(Serialize)]
 struct Cell {
-    /// The shade.
+    /// The CSS classes of the cell, which set its shade and its frame.
     class: String,
-    /// Per cent, or a sign.
+    /// The detection rate in percent, or a placeholder symbol if there is no rate.
     text: String,
-    /// The figure in words, for people who cannot see where it stands, and for those who point at
-    /// it.
+    /// The detection rate as a sentence, for screen readers and for the tooltip.
     words: String,
 }
 
 impl Matrix {
-    /// The matrix for the bugs of one lab; none where there are none.
-    pub(super) fn of(bugs: &[&Bug], audit: &Audit) -> Option<Self> {
-        let suites = suites_of(bugs.iter().copied());
-        let row = |bug: &&Bug| Row {
-            id: bug::id(bug),
-            name: words(&bug.about.name),
-            verdict: bug::verdict(bug.status),
-            cells: suites.iter().map(|suite| cell(bug, suite)).collect(),
-            iterations: bug.together.map_or_else(dash, |seen| count(seen.iterations)),
-            runs: bug.together.and_then(|seen| seen.runs_99).map_or_else(dash, count),
-            found_in: bug.together.and_then(|seen| seen.found_in_s).map_or_else(dash, duration),
+    /// Builds the table for the bugs of one lab. Returns `None` if `bugs` is empty.
+    pub(super) fn from_bugs(bugs: &[&Bug], audit: &Audit) -> Option<Self> {
+        let suites = suites_run_against(bugs.iter().copied());
+        let row = |bug: &&Bug| BugRow {
+            id: bug::element_id(bug),
+            name: sanitize_line(&bug.about.name),
+            verdict: bug::status_badge(bug.status),
+            cells: suites.iter().map(|suite| detection_cell(bug, suite)).collect(),
+            iterations: bug.together.map_or_else(dash, |detection| count(detection.iterations)),
+            runs: bug.together.and_then(|detection| detection.runs_99).map_or_else(dash, count),
+            found_in: bug
+                .together
+                .and_then(|detection| detection.found_in_s)
+                .map_or_else(dash, duration),
         };
         (!bugs.is_empty()).then(|| Self {
             rows: bugs.iter().map(row).collect(),
-            suites: suites.iter().map(|suite| words(suite)).collect(),
-            few: few_iterations(bugs.iter().copied(), audit.count),
+            suites: suites.iter().map(|suite| sanitize_line(suite)).collect(),
+            few: few_iterations_note(bugs.iter().copied(), audit.count),
         })
     }
 }
@@ -70,32 +72,39 @@ fn dash() -> String {
     "–".to_owned()
 }
 
-fn cell(bug: &Bug, suite: &str) -> Cell {
-    let is_own = bug.about.suites.iter().any(|own| own == suite);
-    let seen = bug.by_suite.iter().find(|seen| seen.suite == suite);
-    let (shade, text, what) = match seen.map(|seen| seen.detection) {
+fn detection_cell(bug: &Bug, suite: &str) -> Cell {
+    let should_detect = bug.about.suites.iter().any(|id| id == suite);
+    let result = bug.by_suite.iter().find(|entry| entry.suite == suite);
+    let (shade, text, description) = match result.map(|entry| entry.detection) {
         None => ("absent".to_owned(), dash(), "did not run".to_owned()),
         Some(None) => ("absent".to_owned(), "?".to_owned(), "no iteration is complete".to_owned()),
-        Some(Some(detection)) => (shade(detection), share(detection), told(detection)),
+        Some(Some(detection)) => {
+            (shade_class(detection), detection_percent(detection), describe_detection(detection))
+        }
     };
-    let (own, should) = if is_own { (" own", " (should see it)") } else { ("", "") };
-    Cell { class: format!("{shade}{own}"), text, words: words(&format!("{suite} {what}{should}")) }
+    let (frame_class, suffix) = if should_detect { (" own", " (should see it)") } else { ("", "") };
+    Cell {
+        class: format!("{shade}{frame_class}"),
+        text,
+        words: sanitize_line(&format!("{suite} {description}{suffix}")),
+    }
 }
 
-/// `seen-0` of what was never seen, `seen-5` of what always was; `seen-1` is seldom.
-fn shade(detection: Detection) -> String {
-    format!("seen-{}", (detection.rate.point * SHADES).ceil())
+/// Returns the CSS class for a detection rate, from `seen-0` (never detected) and `seen-1` (rarely
+/// detected) to `seen-5` (always or almost always detected).
+fn shade_class(detection: Detection) -> String {
+    format!("seen-{}", (detection.rate.point * SHADE_COUNT).ceil())
 }
 
-fn share(detection: Detection) -> String {
+fn detection_percent(detection: Detection) -> String {
     match detection.caught {
         0 => "0".to_owned(),
         _ => percent_number(detection.rate.point),
     }
 }
 
-/// `saw it in 3 of 50 iterations, 6 % (1.3–17 %)`
-fn told(detection: Detection) -> String {
+/// Describes a detection rate, for example `saw it in 3 of 50 iterations, 6 % (1.3–17 %)`.
+fn describe_detection(detection: Detection) -> String {
     let Detection { caught, iterations, rate, .. } = detection;
     let (caught, iterations) = (count(caught), crate::units::plural(iterations, "iteration"));
     format!("saw it in {caught} of {iterations}, {}", rate.brief())

@@ -1,48 +1,49 @@
-//! An audit as a page: lab by lab how surely each suite sees each bug, what is known of each
-//! solution, and what each test is worth.
+//! Renders an audit of the test suites as an HTML page. For each lab, the page shows how reliably
+//! each suite detects each known bug, and the results of each solution. It also shows which bugs
+//! each test catches.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `head` | the head of the page |
-//! | `matrix` | the bugs of a lab against its suites |
-//! | `bug` | a faulty solution, in words |
-//! | `variant` | a correct one |
+//! | `head` | the page header |
+//! | `matrix` | the table of detection rates for a lab's bugs and suites |
+//! | `bug` | template data for a faulty solution |
+//! | `variant` | template data for a correct solution |
 //! | `worth` | the bugs that each test catches |
-//! | `again` | the command that looks at a solution again |
+//! | `rerun` | the command that audits one solution again |
 
-mod again;
 mod bug;
 mod head;
 mod matrix;
+mod rerun;
 mod variant;
 mod worth;
 
 use serde::Serialize;
 
 use super::bundle::{self, Bundle};
-use super::head::{Head, Written};
-use crate::account::words;
+use super::head::{Footer, Header};
 use crate::audit::{Audit, Bug, Variant};
+use crate::plain_text::sanitize_line;
 use crate::units::plural;
 use bug::BugView;
 use matrix::Matrix;
 use variant::VariantView;
 use worth::CatchesView;
 
-/// Data for the template.
+/// Data for the template `audit.html`.
 #[derive(Serialize)]
-struct Page {
+struct AuditPage {
     title: String,
-    head: Head,
-    labs: Vec<Lab>,
+    head: Header,
+    labs: Vec<LabView>,
     worths: CatchesView,
-    written: Written,
+    written: Footer,
     bundle: Bundle,
 }
 
-/// A lab, and what was tried against its suites.
+/// Template data for one lab, with the faulty and correct solutions that its suites were run on.
 #[derive(Serialize)]
-struct Lab {
+struct LabView {
     name: String,
     summary: String,
     matrix: Option<Matrix>,
@@ -50,32 +51,36 @@ struct Lab {
     variants: Vec<VariantView>,
 }
 
-/// The audit as a page.
+/// Renders the audit as an HTML page.
 pub fn render(audit: &Audit) -> String {
-    let head = head::of(audit);
-    let page = Page {
+    let head = head::audit_header(audit);
+    let page = AuditPage {
         title: head.title(),
         head,
-        labs: audit.labs().into_iter().map(|name| lab(name, audit)).collect(),
-        worths: CatchesView::of(audit),
-        written: Written::new(&audit.tool, &audit.schema),
-        bundle: Bundle::of(&bundle::AUDIT),
+        labs: audit.labs().into_iter().map(|name| lab_view(name, audit)).collect(),
+        worths: CatchesView::from_audit(audit),
+        written: Footer::new(&audit.tool, &audit.schema),
+        bundle: Bundle::from_assets(&bundle::AUDIT_ASSETS),
     };
-    super::fill("audit.html", page)
+    super::render_template("audit.html", page)
 }
 
-fn lab(name: &str, audit: &Audit) -> Lab {
+fn lab_view(name: &str, audit: &Audit) -> LabView {
     let bugs: Vec<&Bug> = audit.bugs.iter().filter(|bug| bug.about.lab == name).collect();
     let variants: Vec<&Variant> =
         audit.variants.iter().filter(|variant| variant.about.lab == name).collect();
-    let many = [(bugs.len(), "bug"), (variants.len(), "correct variant")];
-    let some = many.into_iter().filter(|(many, _)| *many > 0);
-    let summary: Vec<String> = some.map(|(many, noun)| plural(many as u64, noun)).collect();
-    Lab {
-        name: words(name),
+    let totals = [(bugs.len(), "bug"), (variants.len(), "correct variant")];
+    let nonzero_totals = totals.into_iter().filter(|(total, _)| *total > 0);
+    let summary: Vec<String> =
+        nonzero_totals.map(|(total, noun)| plural(total as u64, noun)).collect();
+    LabView {
+        name: sanitize_line(name),
         summary: summary.join(", "),
-        matrix: Matrix::of(&bugs, audit),
-        bugs: bugs.into_iter().map(|bug| BugView::of(bug, audit)).collect(),
-        variants: variants.into_iter().map(|variant| VariantView::of(variant, audit)).collect(),
+        matrix: Matrix::from_bugs(&bugs, audit),
+        bugs: bugs.into_iter().map(|bug| BugView::from_bug(bug, audit)).collect(),
+        variants: variants
+            .into_iter()
+            .map(|variant| VariantView::from_variant(variant, audit))
+            .collect(),
     }
 }

@@ -1,11 +1,11 @@
-//! A correct solution, in words.
+//! Template data for the audit results of a correct solution (a variant).
 
 use serde::Serialize;
 
 use super::super::head::Badge;
-use super::again::again;
-use crate::account::words;
+use super::rerun::rerun_command;
 use crate::audit::{Alarm, Audit, Variant, VariantStatus};
+use crate::plain_text::sanitize_line;
 use crate::units::{count, percent, plural};
 
 #[derive(Serialize)]
@@ -15,18 +15,18 @@ pub(super) struct VariantView {
     verdict: Badge,
     is_lapse: bool,
     title: String,
-    /// How often it was run, and what of that counts.
+    /// The number of runs and of internal errors, as text.
     outcome: String,
     reason: Option<String>,
     differs: String,
     note: Option<String>,
-    /// Suites and tests that are not meant for it, each with the reason.
+    /// The suites and tests that were skipped for this correct solution, each with the reason.
     skipped: Vec<(String, String)>,
     alarms: Vec<AlarmView>,
     again: String,
 }
 
-/// A test that failed it.
+/// A false alarm: a test that failed on a correct solution.
 #[derive(Serialize)]
 struct AlarmView {
     test: String,
@@ -35,7 +35,7 @@ struct AlarmView {
     seed: Option<String>,
 }
 
-pub(super) fn verdict(status: VariantStatus) -> Badge {
+pub(super) fn status_badge(status: VariantStatus) -> Badge {
     match status {
         VariantStatus::LeftAlone => Badge::pass("passed"),
         VariantStatus::FalseAlarm => Badge::fail("false alarm"),
@@ -44,30 +44,30 @@ pub(super) fn verdict(status: VariantStatus) -> Badge {
 }
 
 impl VariantView {
-    pub(super) fn of(variant: &Variant, audit: &Audit) -> Self {
+    pub(super) fn from_variant(variant: &Variant, audit: &Audit) -> Self {
         let about = &variant.about;
         let skipped = about.skipped.iter();
-        let count = format!("--variants-count {}", audit.variants_count);
+        let count_flag = format!("--variants-count {}", audit.variants_count);
         Self {
-            id: words(&format!("variant-{}/{}", about.lab, about.name)),
-            name: words(&about.name),
-            verdict: verdict(variant.status),
+            id: sanitize_line(&format!("variant-{}/{}", about.lab, about.name)),
+            name: sanitize_line(&about.name),
+            verdict: status_badge(variant.status),
             is_lapse: variant.status != VariantStatus::LeftAlone,
-            title: words(&about.title),
-            outcome: outcome(variant),
-            reason: variant.reason.as_deref().map(words),
-            differs: words(&about.differs),
-            note: about.note.as_deref().map(words),
+            title: sanitize_line(&about.title),
+            outcome: outcome_text(variant),
+            reason: variant.reason.as_deref().map(sanitize_line),
+            differs: sanitize_line(&about.differs),
+            note: about.note.as_deref().map(sanitize_line),
             skipped: skipped
-                .map(|left_out| (words(&left_out.what), words(&left_out.why)))
+                .map(|left_out| (sanitize_line(&left_out.what), sanitize_line(&left_out.why)))
                 .collect(),
-            alarms: variant.alarms.iter().map(alarm).collect(),
-            again: again(&about.lab, &about.name, &count, audit),
+            alarms: variant.alarms.iter().map(alarm_view).collect(),
+            again: rerun_command(&about.lab, &about.name, &count_flag, audit),
         }
     }
 }
 
-fn outcome(variant: &Variant) -> String {
+fn outcome_text(variant: &Variant) -> String {
     let runs = plural(variant.runs, "run");
     match variant.errors {
         0 => runs,
@@ -75,12 +75,12 @@ fn outcome(variant: &Variant) -> String {
     }
 }
 
-fn alarm(of: &Alarm) -> AlarmView {
-    let rate = percent(of.failed as f64 / of.runs.max(1) as f64);
+fn alarm_view(alarm: &Alarm) -> AlarmView {
+    let rate = percent(alarm.failed as f64 / alarm.runs.max(1) as f64);
     AlarmView {
-        test: words(&of.test),
-        often: format!("{} of {} ({rate})", count(of.failed), plural(of.runs, "run")),
-        message: words(&of.message),
-        seed: of.seed.map(|seed| seed.to_string()),
+        test: sanitize_line(&alarm.test),
+        often: format!("{} of {} ({rate})", count(alarm.failed), plural(alarm.runs, "run")),
+        message: sanitize_line(&alarm.message),
+        seed: alarm.seed.map(|seed| seed.to_string()),
     }
 }

@@ -1,68 +1,80 @@
-//! The bugs that each test catches, and those that no other test catches.
+//! Template data on how many bugs each test catches, and on the bugs that only one test catches.
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
 use super::bug;
-use crate::account::words;
 use crate::audit::{Audit, TestCatches};
+use crate::plain_text::sanitize_line;
 use crate::units::count;
 
 #[derive(Serialize)]
 pub(super) struct CatchesView {
-    /// Tests that are the only ones to catch some bug.
+    /// The tests that catch at least one bug that no other test catches.
     alone: Vec<OnlyCatcher>,
-    /// The others, by suite.
-    nothing_alone: Vec<Suite>,
+    /// The tests that catch no bug that all other tests miss, grouped by suite.
+    nothing_alone: Vec<SuiteCatches>,
 }
 
-/// A test, and the bugs that no other test catches.
+/// A test, with the bugs that only this test catches.
 #[derive(Serialize)]
 struct OnlyCatcher {
     test: String,
     caught: String,
-    bugs: Vec<Link>,
+    bugs: Vec<BugLink>,
 }
 
-/// The name of a bug, and the element that tells of it.
+/// A link to a bug: the ID of the bug's HTML element, and the bug's name.
 #[derive(Serialize)]
-struct Link {
+struct BugLink {
     id: String,
     name: String,
 }
 
-/// The tests of a suite that catch nothing alone, with how many bugs they catch.
+/// The tests of one suite that are not the only test to catch any bug. Each test is listed with the
+/// number of bugs that it catches.
 #[derive(Serialize)]
-struct Suite {
+struct SuiteCatches {
     id: String,
     tests: Vec<(String, String)>,
 }
 
 impl CatchesView {
-    pub(super) fn of(audit: &Audit) -> Self {
-        let (alone, others): (Vec<&TestCatches>, Vec<&TestCatches>) =
-            audit.tests.iter().partition(|worth| !worth.alone.is_empty());
+    pub(super) fn from_audit(audit: &Audit) -> Self {
+        let (only_catchers, others): (Vec<&TestCatches>, Vec<&TestCatches>) =
+            audit.tests.iter().partition(|catches| !catches.alone.is_empty());
         let mut suites: BTreeMap<&str, Vec<(String, String)>> = BTreeMap::new();
-        for worth in others {
-            let (suite, test) = worth.test.split_once('/').unwrap_or(("", &worth.test));
-            suites.entry(suite).or_default().push((words(test), count(worth.caught)));
+        for catches in others {
+            let (suite, test) = catches.test.split_once('/').unwrap_or(("", &catches.test));
+            suites.entry(suite).or_default().push((sanitize_line(test), count(catches.caught)));
         }
-        let suite = |(id, tests)| Suite { id: words(id), tests };
+        let suite = |(id, tests)| SuiteCatches { id: sanitize_line(id), tests };
         Self {
-            alone: alone.into_iter().map(|worth| self::alone(worth, audit)).collect(),
+            alone: only_catchers
+                .into_iter()
+                .map(|catches| self::only_catcher(catches, audit))
+                .collect(),
             nothing_alone: suites.into_iter().map(suite).collect(),
         }
     }
 }
 
-fn alone(worth: &TestCatches, audit: &Audit) -> OnlyCatcher {
-    // Two labs may have bugs of the same name, but no tests in common.
-    let ran = |of: &&crate::audit::Bug| of.by_test.iter().any(|test| test.test == worth.test);
-    let its = audit.bugs.iter().filter(ran).filter(|bug| worth.alone.contains(&bug.about.name));
+fn only_catcher(catches: &TestCatches, audit: &Audit) -> OnlyCatcher {
+    // Match on the test as well as on the bug's name. Two labs can have bugs with the same name,
+    // but they share no tests.
+    let has_run_test =
+        |bug: &&crate::audit::Bug| bug.by_test.iter().any(|test| test.test == catches.test);
+    let unique_bugs = audit
+        .bugs
+        .iter()
+        .filter(has_run_test)
+        .filter(|bug| catches.alone.contains(&bug.about.name));
     OnlyCatcher {
-        test: words(&worth.test),
-        caught: count(worth.caught),
-        bugs: its.map(|bug| Link { id: bug::id(bug), name: words(&bug.about.name) }).collect(),
+        test: sanitize_line(&catches.test),
+        caught: count(catches.caught),
+        bugs: unique_bugs
+            .map(|bug| BugLink { id: bug::element_id(bug), name: sanitize_line(&bug.about.name) })
+            .collect(),
     }
 }

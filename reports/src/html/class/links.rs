@@ -1,4 +1,5 @@
-//! Links from the page of a class to reports and to students' files. They need no server.
+//! Builds the links from a class's overview page to reports and student files. The links work
+//! without a web server.
 
 use std::ffi::OsStr;
 use std::fmt::Write;
@@ -7,134 +8,143 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::Serialize;
 
-use crate::account::words;
 use crate::class::Row;
+use crate::plain_text::sanitize_line;
 use crate::score::Score;
 
-/// Endings of files that a browser shows as text or saves. It may run scripts in any other file.
-const INERT: [&str; 16] = [
+/// File extensions that a browser displays as text or downloads. A browser might run scripts in any
+/// other kind of file.
+const SAFE_EXTENSIONS: [&str; 16] = [
     "7z", "csv", "diff", "go", "gz", "java", "md", "patch", "py", "rar", "rs", "tar", "tgz",
     "toml", "txt", "zip",
 ];
 
-/// A name, which is a link if there is something to open.
+/// A label that is rendered as a hyperlink if it has a URL, and as plain text otherwise.
 #[derive(Serialize)]
 pub(super) struct Link {
     name: String,
-    /// The URL. It is percent-encoded, so the template need not escape it.
+    /// The target URL. It is percent-encoded, so the template does not need to escape it.
     url: Option<String>,
-    /// The test that it leads to.
+    /// ID of the test to jump to in the linked report. The template appends it as the URL fragment.
     test: Option<String>,
     note: String,
 }
 
-/// Makes the links of a page.
+/// Builds the links for a class's overview page.
 #[derive(Default)]
-pub(super) struct Links {
-    /// The real path of the page's folder. Without it, each row is taken to have a page, and no
-    /// other file is linked.
+pub(super) struct LinkBuilder {
+    /// The canonical path of the folder that contains the page. If `None`, every submission is
+    /// assumed to have an HTML report, and no other files are linked.
     folder: Option<PathBuf>,
-    /// Whether a symbolic link leads to the folder, so that a browser gets `..` wrong.
-    is_linked: bool,
+    /// Whether the path to the page's folder contains a symlink. In that case, a browser would
+    /// resolve `..` incorrectly.
+    has_symlink: bool,
 }
 
-impl Links {
+impl LinkBuilder {
     pub(super) fn from_folder(folder: &Path) -> Self {
         Self {
             folder: folder.canonicalize().ok(),
-            is_linked: folder.ancestors().any(Path::is_symlink),
+            has_symlink: folder.ancestors().any(Path::is_symlink),
         }
     }
 
-    /// A link to the instructor's report on `row`. A row that was graded without `--html` has only
-    /// a text.
-    pub(super) fn row(&self, row: &Row, note: &str) -> Link {
-        let owner = row.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
-        let [page, text] = ["html", "txt"].map(|ending| format!("{}/report.{ending}", row.reports));
+    /// Returns a link to the instructor's report for the submission in `row`. Falls back to the
+    /// text report if the submission was graded without `--html`.
+    pub(super) fn row_link(&self, row_link: &Row, note: &str) -> Link {
+        let owner = row_link.name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
+        let [page, text] =
+            ["html", "txt"].map(|extension| format!("{}/report.{extension}", row_link.reports));
         let url = match self.folder {
             Some(_) => self.report_url(&page).or_else(|| self.report_url(&text)),
-            None => Some(encoded(Path::new(&page))),
+            None => Some(percent_encode(Path::new(&page))),
         };
-        Link::new(&format!("{}{owner}", row.id), url, note)
+        Link::new(&format!("{}{owner}", row_link.id), url, note)
     }
 
-    /// A link to the report on `row`, with its points as the note.
-    pub(super) fn scored_row(&self, row: &Row) -> Link {
+    /// Returns a link to the report for the submission in `row`, with the points as the link's
+    /// note.
+    pub(super) fn scored_row_link(&self, row: &Row) -> Link {
         let Score { points, of } = row.score;
         let provisionally = if row.provisional.is_some() { "provisionally " } else { "" };
-        self.row(row, &format!("{provisionally}{points} of {of}"))
+        self.row_link(row, &format!("{provisionally}{points} of {of}"))
     }
 
-    /// A link to a report of ours, if it exists. `report` is relative to the page's folder.
-    pub(super) fn report(&self, report: &str) -> Option<Link> {
-        Some(Link::new("report", Some(self.report_url(report)?), ""))
+    /// Returns a link to a generated report, or `None` if the file does not exist. The path
+    /// `report` is relative to the page's folder.
+    pub(super) fn report_link(&self, report_link: &str) -> Option<Link> {
+        Some(Link::new("report", Some(self.report_url(report_link)?), ""))
     }
 
-    /// `title`, as a link if there is a `report`.
-    pub(super) fn titled_report(&self, title: &str, report: Option<&str>) -> Link {
+    /// Returns a link to `report` with the label `title`. The link has no URL if the report is
+    /// missing.
+    pub(super) fn titled_report_link(&self, title: &str, report: Option<&str>) -> Link {
         Link::new(title, report.and_then(|report| self.report_url(report)), "")
     }
 
     fn report_url(&self, report: &str) -> Option<String> {
-        self.folder.as_ref()?.join(report).is_file().then(|| encoded(Path::new(report)))
+        self.folder.as_ref()?.join(report).is_file().then(|| percent_encode(Path::new(report)))
     }
 
-    /// A link to a student's work in `path`, if it exists.
-    pub(super) fn work(&self, path: &str) -> Option<Link> {
-        Some(self.named("files", Path::new(path))).filter(|link| link.url.is_some())
+    /// Returns a link to a student's files at `path`, or `None` if the path does not exist.
+    pub(super) fn work_link(&self, path: &str) -> Option<Link> {
+        Some(self.path_link("files", Path::new(path))).filter(|link| link.url.is_some())
     }
 
-    /// A file or folder of the student of `row`, without the start that their paths share.
-    pub(super) fn file(&self, path: &str, row: &Row) -> Link {
+    /// Returns a link to a student's file or folder. The label is `path` without the prefix that it
+    /// shares with the submission's path.
+    pub(super) fn file_link(&self, path: &str, row: &Row) -> Link {
         let path = Path::new(path);
-        let mut starts = path.ancestors().skip(1);
-        let start = starts.find(|start| Path::new(&row.path).starts_with(start));
-        let name = start.and_then(|start| path.strip_prefix(start).ok()).unwrap_or(path);
-        self.named(&name.to_string_lossy(), path)
+        let mut ancestors = path.ancestors().skip(1);
+        let common_prefix = ancestors.find(|ancestor| Path::new(&row.path).starts_with(ancestor));
+        let name = common_prefix.and_then(|prefix| path.strip_prefix(prefix).ok()).unwrap_or(path);
+        self.path_link(&name.to_string_lossy(), path)
     }
 
-    /// `name`, as a link if `path` exists. A file that a browser might run is not opened: the link
-    /// leads to its folder.
-    fn named(&self, name: &str, path: &Path) -> Link {
-        let (Some(folder), Ok(mut real)) = (&self.folder, path.canonicalize()) else {
+    /// Returns a link to `path` with the label `name`. The link has no URL if `path` does not
+    /// exist. If a browser might run the file, the link points to the file's folder instead.
+    fn path_link(&self, name: &str, path: &Path) -> Link {
+        let (Some(folder), Ok(mut target)) = (&self.folder, path.canonicalize()) else {
             return Link::new(name, None, "");
         };
-        let ending = real.extension().map(OsStr::to_ascii_lowercase).unwrap_or_default();
-        let is_opened = real.is_dir() || real.is_file() && INERT.iter().any(|one| ending == *one);
-        if !is_opened {
-            real.pop();
+        let extension = target.extension().map(OsStr::to_ascii_lowercase).unwrap_or_default();
+        let is_safe_to_open = target.is_dir()
+            || target.is_file() && SAFE_EXTENSIONS.iter().any(|safe| extension == *safe);
+        if !is_safe_to_open {
+            target.pop();
         }
-        let slash = if real.is_dir() && real.parent().is_some() { "/" } else { "" };
-        let note = if is_opened { "" } else { "(opens its folder)" };
-        Link::new(name, Some(self.url(folder, &real) + slash), note)
+        let slash = if target.is_dir() && target.parent().is_some() { "/" } else { "" };
+        let note = if is_safe_to_open { "" } else { "(opens its folder)" };
+        Link::new(name, Some(self.url_from_folder(folder, &target) + slash), note)
     }
 
-    /// The URL of `target` on a page in `folder`. It is relative if they can be moved together.
-    fn url(&self, folder: &Path, target: &Path) -> String {
-        let shared = folder.iter().zip(target).take_while(|(ours, theirs)| ours == theirs).count();
-        let up = folder.iter().count() - shared;
-        if up > 0 && (self.is_linked || shared == 1) {
-            return format!("file://{}", encoded(target));
+    /// Returns the URL of `target` for a page in `folder`. The URL is relative if the page and the
+    /// target can be moved together, and absolute otherwise.
+    fn url_from_folder(&self, folder: &Path, target: &Path) -> String {
+        let common_len = folder.iter().zip(target).take_while(|(a, b)| a == b).count();
+        let levels_up = folder.iter().count() - common_len;
+        if levels_up > 0 && (self.has_symlink || common_len == 1) {
+            return format!("file://{}", percent_encode(target));
         }
-        let up = std::iter::repeat_n(Component::ParentDir, up);
-        let steps = up.chain(target.components().skip(shared));
-        encoded(&steps.fold(PathBuf::from("."), |path, step| path.join(step)))
+        let parent_dirs = std::iter::repeat_n(Component::ParentDir, levels_up);
+        let steps = parent_dirs.chain(target.components().skip(common_len));
+        percent_encode(&steps.fold(PathBuf::from("."), |path, step| path.join(step)))
     }
 }
 
 impl Link {
     fn new(name: &str, url: Option<String>, note: &str) -> Self {
-        Self { name: words(name), url, test: None, note: words(note) }
+        Self { name: sanitize_line(name), url, test: None, note: sanitize_line(note) }
     }
 
-    /// The link to the place of `test` in the report.
+    /// Makes the link jump to the section for `test` in the linked report.
     pub(super) fn at_test(self, test: &str) -> Self {
-        Self { test: Some(words(test)), ..self }
+        Self { test: Some(sanitize_line(test)), ..self }
     }
 }
 
-/// Percent-encodes `path` by its bytes, which need not be UTF-8.
-fn encoded(path: &Path) -> String {
+/// Percent-encodes the bytes of `path`, which do not have to be valid UTF-8.
+fn percent_encode(path: &Path) -> String {
     let mut url = String::new();
     for &byte in path.as_os_str().as_bytes() {
         if byte.is_ascii_alphanumeric() || b"/-._".contains(&byte) {

@@ -1,74 +1,79 @@
-//! The open questions of a class as a form, from which `answers.js` makes one command.
+//! Builds the HTML form in which an instructor answers the open grading questions of a class. The
+//! script `answers.js` combines the selected answers into one command.
 
 use protocol::harmless;
 use serde::Serialize;
 
-use super::links::{Link, Links};
-use crate::account::words;
+use super::links::{Link, LinkBuilder};
 use crate::class::{Answer, Class, Question, Row, Status, Topic};
+use crate::plain_text::sanitize_line;
 use crate::replay;
 
-/// The choice that marks a question about which of two uploads counts. It takes no student's id.
-const OTHER: &str = "other";
+/// The answer choice that identifies a question about which of two uploads to grade. Such a
+/// question does not accept a student ID as its answer.
+const OTHER_UPLOAD_CHOICE: &str = "other";
 
-/// Data for the template.
+/// Data for the template `class-questions.html`.
 #[derive(Serialize)]
-pub(super) struct Form {
-    /// The instructor's command, without any answer.
+pub(super) struct QuestionForm {
+    /// The instructor's grading command, without any `--answer` flags.
     command: String,
-    questions: Vec<Asked>,
-    /// The id and the name of each student on the list, if a question takes them.
+    questions: Vec<QuestionView>,
+    /// The ID and name of each student on the class list. Empty if no question accepts student IDs.
     students: Vec<[String; 2]>,
 }
 
-/// A question, with the submissions that wait for it.
+/// An open question, with the submissions whose grades depend on its answer.
 #[derive(Serialize)]
-struct Asked {
+struct QuestionView {
     id: String,
     text: String,
-    rows: Vec<Held>,
+    rows: Vec<PendingSubmission>,
     files: Vec<Link>,
     choices: Vec<Choice>,
-    /// Whether any ids on the list answer it, besides its choices.
+    /// Whether the question accepts student IDs from the class list as an answer, in addition to
+    /// its fixed choices.
     takes_students: bool,
 }
 
-/// A submission under review.
+/// Links to the report and the files of a submission that is under review.
 #[derive(Serialize)]
-struct Held {
+struct PendingSubmission {
     report: Link,
     work: Option<Link>,
 }
 
-/// An answer to choose.
+/// One possible answer to a grading question.
 #[derive(Serialize)]
 struct Choice {
     meaning: String,
-    /// The command that gives only this answer.
+    /// The complete command line that submits only this answer.
     line: String,
-    /// The words that it adds to the command, quoted for a shell.
+    /// The `--answer` arguments that select this answer, quoted for a shell.
     flag: String,
-    /// The report on the work that it lets count, and that work.
+    /// Links to the report and the files of the work that is graded if this answer is chosen.
     links: Vec<Link>,
 }
 
-impl Form {
-    /// `None` if no question is open.
-    pub(super) fn of(class: &Class, links: &Links) -> Option<Self> {
+impl QuestionForm {
+    /// Builds the form for the open questions of `class`. Returns `None` if no question is open.
+    pub(super) fn from_class(class: &Class, links: &LinkBuilder) -> Option<Self> {
         let has_list = class.list.is_some();
-        let asked = |(question, rows): (_, Vec<_>)| Asked::new(question, &rows, has_list, links);
-        let questions: Vec<Asked> = class.questions().into_iter().map(asked).collect();
+        let to_view =
+            |(question, rows): (_, Vec<_>)| QuestionView::new(question, &rows, has_list, links);
+        let questions: Vec<QuestionView> = class.questions().into_iter().map(to_view).collect();
         let mut choices = questions.iter().flat_map(|question| &question.choices);
         let command = choices.find_map(|choice| choice.line.strip_suffix(&choice.flag));
         let command = command.unwrap_or_default().trim_end().to_owned();
         let takes_students = questions.iter().any(|question| question.takes_students);
-        let students = if takes_students { students(class) } else { Vec::new() };
+        let students = if takes_students { student_options(class) } else { Vec::new() };
         (!questions.is_empty()).then_some(Self { command, questions, students })
     }
 }
 
-/// The students on the list. Those without a submission come first, as the likeliest owners.
-fn students(class: &Class) -> Vec<[String; 2]> {
+/// Returns the ID and name of each student on the class list. Students without a submission come
+/// first, because an unassigned upload most likely belongs to one of them.
+fn student_options(class: &Class) -> Vec<[String; 2]> {
     let rows = class.submissions.iter().map(|row| (row.id.as_str(), row));
     let rows: std::collections::BTreeMap<&str, &Row> = rows.collect();
     let lines = class.list.iter().flat_map(|list| &list.lines);
@@ -80,29 +85,32 @@ fn students(class: &Class) -> Vec<[String; 2]> {
     students.into_iter().map(student).collect()
 }
 
-impl Asked {
-    fn new(question: &Question, rows: &[&Row], has_list: bool, links: &Links) -> Self {
+impl QuestionView {
+    fn new(question: &Question, rows: &[&Row], has_list: bool, links: &LinkBuilder) -> Self {
         let Question { id, answers, .. } = question;
-        let held = |row: &&Row| Held { report: links.scored_row(row), work: links.work(&row.path) };
+        let to_pending = |row: &&Row| PendingSubmission {
+            report: links.scored_row_link(row),
+            work: links.work_link(&row.path),
+        };
         Self {
-            id: words(id),
-            text: words(&question.text),
-            rows: rows.iter().map(held).collect(),
-            files: question.files.iter().map(|file| links.file(file, rows[0])).collect(),
+            id: sanitize_line(id),
+            text: sanitize_line(&question.text),
+            rows: rows.iter().map(to_pending).collect(),
+            files: question.files.iter().map(|file| links.file_link(file, rows[0])).collect(),
             choices: answers.iter().map(|answer| Choice::new(id, answer, links)).collect(),
             takes_students: has_list
                 && question.topic == Topic::Student
-                && answers.iter().all(|answer| answer.choice != OTHER),
+                && answers.iter().all(|answer| answer.choice != OTHER_UPLOAD_CHOICE),
         }
     }
 }
 
 impl Choice {
-    fn new(question: &str, answer: &Answer, links: &Links) -> Self {
-        let report = answer.report.as_ref().and_then(|report| links.report(report));
-        let work = answer.path.as_ref().and_then(|path| links.work(path));
+    fn new(question: &str, answer: &Answer, links: &LinkBuilder) -> Self {
+        let report = answer.report.as_ref().and_then(|report| links.report_link(report));
+        let work = answer.path.as_ref().and_then(|path| links.work_link(path));
         Self {
-            meaning: words(&answer.meaning),
+            meaning: sanitize_line(&answer.meaning),
             line: harmless::line(&answer.line),
             flag: replay::line(["--answer", &format!("{question}={}", answer.choice)]),
             links: report.into_iter().chain(work).collect(),

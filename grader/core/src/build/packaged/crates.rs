@@ -1,7 +1,8 @@
-//! The compiled crates that a prebuilt `grader` brings, which take the place of cargo's build.
+//! Unpacks the compiled crates that a prebuilt `grader` contains, so that cargo need not build
+//! them.
 //!
-//! A compiler reads only crates that the very same compiler has built. With any other, cargo builds
-//! them from the toolkit's sources.
+//! rustc can only load crates that were built by exactly the same compiler. With any other
+//! compiler, cargo builds the crates from the toolkit's sources.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -12,59 +13,64 @@ use anyhow::{Context, Result, ensure};
 use protocol::{cut, harmless};
 use zip::ZipArchive;
 
-use super::{CRATES, archive, folder_in, path_of, unpack};
-use crate::build::cargo::Built;
+use super::{CRATES_FOLDER, entry_path, open_archive, unpack_entry, unpack_folder};
+use crate::build::cargo::BuildOutputs;
 use crate::build::compiler::Compiler;
-use crate::build::memo::Memo;
+use crate::build::memo::CargoCache;
 use crate::build::prebuilt::HARNESS;
-use crate::build::rustc::{in_folder, option};
+use crate::build::rustc::{option, path_argument};
 use crate::plan::toolkit::Toolkit;
 use crate::terminal::{self, Activity};
 
-/// The entry among the crates that describes them: a [`Built`] with relative paths.
-pub(super) const INDEX: &str = "index.json";
+/// Name of the zip entry that lists the compiled crates. It contains a [`Built`] as JSON, with
+/// relative paths.
+pub(super) const INDEX_FILE: &str = "index.json";
 
-/// Returns the packaged crates and judge, unpacked. `None` if there are none, or if they do not fit
-/// `toolkit`, `compiler` or this machine.
-pub(in crate::build) fn find(toolkit: &Toolkit, compiler: &Compiler) -> Option<Built> {
-    let judge = super::judge(toolkit)?;
-    let archive = with_crates()?;
-    let folder = folder_in(toolkit).join(CRATES);
+/// Unpacks and returns the prebuilt crates and judge. Returns `None` if there are none, or if they
+/// are incompatible with `toolkit`, `compiler` or this machine.
+pub(in crate::build) fn unpack_if_compatible(
+    toolkit: &Toolkit,
+    compiler: &Compiler,
+) -> Option<BuildOutputs> {
+    let judge = super::unpacked_judge(toolkit)?;
+    let archive = archive_with_crates()?;
+    let folder = unpack_folder(toolkit).join(CRATES_FOLDER);
     let rustc = compiler.tool("rustc");
-    let mut question = Command::new(&rustc);
-    question.args([&folder, toolkit.root()]);
-    let memo = Memo::new(&question, toolkit.root(), &toolkit.target(), &rustc);
-    if let Some(built) = memo.recall() {
+    let mut cache_key = Command::new(&rustc);
+    cache_key.args([&folder, toolkit.root()]);
+    let memo = CargoCache::new(&cache_key, toolkit.root(), &toolkit.target_dir(), &rustc);
+    if let Some(built) = memo.load() {
         return Some(built);
     }
-    if compiler.version().ok().as_deref() != super::compiler() {
+    if compiler.version().ok().as_deref() != super::rustc_version() {
         return None;
     }
     let mut activity = Activity::new("unpacking the compiled crates".to_owned());
     activity.waits("this happens once");
     let unpacked = unpack_all(archive, &folder, toolkit);
-    let loaded = unpacked.and_then(|built| load(&rustc, &built, &folder).map(|()| built));
+    let loaded = unpacked.and_then(|built| check_loadable(&rustc, &built, &folder).map(|()| built));
     drop(activity);
     match loaded {
         Ok(mut built) => {
             built.executables.push(("judge".to_owned(), judge.to_owned()));
-            memo.keep(&built, Vec::new(), &[], built.files());
+            memo.store(&built, Vec::new(), &[], built.library_files());
             Some(built)
         }
-        Err(why) => {
+        Err(error) => {
             terminal::warn(&format!(
-                "the prebuilt crates are not used, so Rust builds them: {why}"
+                "the prebuilt crates are not used, so Rust builds them: {error}"
             ));
             None
         }
     }
 }
 
-/// How a person with `compiler` avoids cargo's build, if another compiler is all that it takes.
-pub fn advice(compiler: &Compiler) -> Option<String> {
-    with_crates()?;
+/// Returns a hint on how to switch to the compiler that can use the prebuilt crates. Returns `None`
+/// if there are no prebuilt crates, or if `compiler` already has the right version.
+pub fn compiler_switch_hint(compiler: &Compiler) -> Option<String> {
+    archive_with_crates()?;
     let wanted = super::rust_version()?;
-    (Some(&*compiler.version().ok()?) != super::compiler()).then(|| {
+    (Some(&*compiler.version().ok()?) != super::rustc_version()).then(|| {
         format!(
             "with Rust {wanted} from rustup, grader compiles only your own code; type \
              `rustup default {wanted}`, or name that version in your package's rust-toolchain.toml"
@@ -72,39 +78,45 @@ pub fn advice(compiler: &Compiler) -> Option<String> {
     })
 }
 
-/// This command's zip, if it has the crates.
-fn with_crates() -> Option<ZipArchive<File>> {
-    archive().ok()?.filter(|zip| zip.index_for_name(&(path_of(CRATES) + INDEX)).is_some())
+/// Opens the zip archive in this executable, if it contains the compiled crates.
+fn archive_with_crates() -> Option<ZipArchive<File>> {
+    open_archive()
+        .ok()?
+        .filter(|zip| zip.index_for_name(&(entry_path(CRATES_FOLDER) + INDEX_FILE)).is_some())
 }
 
-fn unpack_all(mut archive: ZipArchive<File>, folder: &Path, toolkit: &Toolkit) -> Result<Built> {
-    let prefix = path_of(CRATES);
-    let index = archive.by_name(&format!("{prefix}{INDEX}"))?;
-    let mut built: Built = serde_json::from_reader(BufReader::new(index))?;
+fn unpack_all(
+    mut archive: ZipArchive<File>,
+    folder: &Path,
+    toolkit: &Toolkit,
+) -> Result<BuildOutputs> {
+    let prefix = entry_path(CRATES_FOLDER);
+    let index = archive.by_name(&format!("{prefix}{INDEX_FILE}"))?;
+    let mut built: BuildOutputs = serde_json::from_reader(BufReader::new(index))?;
     for library in &mut built.libraries {
         let name = format!("{prefix}{}", library.file.display());
         library.file = folder.join(&library.file);
         library.manifest = toolkit.root().join(&library.manifest);
-        unpack(&mut archive, &name, &library.file)?;
+        unpack_entry(&mut archive, &name, &library.file)?;
     }
     Ok(built)
 }
 
-/// Lets `rustc` load the crates. That fails if it is another build of the same version, or if the
-/// system's C library is too old for the macros among them.
-fn load(rustc: &Path, built: &Built, folder: &Path) -> Result<()> {
-    let harness = built.find(HARNESS, None).context("the suites are not among them")?;
+/// Checks that `rustc` can load the prebuilt crates. Loading fails if `rustc` is a different build
+/// of the same version, or if the system's C library is too old for the procedural macros.
+fn check_loadable(rustc: &Path, built: &BuildOutputs, folder: &Path) -> Result<()> {
+    let harness = built.find_library(HARNESS, None).context("the suites are not among them")?;
     let scratch = tempfile::tempdir_in(folder)?;
     std::fs::write(scratch.path().join("probe.rs"), "extern crate harness;")?;
-    let ended = Command::new(rustc)
+    let output = Command::new(rustc)
         .args(["probe.rs", "--crate-type=lib", "--emit=metadata"])
-        .args(option("-L", in_folder("dependency", folder)))
-        .args(option("--extern", in_folder(HARNESS, &harness.file)))
+        .args(option("-L", path_argument("dependency", folder)))
+        .args(option("--extern", path_argument(HARNESS, &harness.file)))
         .current_dir(&scratch)
         .stdin(Stdio::null())
         .output()?;
-    let said = String::from_utf8_lossy(&ended.stderr);
-    let why = said.lines().next().unwrap_or("the compiler cannot read them");
-    ensure!(ended.status.success(), "{}", cut(&harmless::line(why)));
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let reason = stderr.lines().next().unwrap_or("the compiler cannot read them");
+    ensure!(output.status.success(), "{}", cut(&harmless::line(reason)));
     Ok(())
 }

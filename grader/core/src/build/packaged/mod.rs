@@ -1,13 +1,14 @@
-//! What a prebuilt `grader` brings along, in a zip at the end of its executable.
+//! Reads the files that a prebuilt `grader` carries in a zip archive at the end of its executable.
 //!
-//! | path in the zip, below the toolkit's name | what |
+//! | path in the zip, below the toolkit's name | contents |
 //! | --- | --- |
-//! | `release/judge` | the judge |
-//! | `rustc` | the version of the compiler that built it and the crates |
+//! | `release/judge` | the judge executable |
+//! | `rustc` | the version of the compiler that built the judge and the crates |
 //! | `crates/` | the compiled [crates] that submissions are linked to |
 //!
-//! [`write`](mod@write) makes such executables. Every copy has the judge. Those in starters and
-//! autograders lack the crates, which are larger than all the rest.
+//! The module [`write`](mod@write) creates such executables. Every packaged executable contains the
+//! judge. The executables in starters and autograders omit the crates, which are larger than
+//! everything else together.
 
 pub mod crates;
 pub mod write;
@@ -27,50 +28,54 @@ use crate::plan::embedded;
 use crate::plan::toolkit::Toolkit;
 use crate::terminal;
 
-/// The length and the signature of the record that ends a zip without a comment.
-const END: (i64, [u8; 4]) = (22, *b"PK\x05\x06");
+/// Length in bytes and signature of the end-of-central-directory record, which ends a zip archive
+/// that has no comment.
+const ZIP_END_RECORD: (i64, [u8; 4]) = (22, *b"PK\x05\x06");
 
 const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
-const JUDGE: &str = "release/judge";
-const RUSTC: &str = "rustc";
-const CRATES: &str = "crates/";
+const JUDGE_PATH: &str = "release/judge";
+const RUSTC_ENTRY: &str = "rustc";
+const CRATES_FOLDER: &str = "crates/";
 
-/// The path of one of the parts above in the zip.
-fn path_of(part: &str) -> String {
-    format!("{}/{part}", embedded::name())
+/// Returns the full path in the zip archive of `part`, such as `JUDGE_ENTRY`.
+fn entry_path(part: &str) -> String {
+    format!("{}/{part}", embedded::folder_name())
 }
 
-/// The compiler of the release archive, as `rustc --version` prints it.
-fn compiler() -> Option<&'static str> {
+/// Returns the version of the compiler that built the release archive, as `rustc --version` prints
+/// it. Returns `None` if this executable is not packaged.
+fn rustc_version() -> Option<&'static str> {
     static VERSION: OnceLock<Option<String>> = OnceLock::new();
-    let read = || io::read_to_string(archive().ok()??.by_name(&path_of(RUSTC)).ok()?).ok();
+    let read =
+        || io::read_to_string(open_archive().ok()??.by_name(&entry_path(RUSTC_ENTRY)).ok()?).ok();
     VERSION.get_or_init(read).as_deref()
 }
 
-/// The version of that compiler as rustup names it: `1.95.0`.
+/// Returns the Rust version that built the release archive, in rustup's format: `1.95.0`.
 pub fn rust_version() -> Option<&'static str> {
-    compiler()?.split(' ').nth(1)
+    rustc_version()?.split(' ').nth(1)
 }
 
-/// The Rust that other machines install: that of the release archive, or else the oldest that
-/// works.
-pub fn rust_for_machines() -> &'static str {
+/// Returns the Rust version to install on other machines. This is the version that built the
+/// release archive, or the minimum supported version if this executable is not packaged.
+pub fn rust_version_to_install() -> &'static str {
     rust_version().unwrap_or(env!("CARGO_PKG_RUST_VERSION"))
 }
 
-/// Whether this command brings a judge.
-pub fn is_present() -> bool {
-    matches!(archive(), Ok(Some(_)))
+/// Returns `true` if this executable contains a prebuilt judge.
+pub fn has_packaged_judge() -> bool {
+    matches!(open_archive(), Ok(Some(_)))
 }
 
-/// Whether this command was packaged with a judge that is gone. If so, the user is told, once.
-pub fn warn_if_lost() -> bool {
-    static TOLD: Once = Once::new();
-    // Only `.ci/release` sets it.
-    let is_lost = option_env!("TOOLKIT_PACKAGED").is_some() && matches!(archive(), Ok(None));
+/// Returns `true` if this executable was released with a prebuilt judge but has lost it, for
+/// example through `strip`. In that case, the first call prints a warning.
+pub fn warn_if_judge_lost() -> bool {
+    static WARN_ONCE: Once = Once::new();
+    // Only the script `.ci/release` sets the `TOOLKIT_PACKAGED` environment variable.
+    let is_lost = option_env!("TOOLKIT_PACKAGED").is_some() && matches!(open_archive(), Ok(None));
     if is_lost {
-        TOLD.call_once(|| {
+        WARN_ONCE.call_once(|| {
             terminal::warn(
                 "this command has lost its judge, as after `strip` or `install -s`; copy it from \
                  the release archive again with `cp`",
@@ -80,60 +85,64 @@ pub fn warn_if_lost() -> bool {
     is_lost
 }
 
-/// Returns the packaged judge, unpacked. `None` if there is none, `toolkit` has other sources, or
-/// the judge does not start on this machine. A process has one toolkit, so the answer is kept.
-pub(super) fn judge(toolkit: &Toolkit) -> Option<&'static Path> {
-    static JUDGE: OnceLock<Option<PathBuf>> = OnceLock::new();
+/// Unpacks the prebuilt judge and returns its path. Returns `None` if there is no prebuilt judge,
+/// if `toolkit` has different sources, or if the judge does not start on this machine. The result
+/// is cached, because a process uses only one toolkit.
+pub(super) fn unpacked_judge(toolkit: &Toolkit) -> Option<&'static Path> {
+    static JUDGE_PATH: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
-        if warn_if_lost() {
+        if warn_if_judge_lost() {
             return None;
         }
-        let fits = || toolkit.is_embedded || embedded::is_in(toolkit.root());
-        let archive = archive().ok()?.filter(|_| fits())?;
-        let file = folder_in(toolkit).join("judge");
-        if let Err(why) = unpack_judge(archive, &file).and_then(|()| start(&file)) {
-            terminal::warn(&format!("the prebuilt judge is not used, so Rust builds one: {why}"));
+        let sources_match = || toolkit.is_embedded || embedded::matches_folder(toolkit.root());
+        let archive = open_archive().ok()?.filter(|_| sources_match())?;
+        let file = unpack_folder(toolkit).join("judge");
+        if let Err(error) = unpack_judge(archive, &file).and_then(|()| check_judge_starts(&file)) {
+            terminal::warn(&format!("the prebuilt judge is not used, so Rust builds one: {error}"));
             return None;
         }
         Some(file)
     };
-    JUDGE.get_or_init(find).as_deref()
+    JUDGE_PATH.get_or_init(find).as_deref()
 }
 
-/// The folder into which the parts are unpacked.
-fn folder_in(toolkit: &Toolkit) -> PathBuf {
-    toolkit.target().join("grader/packaged").join(embedded::name())
+/// Returns the folder into which the prebuilt judge and crates are unpacked.
+fn unpack_folder(toolkit: &Toolkit) -> PathBuf {
+    toolkit.target_dir().join("grader/packaged").join(embedded::folder_name())
 }
 
-/// The zip at the end of this command, if there is one. It fails if the command cannot be read.
-fn archive() -> io::Result<Option<ZipArchive<File>>> {
-    let mut command = File::open(OWN_EXECUTABLE)?;
-    // Without this check, the reader would search the whole executable.
+/// Opens the zip archive at the end of this executable. Returns `None` if there is no archive, and
+/// an error if the executable cannot be read.
+fn open_archive() -> io::Result<Option<ZipArchive<File>>> {
+    let mut executable = File::open(OWN_EXECUTABLE)?;
+    // Check the zip signature first. If there is no archive, `ZipArchive::new` would otherwise
+    // search the whole executable.
     let mut signature = [0; 4];
-    command.seek(SeekFrom::End(-END.0))?;
-    command.read_exact(&mut signature)?;
-    Ok(if signature == END.1 { ZipArchive::new(command).ok() } else { None })
+    executable.seek(SeekFrom::End(-ZIP_END_RECORD.0))?;
+    executable.read_exact(&mut signature)?;
+    Ok(if signature == ZIP_END_RECORD.1 { ZipArchive::new(executable).ok() } else { None })
 }
 
 fn unpack_judge(mut archive: ZipArchive<File>, file: &Path) -> anyhow::Result<()> {
-    let name = path_of(JUDGE);
+    let name = entry_path(JUDGE_PATH);
     ensure!(archive.index_for_name(&name).is_some(), "it is for another toolkit");
-    unpack(&mut archive, &name, file)
+    unpack_entry(&mut archive, &name, file)
 }
 
-/// Writes the entry `name` to `file`, unless it is there and undamaged.
-fn unpack(archive: &mut ZipArchive<File>, name: &str, file: &Path) -> anyhow::Result<()> {
+/// Extracts the zip entry `name` to `file`, unless `file` already has the right checksum.
+fn unpack_entry(archive: &mut ZipArchive<File>, name: &str, file: &Path) -> anyhow::Result<()> {
     let mut entry = archive.by_name(name)?;
     if checksum(file).is_ok_and(|sum| sum == entry.crc32()) {
         return Ok(());
     }
     let folder = file.parent().unwrap_or(file);
     fs::create_dir_all(folder)?;
-    let mut new = tempfile::NamedTempFile::new_in(folder)?;
-    io::copy(&mut entry, &mut new)?;
-    new.as_file().set_permissions(Permissions::from_mode(0o755))?;
-    // It is closed first: nobody can start a file that is open for writing.
-    Ok(new.into_temp_path().persist(file)?)
+    let mut temp_file = tempfile::NamedTempFile::new_in(folder)?;
+    io::copy(&mut entry, &mut temp_file)?;
+    temp_file.as_file().set_permissions(Permissions::from_mode(0o755))?;
+    // Close the file before renaming it, because a file that is open for writing cannot be
+    // executed.
+    Ok(temp_file.into_temp_path().persist(file)?)
 }
 
 fn checksum(file: &Path) -> io::Result<u32> {
@@ -142,10 +151,11 @@ fn checksum(file: &Path) -> io::Result<u32> {
     Ok(reader.crc().sum())
 }
 
-/// Unlike the command, the judge is linked to the system's C library, which may be too old.
-fn start(judge: &Path) -> anyhow::Result<()> {
-    let ended = Command::new(judge).args(["list", "--help"]).env_clear().output()?;
-    let said = String::from_utf8_lossy(&ended.stderr);
-    ensure!(ended.status.success(), "{}", said.lines().next().unwrap_or("it does not start"));
+/// Checks that the prebuilt judge starts on this machine. Unlike `grader`, the judge is linked to
+/// the system's C library, which may be too old.
+fn check_judge_starts(judge: &Path) -> anyhow::Result<()> {
+    let output = Command::new(judge).args(["list", "--help"]).env_clear().output()?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{}", stderr.lines().next().unwrap_or("it does not start"));
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Makes copies of this command with other parts in its zip.
+//! Creates copies of the `grader` executable with different contents in the appended zip archive.
 
 use std::fs::{self, File};
 use std::io::{self, Cursor, Write};
@@ -7,65 +7,77 @@ use std::path::PathBuf;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
-use super::crates::INDEX;
-use super::{CRATES, JUDGE, OWN_EXECUTABLE, RUSTC, archive, path_of};
-use crate::build::cargo::{Artifact, Built};
+use super::crates::INDEX_FILE;
+use super::{CRATES_FOLDER, JUDGE_PATH, OWN_EXECUTABLE, RUSTC_ENTRY, entry_path, open_archive};
+use crate::build::cargo::{Artifact, BuildOutputs};
 use crate::build::prebuilt::{CONTRACTS, Prebuilt};
 use crate::plan::toolkit::Toolkit;
 
-/// Returns this command with the judge and the crates of `prebuilt`, which has both sides.
-pub fn with_all(prebuilt: &Prebuilt, toolkit: &Toolkit, compress: bool) -> io::Result<Vec<u8>> {
-    let mut zip = begin(archive()?.as_mut())?;
+/// Returns the bytes of this executable with the judge and the crates of `prebuilt` appended.
+/// `prebuilt` must include both the node side and the judge side of the toolkit.
+pub fn with_judge_and_crates(
+    prebuilt: &Prebuilt,
+    toolkit: &Toolkit,
+    compress: bool,
+) -> io::Result<Vec<u8>> {
+    let mut zip = start_archive(open_archive()?.as_mut())?;
     let method = if compress { CompressionMethod::Deflated } else { CompressionMethod::Stored };
     let options = SimpleFileOptions::default().compression_method(method);
     let mut add = |part: &str, contents: &[u8]| {
-        zip.start_file(path_of(part), options)?;
+        zip.start_file(entry_path(part), options)?;
         zip.write_all(contents)
     };
-    add(JUDGE, &fs::read(&prebuilt.suites().judge)?)?;
+    add(JUDGE_PATH, &fs::read(&prebuilt.suites().judge)?)?;
     let version = prebuilt.compiler.version().map_err(|stop| io::Error::other(stop.message))?;
-    add(RUSTC, version.as_bytes())?;
-    let mut index = Built::default();
-    for library in linked(&prebuilt.built) {
+    add(RUSTC_ENTRY, version.as_bytes())?;
+    let mut index = BuildOutputs::default();
+    for library in linked_artifacts(&prebuilt.outputs) {
         let file = PathBuf::from(library.file.file_name().unwrap_or_default());
-        add(&format!("{CRATES}{}", file.display()), &fs::read(&library.file)?)?;
-        // Only the manifests of the toolkit's own crates are ever read.
+        add(&format!("{CRATES_FOLDER}{}", file.display()), &fs::read(&library.file)?)?;
+        // A manifest outside the toolkit gets an empty path, because only the manifests of the
+        // toolkit's own crates are ever read.
         let manifest = library.manifest.strip_prefix(toolkit.root()).map(PathBuf::from);
         let manifest = manifest.unwrap_or_default();
         index.libraries.push(Artifact { manifest, file, ..library.clone() });
     }
-    add(&format!("{CRATES}{INDEX}"), &serde_json::to_vec(&index)?)?;
+    add(&format!("{CRATES_FOLDER}{INDEX_FILE}"), &serde_json::to_vec(&index)?)?;
     Ok(zip.finish()?.into_inner())
 }
 
-/// Returns this command without its crates. The same command always gives the same bytes.
+/// Returns the bytes of this executable without the compiled crates. The same executable always
+/// produces the same bytes.
 pub fn without_crates() -> io::Result<Vec<u8>> {
-    let prefix = path_of(CRATES);
+    let prefix = entry_path(CRATES_FOLDER);
     let has_crates =
-        |zip: &ZipArchive<File>| zip.index_for_name(&(prefix.clone() + INDEX)).is_some();
-    let Some(mut own) = archive()?.filter(has_crates) else { return fs::read(OWN_EXECUTABLE) };
-    let mut zip = begin(Some(&mut own))?;
-    for part in [JUDGE, RUSTC] {
-        zip.raw_copy_file(own.by_name(&path_of(part))?)?;
+        |zip: &ZipArchive<File>| zip.index_for_name(&(prefix.clone() + INDEX_FILE)).is_some();
+    let Some(mut own_archive) = open_archive()?.filter(has_crates) else {
+        return fs::read(OWN_EXECUTABLE);
+    };
+    let mut zip = start_archive(Some(&mut own_archive))?;
+    for part in [JUDGE_PATH, RUSTC_ENTRY] {
+        zip.raw_copy_file(own_archive.by_name(&entry_path(part))?)?;
     }
     Ok(zip.finish()?.into_inner())
 }
 
-/// Begins an empty zip behind this command's code. `own` is the zip that it has now.
-fn begin(own: Option<&mut ZipArchive<File>>) -> io::Result<ZipWriter<Cursor<Vec<u8>>>> {
+/// Starts an empty zip archive after a copy of this executable's code. `own_archive` is the archive
+/// that the executable currently has, which is left out of the copy.
+fn start_archive(
+    own_archive: Option<&mut ZipArchive<File>>,
+) -> io::Result<ZipWriter<Cursor<Vec<u8>>>> {
     let mut code = fs::read(OWN_EXECUTABLE)?;
-    if let Some(own) = own {
-        code.truncate(own.by_index_raw(0)?.header_start() as usize);
+    if let Some(own_archive) = own_archive {
+        code.truncate(own_archive.by_index_raw(0)?.header_start() as usize);
     }
-    let mut command = Cursor::new(code);
-    command.set_position(command.get_ref().len() as u64);
-    Ok(ZipWriter::new(command))
+    let mut executable = Cursor::new(code);
+    executable.set_position(executable.get_ref().len() as u64);
+    Ok(ZipWriter::new(executable))
 }
 
-/// The libraries and macros that programs may need. Where those libraries are optimized, the others
-/// have served only macros and build scripts.
-fn linked(built: &Built) -> impl Iterator<Item = &Artifact> {
-    let is_optimized = built.find(CONTRACTS, None).is_some_and(|library| library.optimized);
+/// Returns the libraries and procedural macros that a program may need. In an optimized build, the
+/// unoptimized libraries are skipped, because only macros and build scripts used them.
+fn linked_artifacts(built: &BuildOutputs) -> impl Iterator<Item = &Artifact> {
+    let is_optimized = built.find_library(CONTRACTS, None).is_some_and(|library| library.optimized);
     built.libraries.iter().filter(move |library| {
         !is_optimized || library.optimized || library.file.extension() == Some("so".as_ref())
     })

@@ -1,7 +1,8 @@
-//! An archive of the classes and lambdas that a server in Java uses, which the JVM maps into memory
-//! instead of loading, checking and linking them ("class data sharing").
+//! Builds a "class data sharing" archive of the classes and lambdas that a Java server uses. The
+//! JVM maps this archive into memory instead of loading, verifying and linking each class.
 //!
-//! The starters' commands choose the garbage collector G1, because Java 17 starts fastest with it.
+//! The commands in the starters select the G1 garbage collector, because Java 17 starts fastest
+//! with it.
 
 use std::fs;
 use std::io::{Cursor, Seek, Write};
@@ -17,95 +18,123 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::{FOLDER, Start, files_in};
+use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
 use crate::build::cache::touch;
 use crate::build::servers;
-use crate::plan::command::program::CLASS_PATH;
+use crate::plan::command::program::CLASS_PATH_OPTIONS;
 use crate::trace::TraceFile;
 
-/// Options for a short life. They come first, so the command's own overrule them.
-const OPTIONS: [&str; 7] = [
+/// JVM options that suit a short-lived process. They are passed first, so that the options in the
+/// submission's command override them.
+const JVM_OPTIONS: [&str; 7] = [
     "-XX:-UsePerfData",
     "-Xms16m",
-    // Most methods run too seldom to pay for their compilation, or for a class that reflects them.
+    // Raise the thresholds, because most methods run too rarely to repay the cost of JIT
+    // compilation or of a generated reflection class.
     "-XX:CompileThresholdScaling=5",
     "-Dsun.reflect.inflationThreshold=10000",
-    // Else each start rewrites all pointers in the archive.
+    // Disable relocation, because the JVM would otherwise rewrite all pointers in the archive at
+    // every start.
     "-XX:+UnlockDiagnosticVMOptions",
     "-XX:ArchiveRelocationMode=0",
-    // Warnings go to standard output, which belongs to the conversation.
+    // Disable the warnings about class data sharing. The JVM prints them to standard output, which
+    // the server uses to talk to the judge.
     "-Xlog:cds*=off",
 ];
 
-/// Beginnings of the options that take no further word, and leave the class path alone.
-const SIMPLE: [&str; 5] = ["-X", "-D", "-ea", "-enable", "--enable-preview"];
+/// Prefixes of the JVM options that take no separate value and do not change the class path.
+const SIMPLE_OPTION_PREFIXES: [&str; 5] = ["-X", "-D", "-ea", "-enable", "--enable-preview"];
 
-/// Processor time after which a server in the sample conversation is taken to loop without end.
-const SAMPLE_CPU: Duration = Duration::from_secs(3);
+/// CPU time limit for a server in the sample run. A server that exceeds it is assumed to be in an
+/// infinite loop.
+const SAMPLE_CPU_LIMIT: Duration = Duration::from_secs(3);
 
-const LIST: &str = "classes.txt";
-const ARCHIVE: &str = "classes.jsa";
+const CLASS_LIST_FILE: &str = "classes.txt";
+const ARCHIVE_FILE: &str = "classes.jsa";
 
-/// Makes the archive, or takes it from `kept`. Returns Java's arguments.
-pub(super) fn arguments(start: &mut Start<'_>, kept: Option<&Path>) -> Option<Vec<String>> {
-    let (options, class_path, main) = split(&start.command.arguments)?;
-    let folder = start.command.folder.join(class_path.split(':').next()?).canonicalize().ok()?;
-    let is_own = folder.starts_with(start.command.folder.canonicalize().ok()?);
-    // Only classes from a jar can be archived. All other files are still found in their folder.
-    let jar = jar(&is_own.then(|| files_in(&folder, "class", |_| false))?)?;
-    let jar_path = format!("{FOLDER}/classes.jar");
+/// Builds the class data sharing archive, or reads it from `cache_folder`. Returns the `java`
+/// arguments that use the archive, or `None` if a step fails.
+pub(super) fn faster_arguments(
+    optimizer: &mut StartupOptimizer<'_>,
+    cache_folder: Option<&Path>,
+) -> Option<Vec<String>> {
+    let (options, class_path, main) = split_arguments(&optimizer.command.arguments)?;
+    let folder =
+        optimizer.command.folder.join(class_path.split(':').next()?).canonicalize().ok()?;
+    let is_in_submission = folder.starts_with(optimizer.command.folder.canonicalize().ok()?);
+    // Pack the class files into a jar, because the JVM can only archive classes from a jar. The
+    // original folder stays on the class path, so all other files are still found.
+    let jar =
+        build_jar(&is_in_submission.then(|| read_matching_files(&folder, "class", |_| false))?)?;
+    let jar_path = format!("{STARTUP_FOLDER}/classes.jar");
     let class_path = format!("{jar_path}:{class_path}");
-    let command = |more: &[&str], class_path: &str, main: &[String]| -> Vec<String> {
-        let words = OPTIONS.iter().chain(&options).chain(more).copied().chain(["-cp", class_path]);
+    let command_line = |extra: &[&str], class_path: &str, main: &[String]| -> Vec<String> {
+        let words =
+            JVM_OPTIONS.iter().chain(&options).chain(extra).copied().chain(["-cp", class_path]);
         words.map(str::to_owned).chain(main.iter().cloned()).collect()
     };
-    let shared = format!("-XX:SharedArchiveFile={FOLDER}/{ARCHIVE}");
-    let arguments = command(&[&shared], &class_path, main);
-    let kept = kept.and_then(|kept| place(start, kept, &jar, &arguments));
-    start.add(only(&jar_path, jar))?;
+    let archive_option = format!("-XX:SharedArchiveFile={STARTUP_FOLDER}/{ARCHIVE_FILE}");
+    let arguments = command_line(&[&archive_option], &class_path, main);
+    let cache_file =
+        cache_folder.and_then(|folder| archive_cache_path(optimizer, folder, &jar, &arguments));
+    optimizer.add_files(single_file(&jar_path, jar))?;
 
-    let archive = kept.as_ref().and_then(|file| fs::read(file).ok()).or_else(|| {
-        let events =
-            start.test.map_or(Some(Stdio::null()), |test| Some(sample(start, test)?.into()))?;
-        let mut listed = start.run(events, &Files::default(), |folder| {
-            command(&[&format!("-XX:DumpLoadedClassList={folder}/{LIST}")], &class_path, main)
+    let archive = cache_file.as_ref().and_then(|file| fs::read(file).ok()).or_else(|| {
+        let events = optimizer.sample_test.map_or(Some(Stdio::null()), |test| {
+            Some(record_sample_events(optimizer, test)?.into())
         })?;
-        // The server could have written anything into the list, so no graded run may read it.
-        let list = only(LIST, listed.taken.remove(Path::new(LIST))?.bytes);
-        let mut dumped = start.run(Stdio::null(), &list, |folder| {
-            // Without Java's own list, a class that the sample misses would load slower than ever.
-            let list = format!("-XX:ExtraSharedClassListFile={folder}/{LIST}");
-            let archive = format!("-XX:SharedArchiveFile={folder}/{ARCHIVE}");
-            command(&["-Xshare:dump", &list, &archive], &jar_path, &[])
+        let mut list_output = optimizer.run_step(events, &Files::default(), |folder| {
+            command_line(
+                &[&format!("-XX:DumpLoadedClassList={folder}/{CLASS_LIST_FILE}")],
+                &class_path,
+                main,
+            )
         })?;
-        let archive = dumped.taken.remove(Path::new(ARCHIVE))?.bytes;
-        kept.as_ref().and_then(|file| keep(&archive, file));
+        // Keep the class list out of the submission's copy. The server could have written anything
+        // into the list, so no graded run may read it.
+        let list = single_file(
+            CLASS_LIST_FILE,
+            list_output.taken.remove(Path::new(CLASS_LIST_FILE))?.bytes,
+        );
+        let mut dump_output = optimizer.run_step(Stdio::null(), &list, |folder| {
+            // Add our class list to Java's default list instead of replacing it. Otherwise, a class
+            // that the sample run did not use would load more slowly than without our archive.
+            let list = format!("-XX:ExtraSharedClassListFile={folder}/{CLASS_LIST_FILE}");
+            let archive = format!("-XX:SharedArchiveFile={folder}/{ARCHIVE_FILE}");
+            command_line(&["-Xshare:dump", &list, &archive], &jar_path, &[])
+        })?;
+        let archive = dump_output.taken.remove(Path::new(ARCHIVE_FILE))?.bytes;
+        cache_file.as_ref().and_then(|file| store_in_cache(&archive, file));
         Some(archive)
     })?;
-    start.add(only(&format!("{FOLDER}/{ARCHIVE}"), archive))?;
-    // Java would pass over an archive that does not fit in silence, and then share no class at all.
-    let check = command(&[&shared, "-Xshare:on"], &class_path, &["-version".into()]);
-    let fits = start.run(Stdio::null(), &Files::default(), |_| check).is_some();
-    if let Some(file) = kept.filter(|_| !fits) {
+    optimizer.add_files(single_file(&format!("{STARTUP_FOLDER}/{ARCHIVE_FILE}"), archive))?;
+    // Validate the archive with `-Xshare:on`. By default, Java silently ignores an incompatible
+    // archive and then shares no classes at all.
+    let check = command_line(&[&archive_option, "-Xshare:on"], &class_path, &["-version".into()]);
+    let is_valid = optimizer.run_step(Stdio::null(), &Files::default(), |_| check).is_some();
+    if let Some(file) = cache_file.filter(|_| !is_valid) {
         let _ = fs::remove_file(file);
     }
-    fits.then_some(arguments)
+    is_valid.then_some(arguments)
 }
 
-/// Splits Java's `arguments` into options, class path, and the main class with what follows it.
-/// Returns none for any other command, and for one that says itself which classes are shared.
-fn split(mut arguments: &[String]) -> Option<(Vec<&str>, &str, &[String])> {
+/// Splits the `arguments` of a `java` command into the options, the class path, and the main class
+/// with its arguments. Returns `None` if the command has any other form, or if it configures class
+/// data sharing itself.
+fn split_arguments(mut arguments: &[String]) -> Option<(Vec<&str>, &str, &[String])> {
     let (mut options, mut class_path) = (Vec::new(), ".");
     loop {
         arguments = match arguments {
-            [name, path, rest @ ..] if CLASS_PATH.contains(&name.as_str()) => {
+            [name, path, rest @ ..] if CLASS_PATH_OPTIONS.contains(&name.as_str()) => {
                 class_path = path;
                 rest
             }
             [word, ..] if word.starts_with("-Xshare") || word.contains("SharedArchive") => {
                 return None;
             }
-            [word, rest @ ..] if SIMPLE.iter().any(|it| word.starts_with(it)) => {
+            [word, rest @ ..]
+                if SIMPLE_OPTION_PREFIXES.iter().any(|prefix| word.starts_with(prefix)) =>
+            {
                 options.push(word.as_str());
                 rest
             }
@@ -117,8 +146,8 @@ fn split(mut arguments: &[String]) -> Option<(Vec<&str>, &str, &[String])> {
     }
 }
 
-/// A jar of `classes`, if there are any, whose bytes depend on nothing else.
-fn jar(classes: &Files) -> Option<Vec<u8>> {
+/// Builds a reproducible jar from `classes`. Returns `None` if there are no classes.
+fn build_jar(classes: &Files) -> Option<Vec<u8>> {
     classes.taken.first_key_value()?;
     let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
     let mut jar = ZipWriter::new(Cursor::new(Vec::new()));
@@ -129,45 +158,62 @@ fn jar(classes: &Files) -> Option<Vec<u8>> {
     Some(jar.finish().ok()?.into_inner())
 }
 
-fn only(path: &str, bytes: Vec<u8>) -> Files {
+fn single_file(path: &str, bytes: Vec<u8>) -> Files {
     let mut files = Files::default();
     files.taken.insert(path.into(), File::new(bytes));
     files
 }
 
-/// A file with the events of the busiest server in a run of `test`, always with the same seed.
-fn sample(start: &Start<'_>, test: &str) -> Option<fs::File> {
+/// Runs `test` with a fixed seed. Returns a temporary file with the input events of the server
+/// incarnation that received the most events.
+fn record_sample_events(optimizer: &StartupOptimizer<'_>, test: &str) -> Option<fs::File> {
     let trace = TraceFile::temporary().ok()?;
-    let allowance = Allowance { cpu: Some(SAMPLE_CPU), ..servers::allowance() };
+    let allowance = Allowance { cpu: Some(SAMPLE_CPU_LIMIT), ..servers::conversation_allowance() };
     let request = (CONVERSATION, test);
     let file = Some(trace.path().to_owned());
-    servers::converse_within(&allowance, start.program, request, file, start.builder.interrupt)
-        .ok()?;
-    let said = fs::read_to_string(trace.path()).ok()?;
-    let events: Vec<&str> = said.split_inclusive('\n').filter(|it| servers::is_event(it)).collect();
+    servers::converse_within(
+        &allowance,
+        optimizer.program,
+        request,
+        file,
+        optimizer.builder.interrupt,
+    )
+    .ok()?;
+    let transcript = fs::read_to_string(trace.path()).ok()?;
+    let events: Vec<&str> =
+        transcript.split_inclusive('\n').filter(|line| servers::is_event(line)).collect();
     let is_init = |line: &str| line.split(',').nth(1) == Some(r#""type":"init""#);
-    let busiest = events.chunk_by(|_, next| !is_init(next)).max_by_key(|life| life.len())?;
+    let busiest =
+        events.chunk_by(|_, next| !is_init(next)).max_by_key(|incarnation| incarnation.len())?;
     let mut file = tempfile::tempfile().ok()?;
     file.write_all(busiest.concat().as_bytes()).and_then(|()| file.rewind()).ok()?;
     Some(file)
 }
 
-/// The file in `kept` for the archive of this submission's `jar`, with this Java and `arguments`.
-fn place(start: &Start<'_>, kept: &Path, jar: &[u8], arguments: &[String]) -> Option<PathBuf> {
-    let java = start.command.program.canonicalize().ok()?;
-    let version = java.metadata().and_then(|it| it.modified()).ok()?;
-    let key = format!("{:?}", (xxh3_128(jar), java, version, arguments, start.test));
-    let own = xxh3_64(start.servers.folder.as_os_str().as_encoded_bytes());
-    let own = kept.join(format!("classes-{own:016x}"));
-    touch(&own);
-    Some(own.join(format!("{:032x}", xxh3_128(key.as_bytes()))))
+/// Returns the path in `cache_folder` of the class archive for this submission. The file name is a
+/// hash of `jar`, the Java installation, `arguments` and the sample test.
+fn archive_cache_path(
+    optimizer: &StartupOptimizer<'_>,
+    cache_folder: &Path,
+    jar: &[u8],
+    arguments: &[String],
+) -> Option<PathBuf> {
+    let java = optimizer.command.program.canonicalize().ok()?;
+    let version = java.metadata().and_then(|metadata| metadata.modified()).ok()?;
+    let key = format!("{:?}", (xxh3_128(jar), java, version, arguments, optimizer.sample_test));
+    let path_hash = xxh3_64(optimizer.servers.folder.as_os_str().as_encoded_bytes());
+    let folder = cache_folder.join(format!("classes-{path_hash:016x}"));
+    touch(&folder);
+    Some(folder.join(format!("{:032x}", xxh3_128(key.as_bytes()))))
 }
 
-/// Puts `archive` into `file`, in place of the submission's earlier one: each has many megabytes.
-fn keep(archive: &[u8], file: &Path) -> Option<()> {
+/// Writes `archive` to the cache at `file`. Deletes the submission's previous archive first,
+/// because each archive takes many megabytes.
+fn store_in_cache(archive: &[u8], file: &Path) -> Option<()> {
     let folder = file.parent()?;
     let _ = fs::remove_dir_all(folder);
-    let mut new = fs::create_dir_all(folder).and_then(|()| NamedTempFile::new_in(folder)).ok()?;
-    new.write_all(archive).ok()?;
-    new.persist(file).ok().map(drop)
+    let mut temp_file =
+        fs::create_dir_all(folder).and_then(|()| NamedTempFile::new_in(folder)).ok()?;
+    temp_file.write_all(archive).ok()?;
+    temp_file.persist(file).ok().map(drop)
 }

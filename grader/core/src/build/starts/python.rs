@@ -1,41 +1,46 @@
-//! Bytecode for a server in Python, which cannot write any itself.
+//! Precompiles the bytecode for a Python server, because the server cannot write bytecode files
+//! itself.
 
 use std::path::Path;
 use std::process::Stdio;
 
 use backend::work::Files;
 
-use super::{FOLDER, Start, files_in};
+use super::{STARTUP_FOLDER, StartupOptimizer, read_matching_files};
 use crate::language::reach;
 
-/// Options that change neither bytecode nor `sys.path`.
-const PLAIN: [&str; 2] = ["-u", "-B"];
+/// Python options that affect neither the bytecode nor `sys.path`.
+const HARMLESS_OPTIONS: [&str; 2] = ["-u", "-B"];
 
-/// Compiles the sources that the servers import, and their script. Returns Python's arguments.
-pub(super) fn arguments(start: &mut Start<'_>) -> Option<Vec<String>> {
-    let Start { servers, command, program, .. } = *start;
+/// Compiles the server's main script and the modules that it imports. Returns the Python arguments
+/// that use the bytecode, or `None` if a step fails.
+pub(super) fn faster_arguments(optimizer: &mut StartupOptimizer<'_>) -> Option<Vec<String>> {
+    let StartupOptimizer { servers, command, program, .. } = *optimizer;
     let mut arguments = command.arguments.clone();
-    let first = arguments.iter().position(|word| !PLAIN.contains(&word.as_str()))?;
-    let script = Some(&*arguments[first]).filter(|word| !word.starts_with('-')).unwrap_or("");
+    let script_index =
+        arguments.iter().position(|word| !HARMLESS_OPTIONS.contains(&word.as_str()))?;
+    let script =
+        Some(&*arguments[script_index]).filter(|word| !word.starts_with('-')).unwrap_or("");
     let is_script = |path: &Path| path == command.folder.join(script);
-    let files = files_in(&command.folder, "py", is_script);
-    let texts = reach::texts(&files.taken);
+    let files = read_matching_files(&command.folder, "py", is_script);
+    let texts = reach::text_files(&files.taken);
     let sources = reach::from_commands(&texts, &servers.commands().collect::<Vec<_>>());
-    let main = format!("{FOLDER}/main.pyc");
-    let made = start.run(Stdio::null(), &Files::default(), |folder| {
+    let main = format!("{STARTUP_FOLDER}/main.pyc");
+    let compiled_files = optimizer.run_step(Stdio::null(), &Files::default(), |folder| {
         let words = ["-c", include_str!("bytecode.py"), folder, script, &main];
         let sources = sources.iter().filter_map(|path| path.to_str());
         words.into_iter().chain(sources).map(str::to_owned).collect()
     })?;
-    if made.taken.contains_key(Path::new(&main)) {
-        arguments[first] = main;
-        // A debugger or an installed package may need the code that `site` runs for it.
-        if !start.builder.for_debugger
-            && servers.machines_packages(&files, &program.sources).is_none()
+    if compiled_files.taken.contains_key(Path::new(&main)) {
+        arguments[script_index] = main;
+        // Skip the `site` module (`-S`) only if no debugger and no installed package is used,
+        // because these may need the code that `site` runs at startup.
+        if !optimizer.builder.for_debugger
+            && servers.system_packages_note(&files, &program.sources).is_none()
         {
             arguments.insert(0, "-S".into());
         }
     }
-    start.add(made)?;
+    optimizer.add_files(compiled_files)?;
     Some(arguments)
 }

@@ -1,4 +1,5 @@
-//! Finds the program that a command starts here, whatever the student's machine calls it.
+//! Finds the program that a command should start on this machine, even if the program has a
+//! different name on the student's machine.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -11,98 +12,110 @@ use protocol::NodeCommand;
 
 use crate::machine::tools::Tool;
 
-/// The folder of a version manager's commands. Each of them starts several processes to find the
-/// program that it stands for, which a server may not.
-const SHIMS: &str = "shims";
+/// Name of the folder that contains a version manager's shims. A shim spawns several processes to
+/// find the real program, and a server is not allowed to do that.
+const SHIMS_FOLDER: &str = "shims";
 
-/// The name of Python that every machine with it has.
+/// The command name that exists on every machine with Python.
 pub(crate) const PYTHON: &str = "python3";
 
-/// The names of Java's option for the class path.
-pub(crate) const CLASS_PATH: [&str; 3] = ["-cp", "-classpath", "--class-path"];
+/// The spellings of Java's class path option.
+pub(crate) const CLASS_PATH_OPTIONS: [&str; 3] = ["-cp", "-classpath", "--class-path"];
 
-/// The file that marks a virtual environment of Python.
-pub(super) const VIRTUAL: &str = "pyvenv.cfg";
+/// Name of the file that marks a folder as a Python virtual environment.
+pub(super) const VENV_CONFIG_FILE: &str = "pyvenv.cfg";
 
-/// Folders whose programs every sandbox can start.
-const SYSTEM: [&str; 2] = ["/usr", "/bin"];
+/// System folders whose programs can be started in every sandbox.
+const SYSTEM_FOLDERS: [&str; 2] = ["/usr", "/bin"];
 
-/// A command, as this machine can start it.
-pub struct Resolved {
+/// A command whose program has been located on this machine.
+pub struct ResolvedCommand {
     pub command: NodeCommand,
-    /// The places that it may read.
-    pub reads: Vec<PathBuf>,
-    /// The program that the command names, where another is started in its place.
-    pub replaced: Option<String>,
+    /// The files and folders that the command may read.
+    pub readable_paths: Vec<PathBuf>,
+    /// The program name as written in the command, if a different program is started instead.
+    pub replaced_program: Option<String>,
 }
 
-/// Reads `text`, the words of a command as a shell reads them, which is started in `folder`. A
-/// program without a path is looked up as a shell does, and `sandbox` must be able to start it.
-/// A command that `is_own` comes from a submission, and so from another machine.
+/// Parses the command line `text` with shell quoting rules, and locates its program. The command
+/// will be started in `folder`.
+///
+/// A program name without a path is looked up in `PATH`, and `sandbox` must be able to start the
+/// program. `is_from_submission` means that a submission supplied the command, which was therefore
+/// written for another machine.
 ///
 /// # Errors
-/// One line that says what is wrong with the command.
-pub fn resolved(
+/// Returns a one-line error message if the command is invalid or its program cannot be started.
+pub fn resolve_command(
     text: &str,
     folder: &Path,
-    is_own: bool,
+    is_from_submission: bool,
     sandbox: &Sandbox,
-) -> anyhow::Result<Resolved> {
-    resolved_in(&search_path(None), text, folder, is_own, sandbox)
+) -> anyhow::Result<ResolvedCommand> {
+    resolve_command_in(&search_path(None), text, folder, is_from_submission, sandbox)
 }
 
-/// The value of `PATH`, with the folder `first` before all others.
+/// Returns the value of `PATH`, with the folder `first` prepended if it is given.
 pub(crate) fn search_path(first: Option<PathBuf>) -> OsString {
     let path = env::var_os("PATH").unwrap_or_default();
     env::join_paths(first.into_iter().chain(env::split_paths(&path))).unwrap_or(path)
 }
 
-/// Like [`resolved`], with `path` in place of `PATH`.
-pub(crate) fn resolved_in(
+/// Like [`resolve_command`], but searches the folders in `path` instead of `PATH`.
+pub(crate) fn resolve_command_in(
     path: &OsStr,
     text: &str,
     folder: &Path,
-    is_own: bool,
+    is_from_submission: bool,
     sandbox: &Sandbox,
-) -> anyhow::Result<Resolved> {
-    let mut words = split(text, is_own)?;
+) -> anyhow::Result<ResolvedCommand> {
+    let mut words = split_command(text, is_from_submission)?;
     let first = words.first().context("expected a command, as in 'python3 raft.py'")?;
-    let interpreter = python_of(first, folder)?;
-    let is_own = is_own || !interpreter.is_empty();
+    let interpreter = python_shebang_words(first, folder)?;
+    let is_from_submission = is_from_submission || !interpreter.is_empty();
     words.splice(..0, interpreter);
-    let named = words.remove(0);
-    let mut found = candidates(path, &named, folder);
-    if is_own && named.contains('/') && usual_name(&named).is_some() {
-        // No installation may be read on a submission's word, so such a path would not start.
-        let is_open = |path: &PathBuf| SYSTEM.iter().any(|top| path.starts_with(top));
-        let is_virtual = |path: &Path| path.ancestors().take(3).any(|it| it.join(VIRTUAL).exists());
-        found.retain(|path| is_open(path) || (path.starts_with(folder) && !is_virtual(path)));
+    let program_name = words.remove(0);
+    let mut programs = find_candidates(path, &program_name, folder);
+    if is_from_submission
+        && program_name.contains('/')
+        && standard_tool_name(&program_name).is_some()
+    {
+        // A submission cannot gain read access to an installation by giving its path, so a program
+        // at such a path would fail to start. Drop these candidates.
+        let is_system_path =
+            |path: &PathBuf| SYSTEM_FOLDERS.iter().any(|prefix| path.starts_with(prefix));
+        let is_in_venv =
+            |path: &Path| path.ancestors().take(3).any(|dir| dir.join(VENV_CONFIG_FILE).exists());
+        programs
+            .retain(|path| is_system_path(path) || (path.starts_with(folder) && !is_in_venv(path)));
     }
-    let own = found.len();
-    let usual = usual_name(&named).filter(|usual| *usual != named);
-    found.extend(usual.iter().flat_map(|usual| candidates(path, usual, folder)));
-    let mut found: Vec<(usize, PathBuf)> = found.into_iter().enumerate().collect();
-    // Where there is a `python` beside `python3`, it may be Python 2.
-    let is_doubtful = |at: usize| at < own && named == "python";
-    let is_shim = |file: &Path| file.parent().is_some_and(|folder| folder.ends_with(SHIMS));
-    found.sort_by_key(|(at, file)| (is_shim(file), is_doubtful(*at)));
-    let (_, first) = found.first().with_context(|| format!("there is no program `{named}`"))?;
-    let starts = |(_, path): &&(usize, PathBuf)| !sandbox.has_ids() || sandbox.is_open(path);
-    let (at, program) = found.iter().find(starts).cloned().with_context(|| {
+    let exact_count = programs.len();
+    let standard_name = standard_tool_name(&program_name).filter(|name| *name != program_name);
+    programs.extend(standard_name.iter().flat_map(|name| find_candidates(path, name, folder)));
+    let mut programs: Vec<(usize, PathBuf)> = programs.into_iter().enumerate().collect();
+    // Prefer `python3` to `python`, because `python` may be Python 2 if both exist.
+    let may_be_python2 = |index: usize| index < exact_count && program_name == "python";
+    let is_shim = |file: &Path| file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER));
+    programs.sort_by_key(|(index, file)| (is_shim(file), may_be_python2(*index)));
+    let (_, first) =
+        programs.first().with_context(|| format!("there is no program `{program_name}`"))?;
+    let can_start = |(_, path): &&(usize, PathBuf)| !sandbox.has_ids() || sandbox.is_open(path);
+    let (index, program) = programs.iter().find(can_start).cloned().with_context(|| {
         format!(
             "the sandbox runs servers as another user, who cannot read {}; give others the right \
              to read it, or use --sandbox off",
             first.display()
         )
     })?;
-    // Windows's launcher takes the version as its first argument.
-    if named == "py" && words.first().is_some_and(|word| word.starts_with("-3")) {
+    // Drop the version argument of the Windows launcher `py`, as in `py -3 raft.py`.
+    if program_name == "py" && words.first().is_some_and(|word| word.starts_with("-3")) {
         words.remove(0);
     }
-    let is_looked_up = at >= own || !named.contains('/');
-    let installed = installation(&program).filter(|_| is_looked_up || !is_own);
-    let others = installed.chain(settings_of_java()).filter(|place| place.exists());
-    let reads = [folder.to_owned()].into_iter().chain(others).collect();
+    let is_looked_up = index >= exact_count || !program_name.contains('/');
+    let install_paths =
+        installation_paths(&program).filter(|_| is_looked_up || !is_from_submission);
+    let extra_paths = install_paths.chain(java_config_folders()).filter(|path| path.exists());
+    let readable_paths = [folder.to_owned()].into_iter().chain(extra_paths).collect();
     let command = NodeCommand {
         program,
         arguments: words,
@@ -111,62 +124,73 @@ pub(crate) fn resolved_in(
         check_determinism: false,
         implements: Vec::new(),
     };
-    Ok(Resolved { command, reads, replaced: (at >= own).then_some(named) })
+    Ok(ResolvedCommand {
+        command,
+        readable_paths,
+        replaced_program: (index >= exact_count).then_some(program_name),
+    })
 }
 
-/// The words of the command `text`. One that `is_own` may have Windows's paths and class paths.
+/// Splits the command line `text` into words. If `is_from_submission` is set, Windows paths and
+/// class paths are converted to their Linux form.
 ///
 /// # Errors
-/// When it is no command.
-pub fn split(text: &str, is_own: bool) -> anyhow::Result<Vec<String>> {
-    let linux = if is_own { with_slashes(text) } else { text.to_owned() };
-    let mut words = shlex::split(&linux)
+/// Returns an error if a quotation mark is not closed, or if the command starts with a variable
+/// assignment.
+pub fn split_command(text: &str, is_from_submission: bool) -> anyhow::Result<Vec<String>> {
+    let linux_text = if is_from_submission { with_forward_slashes(text) } else { text.to_owned() };
+    let mut words = shlex::split(&linux_text)
         .with_context(|| format!("a quotation mark is not closed in {text:?}"))?;
-    if let Some(first) = words.first().filter(|it| it.contains('=') && !it.contains('/')) {
+    if let Some(first) = words.first().filter(|word| word.contains('=') && !word.contains('/')) {
         bail!("no shell reads the command, so `{first}` sets no variable; write `env` before it");
     }
-    for at in 1..words.len() {
-        if is_own && CLASS_PATH.contains(&&*words[at - 1]) {
-            words[at] = words[at].replace(';', ":").replace('\\', "/");
+    for index in 1..words.len() {
+        if is_from_submission && CLASS_PATH_OPTIONS.contains(&&*words[index - 1]) {
+            words[index] = words[index].replace(';', ":").replace('\\', "/");
         }
     }
     Ok(words)
 }
 
-/// `text` with `/` between the parts of its paths. Within quotation marks, or beside anything but a
-/// name, a backslash is meant for a shell.
-fn with_slashes(text: &str) -> String {
-    // TOML has read the start of `src\raft.py` as a carriage return.
+/// Replaces the backslashes in the Windows paths of `text` with `/`.
+///
+/// A backslash is replaced only if it is outside quotation marks and between two file name
+/// characters. Any other backslash is treated as a shell escape.
+fn with_forward_slashes(text: &str) -> String {
+    // Undo TOML escapes. For example, TOML parses the `\r` in `src\raft.py` as a carriage return.
     let text = text.replace('\r', "\\r").replace('\x08', "\\b").replace('\x0c', "\\f");
-    let is_name = |c: char| c.is_alphanumeric() || matches!(c, '.' | '*' | '_');
+    let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '.' | '*' | '_');
     let mut quote = None;
-    let change = |(at, c): (usize, char)| {
+    let convert_char = |(offset, c): (usize, char)| {
         if c == '"' || c == '\'' {
             quote = if quote == Some(c) { None } else { quote.or(Some(c)) };
         }
-        let is_within = || text[..at].ends_with(is_name) && text[at + 1..].starts_with(is_name);
-        if c == '\\' && quote.is_none() && is_within() { '/' } else { c }
+        let is_in_path = || {
+            text[..offset].ends_with(is_name_char) && text[offset + 1..].starts_with(is_name_char)
+        };
+        if c == '\\' && quote.is_none() && is_in_path() { '/' } else { c }
     };
-    text.char_indices().map(change).collect()
+    text.char_indices().map(convert_char).collect()
 }
 
-/// The words of the `#!` line of `program` in `folder`, if it is a script for Python. Its
-/// interpreter is then looked up like any other.
-fn python_of(program: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
-    /// Linux reads no more of that line.
-    const LONGEST: u64 = 256;
+/// Returns the words of the `#!` line if `program`, relative to `folder`, is a Python script.
+/// Otherwise returns an empty list. The caller looks up the interpreter like any other program.
+fn python_shebang_words(program: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
+    /// Maximum number of bytes of a `#!` line that Linux reads.
+    const MAX_SHEBANG: u64 = 256;
     let (script, mut head) = (folder.join(program), Vec::new());
     if program.contains('/') && script.is_file() {
-        let _ = std::fs::File::open(script).and_then(|it| it.take(LONGEST).read_to_end(&mut head));
+        let _ = std::fs::File::open(script)
+            .and_then(|file| file.take(MAX_SHEBANG).read_to_end(&mut head));
     }
     let head = String::from_utf8_lossy(&head);
-    let Some((line, _)) = head.strip_prefix("#!").and_then(|it| it.split_once('\n')) else {
+    let Some((line, _)) = head.strip_prefix("#!").and_then(|rest| rest.split_once('\n')) else {
         return Ok(Vec::new());
     };
     let is_env = |word: &&str| word.ends_with("/env") || *word == "-S";
-    let before: Vec<&str> = line.split_whitespace().skip_while(is_env).collect();
-    if before.first().is_some_and(|name| usual_name(name) == Some(PYTHON)) {
-        return Ok(before.into_iter().map(str::to_owned).collect());
+    let words: Vec<&str> = line.split_whitespace().skip_while(is_env).collect();
+    if words.first().is_some_and(|name| standard_tool_name(name) == Some(PYTHON)) {
+        return Ok(words.into_iter().map(str::to_owned).collect());
     } else if line.ends_with('\r') {
         bail!(
             "`{program}` has Windows line ends (CRLF), so its `#!` line names no program; save it \
@@ -176,54 +200,65 @@ fn python_of(program: &str, folder: &Path) -> anyhow::Result<Vec<String>> {
     Ok(Vec::new())
 }
 
-/// The files that `program` may stand for, the first in `path` first.
-fn candidates(path: &OsStr, program: &str, folder: &Path) -> Vec<PathBuf> {
-    let mut found: Vec<PathBuf> = if program.contains('/') {
+/// Returns the existing files that `program` can refer to, in the order of the folders in the
+/// search path `path`.
+fn find_candidates(path: &OsStr, program: &str, folder: &Path) -> Vec<PathBuf> {
+    let mut programs: Vec<PathBuf> = if program.contains('/') {
         vec![folder.join(program)]
     } else {
         env::split_paths(path).map(|folder| folder.join(program)).collect()
     };
-    found.retain(|file| file.is_file());
-    found
+    programs.retain(|file| file.is_file());
+    programs
 }
 
-/// Whether this machine has a program called `name`, other than a version manager's stand-in.
+/// Returns whether `PATH` contains a program called `name`. Shims of version managers are ignored.
 pub fn is_installed(name: &str) -> bool {
-    let is_shim = |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with(SHIMS));
-    !candidates(&search_path(None), name, Path::new("/")).iter().all(is_shim)
+    let is_shim =
+        |file: &PathBuf| file.parent().is_some_and(|folder| folder.ends_with(SHIMS_FOLDER));
+    !find_candidates(&search_path(None), name, Path::new("/")).iter().all(is_shim)
 }
 
-/// The name in `PATH` of the tool that `program` means: `python3` for `.venv/bin/python`.
-pub fn usual_name(program: &str) -> Option<&'static str> {
+/// Returns the standard command name of the tool that `program` refers to, for example `python3`
+/// for `.venv/bin/python`. Returns `None` if `program` is not a known tool.
+pub fn standard_tool_name(program: &str) -> Option<&'static str> {
     let name = program.rsplit('/').next()?.trim_end_matches(".exe");
-    let is_number = |c: char| c.is_ascii_digit() || c == '.';
-    let version = ["python", "pypy", "py"].iter().find_map(|start| name.strip_prefix(start));
-    if version.is_some_and(|it| it.chars().all(is_number) && !it.starts_with('2')) {
+    let is_version_char = |c: char| c.is_ascii_digit() || c == '.';
+    let version = ["python", "pypy", "py"].iter().find_map(|prefix| name.strip_prefix(prefix));
+    if version.is_some_and(|digits| digits.chars().all(is_version_char) && !digits.starts_with('2'))
+    {
         return Some(PYTHON);
     }
-    // A program in the submission may be called like a tool.
-    let is_elsewhere = program.starts_with(['/', '~']) || !program.contains('/');
-    Tool::started_by(name).filter(|_| is_elsewhere).map(|tool| tool.name)
+    // A relative path refers to a program in the submission, which may have the same name as a
+    // tool.
+    let is_external = program.starts_with(['/', '~']) || !program.contains('/');
+    Tool::started_by(name).filter(|_| is_external).map(|tool| tool.name)
 }
 
-/// Parts of an installation that a program may need, besides the folder with the program itself.
-/// Without the last one, a file, Python does not start in a virtual environment.
-const INSTALLED: [&str; 7] = ["lib", "lib64", "libexec", "conf", "src", "pkg", VIRTUAL];
+/// Entries of an installation that a program may need in addition to its `bin` folder. The last
+/// entry is a file, without which Python does not start in a virtual environment.
+const INSTALLATION_ENTRIES: [&str; 7] =
+    ["lib", "lib64", "libexec", "conf", "src", "pkg", VENV_CONFIG_FILE];
 
-/// The places with which `program` is installed. A home is no installation.
-fn installation(program: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    let links = [Some(program.to_owned()), program.canonicalize().ok()];
+/// Returns the paths that belong to the installation of `program`. The user's home directory is
+/// never treated as an installation.
+fn installation_paths(program: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let program_paths = [Some(program.to_owned()), program.canonicalize().ok()];
     let home = env::home_dir().unwrap_or_default();
-    let installed = links.into_iter().flatten().filter_map(move |program| {
+    let paths = program_paths.into_iter().flatten().filter_map(move |program| {
         let folder = program.parent().filter(|folder| folder.ends_with("bin"))?;
         let prefix = folder.parent().filter(|prefix| !home.starts_with(prefix))?;
-        Some([folder.to_owned()].into_iter().chain(INSTALLED.map(|part| prefix.join(part))))
+        Some(
+            [folder.to_owned()]
+                .into_iter()
+                .chain(INSTALLATION_ENTRIES.map(|part| prefix.join(part))),
+        )
     });
-    installed.flatten()
+    paths.flatten()
 }
 
-/// Where the system keeps the settings of each Java. Its compiler does not start without them.
-fn settings_of_java() -> impl Iterator<Item = PathBuf> {
+/// Returns the Java configuration folders in `/etc`. The Java compiler does not start without them.
+fn java_config_folders() -> impl Iterator<Item = PathBuf> {
     let is_java = |entry: &walk::Entry| entry.name().as_encoded_bytes().starts_with(b"java");
     walk::entries("/etc").filter(is_java).map(|entry| entry.path)
 }
@@ -236,41 +271,43 @@ mod tests {
 
     use super::*;
 
-    fn resolve(text: &str, folder: &Path, is_own: bool) -> Resolved {
+    fn resolve(text: &str, folder: &Path, is_from_submission: bool) -> ResolvedCommand {
         let sandbox = Sandbox::new(Mode::Off).expect("none");
-        resolved(text, folder, is_own, &sandbox).expect("a command")
+        resolve_command(text, folder, is_from_submission, &sandbox).expect("a command")
     }
 
     #[test]
     fn a_command_is_read_as_a_shell_reads_it() {
-        let Resolved { command, .. } = resolve("sh -c 'a  b'", Path::new("."), true);
+        let ResolvedCommand { command, .. } = resolve("sh -c 'a  b'", Path::new("."), true);
         assert!(command.program.ends_with("sh") && command.program.is_absolute());
         assert_eq!(command.arguments, ["-c", "a  b"]);
     }
 
     #[test]
     fn a_submission_does_not_choose_what_it_reads() {
-        let elsewhere = tempfile::tempdir().expect("a folder");
-        let part = |name: &str| elsewhere.path().join(name);
-        fs::create_dir_all(part("bin")).expect("made");
-        fs::create_dir_all(part("src")).expect("made");
+        let installation = tempfile::tempdir().expect("a folder");
+        let path_to = |name: &str| installation.path().join(name);
+        fs::create_dir_all(path_to("bin")).expect("made");
+        fs::create_dir_all(path_to("src")).expect("made");
         for name in ["bin/x", "bin/sh", "bin/python3"] {
-            fs::write(part(name), "").expect("written");
-            let text = part(name).display().to_string();
-            let reads = |is_own| resolve(&text, Path::new("/mine"), is_own).reads;
-            assert!(reads(true).iter().all(|place| !place.starts_with(elsewhere.path())));
-            assert!(reads(false).contains(&part("src")));
+            fs::write(path_to(name), "").expect("written");
+            let text = path_to(name).display().to_string();
+            let reads = |is_from_submission| {
+                resolve(&text, Path::new("/mine"), is_from_submission).readable_paths
+            };
+            assert!(reads(true).iter().all(|path| !path.starts_with(installation.path())));
+            assert!(reads(false).contains(&path_to("src")));
         }
     }
 
     #[test]
     fn a_tool_is_known_under_the_names_of_other_machines() {
         for name in ["python", "py", "python3.13", "pypy3", ".venv/bin/python", "python.exe"] {
-            assert_eq!(usual_name(name), Some(PYTHON), "{name}");
+            assert_eq!(standard_tool_name(name), Some(PYTHON), "{name}");
         }
-        assert_eq!(usual_name("/opt/homebrew/bin/java"), Some("java"));
+        assert_eq!(standard_tool_name("/opt/homebrew/bin/java"), Some("java"));
         for name in ["python2.7", "pyhton3", "./node", "bin/go", "./server"] {
-            assert_eq!(usual_name(name), None, "{name}");
+            assert_eq!(standard_tool_name(name), None, "{name}");
         }
     }
 }

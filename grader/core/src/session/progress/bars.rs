@@ -1,4 +1,4 @@
-//! Progress for a person: a bar for each test and one for all.
+//! Draws progress bars on a terminal: one bar for each test and one for the total.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -6,101 +6,105 @@ use std::fmt;
 use console::truncate_str;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState};
 
-use super::{FAILED, styled};
+use super::{FAIL_STYLE, styled};
 use crate::session::Session;
 use crate::terminal::{self, Screen, style};
 
-/// With more tests than this, only the bar for all is shown: the rest would not fit on a screen.
-const MOST_BARS: usize = 20;
+/// Maximum number of per-test progress bars. With more tests, only the total bar is shown, because
+/// the bars would not fit on the screen.
+const MAX_TEST_BARS: usize = 20;
 
-/// Columns before the run that began last.
+/// Indentation, in columns, of the line that shows the most recently started run.
 const LATEST_INDENT: usize = 2;
 
-/// The bars. Dropping them clears the screen: the table that follows replaces them.
-pub(super) struct Bars {
+/// The progress bars of a session. Dropping them clears them from the screen, so that the result
+/// table replaces them.
+pub(super) struct ProgressBars {
     screen: MultiProgress,
-    /// By test; empty when there are too many.
-    tests: Vec<Bar>,
-    total: Bar,
-    /// The run that began last: where a session hangs, and on which seed.
-    latest: ProgressBar,
+    /// One progress bar for each test. Empty if there are more than `MAX_TEST_BARS` tests.
+    tests: Vec<RunBar>,
+    total: RunBar,
+    /// The line that shows the most recently started run. If a session hangs, this line shows the
+    /// test and the seed.
+    latest_run: ProgressBar,
 }
 
-impl Bars {
-    /// Draws the bars of the tests above `total`, the bar for all runs.
+impl ProgressBars {
+    /// Draws one bar for each test above `total`, which is the bar for all runs.
     pub(super) fn new(session: &Session, total: &ProgressBar) -> Self {
         let screen = MultiProgress::new();
         let ids = || session.tests.iter().map(|test| test.id.as_str());
         let width = ids().map(str::len).max().unwrap_or(0);
-        let one = style(&format!("{{prefix:{width}}} {{bar:10}} {{pos}}/{{len}} {{wide_msg}}"));
+        let test_style =
+            style(&format!("{{prefix:{width}}} {{bar:10}} {{pos}}/{{len}} {{wide_msg}}"));
         let bar = |(test, id): (usize, &str)| {
-            let shown = match session.planned(test) {
-                // Another shard has all runs of this test.
+            let widget = match session.planned_runs(test) {
+                // Hide the bar, because other shards execute all runs of this test.
                 0 => ProgressBar::hidden(),
-                runs => screen.add(ProgressBar::new(runs).with_style(one.clone())),
+                runs => screen.add(ProgressBar::new(runs).with_style(test_style.clone())),
             };
-            shown.set_prefix(id.to_owned());
-            Bar { shown, failed: 0 }
+            widget.set_prefix(id.to_owned());
+            RunBar { widget, failed: 0 }
         };
-        let fits = session.tests.len() <= MOST_BARS;
+        let fits = session.tests.len() <= MAX_TEST_BARS;
         let tests = if fits { ids().enumerate().map(bar).collect() } else { Vec::new() };
-        let sums = style("{spinner} {bar:20} {pos}/{len} runs{left} {wide_msg}");
-        total.set_style(sums.with_key("left", left));
-        let total = Bar { shown: screen.add(total.clone()), failed: 0 };
-        let latest = screen.add(ProgressBar::new_spinner());
-        latest.set_style(style(&format!("{:LATEST_INDENT$}{{wide_msg}}", "")));
-        Self { screen, tests, total, latest }
+        let total_style = style("{spinner} {bar:20} {pos}/{len} runs{left} {wide_msg}");
+        total.set_style(total_style.with_key("left", write_time_left));
+        let total = RunBar { widget: screen.add(total.clone()), failed: 0 };
+        let latest_run = screen.add(ProgressBar::new_spinner());
+        latest_run.set_style(style(&format!("{:LATEST_INDENT$}{{wide_msg}}", "")));
+        Self { screen, tests, total, latest_run }
     }
 
-    /// Names the run that began last, with its seed if all of that fits.
+    /// Shows `run` as the most recently started run. Includes `seed` if it fits on the line.
     pub(super) fn show_latest(&self, run: &str, seed: u64) {
         let with_seed = format!("{run}, seed {seed}");
-        let words = cut(&with_seed, LATEST_INDENT);
-        let words = if words == with_seed { words } else { cut(run, LATEST_INDENT) };
-        self.latest.set_message(words.into_owned());
+        let text = truncate_to_line(&with_seed, LATEST_INDENT);
+        let text = if text == with_seed { text } else { truncate_to_line(run, LATEST_INDENT) };
+        self.latest_run.set_message(text.into_owned());
     }
 
-    /// Counts a run of `test` that ended.
-    pub(super) fn count(&mut self, test: usize, passed: bool) {
+    /// Advances the progress bars for a finished run of the test with index `test`.
+    pub(super) fn record_run(&mut self, test: usize, passed: bool) {
         for bar in self.tests.get_mut(test).into_iter().chain([&mut self.total]) {
-            bar.shown.inc(1);
+            bar.widget.inc(1);
             if !passed {
                 bar.failed += 1;
-                let failed = styled(FAILED, format_args!("{} failed", bar.failed));
-                bar.shown.set_message(colored(failed));
+                let failed = styled(FAIL_STYLE, format_args!("{} failed", bar.failed));
+                bar.widget.set_message(strip_colors_if_disabled(failed));
             }
         }
     }
 }
 
-impl Drop for Bars {
+impl Drop for ProgressBars {
     fn drop(&mut self) {
-        // A terminal that is gone has nothing to clear.
+        // Ignore errors, because a closed terminal has nothing to clear.
         let _ = self.screen.clear();
         self.screen.set_draw_target(ProgressDrawTarget::hidden());
     }
 }
 
-/// Writes how long the rest will take, as soon as that can be told.
-fn left(state: &ProgressState, text: &mut dyn fmt::Write) {
+/// Writes the estimated remaining time to `text`. Writes nothing if there is no estimate yet.
+fn write_time_left(state: &ProgressState, text: &mut dyn fmt::Write) {
     let left = state.eta();
     if state.pos() > 0 && !left.is_zero() {
         let left = match left.as_secs() {
             seconds @ 0..=99 => format!("{} s", seconds.max(1)),
             seconds => format!("{} min", seconds.div_ceil(60)),
         };
-        // The writer is a string.
+        // Ignore the result, because writing to a string cannot fail.
         let _ = write!(text, ", about {left} left");
     }
 }
 
-/// `text` cut to what fits into a line of the window after `used` columns.
-pub(super) fn cut(text: &str, used: usize) -> Cow<'_, str> {
+/// Truncates `text` so that it fits on one terminal line after `used` columns.
+pub(super) fn truncate_to_line(text: &str, used: usize) -> Cow<'_, str> {
     truncate_str(text, Screen::Stderr.width().saturating_sub(used), "…")
 }
 
-/// `text` as it is, or without its colours where they are not wanted.
-fn colored(text: String) -> String {
+/// Returns `text` unchanged if standard error uses colours, and without its colour codes otherwise.
+fn strip_colors_if_disabled(text: String) -> String {
     if terminal::stderr_has_colors() {
         text
     } else {
@@ -108,8 +112,8 @@ fn colored(text: String) -> String {
     }
 }
 
-/// A bar that counts what failed.
-struct Bar {
-    shown: ProgressBar,
+/// A progress bar together with its number of failed runs.
+struct RunBar {
+    widget: ProgressBar,
     failed: u64,
 }

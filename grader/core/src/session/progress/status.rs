@@ -1,4 +1,4 @@
-//! How far a session is, and what each worker is doing.
+//! Tracks how many runs of a session have finished, and which run each worker is executing.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -9,67 +9,68 @@ use reports::units::{duration, plural};
 use crate::session::Session;
 use crate::session::event::Event;
 
-/// The state of a session, shared with the thread that answers questions.
-pub(super) struct Status {
-    /// Ids of the tests.
-    pub(super) tests: Vec<String>,
+/// The current state of a session, shared with the thread that handles status requests.
+pub(super) struct SessionStatus {
+    /// The full ID of each test, by test index.
+    pub(super) test_ids: Vec<String>,
     seed: u64,
-    planned: u64,
+    planned_runs: u64,
     started: Instant,
-    runs: Mutex<Runs>,
+    run_state: Mutex<RunState>,
 }
 
 #[derive(Default)]
-struct Runs {
-    ended: u64,
+struct RunState {
+    finished: u64,
     failed: u64,
-    /// Start and seed of the runs that are under way, by test and iteration.
+    /// The start time and seed of each active run, by (test index, iteration).
     running: BTreeMap<(usize, u64), (Instant, u64)>,
 }
 
-impl Status {
+impl SessionStatus {
     pub(super) fn new(session: &Session) -> Self {
         Self {
-            tests: session.tests.iter().map(|test| test.id.clone()).collect(),
+            test_ids: session.tests.iter().map(|test| test.id.clone()).collect(),
             seed: session.seed,
-            planned: session.all_planned(),
+            planned_runs: session.total_planned_runs(),
             started: Instant::now(),
-            runs: Mutex::default(),
+            run_state: Mutex::default(),
         }
     }
 
-    /// Records a run that starts or ends.
-    pub(super) fn see(&self, event: &Event<'_>) {
-        let mut runs = self.runs();
+    /// Records the start or the end of a run. Ignores other events.
+    pub(super) fn on_event(&self, event: &Event<'_>) {
+        let mut runs = self.lock_runs();
         if let Event::RunStarted { job, seed } = event {
             runs.running.insert((job.test, job.iteration), (Instant::now(), *seed));
         } else if let Event::RunFinished { job, noted, .. } = event {
             runs.running.remove(&(job.test, job.iteration));
-            runs.ended += 1;
+            runs.finished += 1;
             runs.failed += u64::from(!noted.passed);
         }
     }
 
-    /// "3 of 20 runs, 1 failed".
-    pub(super) fn counts(&self) -> String {
-        let runs = self.runs();
-        format!("{} of {}, {} failed", runs.ended, plural(self.planned, "run"), runs.failed)
+    /// Returns a summary such as "3 of 20 runs, 1 failed".
+    pub(super) fn summary(&self) -> String {
+        let runs = self.lock_runs();
+        format!("{} of {}, {} failed", runs.finished, plural(self.planned_runs, "run"), runs.failed)
     }
 
-    /// The counts, and a line for each run that is under way, the oldest first.
-    pub(super) fn text(&self) -> String {
+    /// Returns the summary of the run counts, followed by one line for each active run, oldest
+    /// first.
+    pub(super) fn full_status(&self) -> String {
         let age = |since: Instant| duration(since.elapsed().as_secs_f64());
-        let head = format!("{}, after {}, seed {}", self.counts(), age(self.started), self.seed);
-        let mut running = Vec::from_iter(self.runs().running.clone());
+        let head = format!("{}, after {}, seed {}", self.summary(), age(self.started), self.seed);
+        let mut running = Vec::from_iter(self.lock_runs().running.clone());
         running.sort_by_key(|(_, (since, _))| *since);
         let lines = running.into_iter().map(|((test, iteration), (since, seed))| {
-            let (id, number) = (&self.tests[test], iteration + 1);
+            let (id, number) = (&self.test_ids[test], iteration + 1);
             format!("\n  {id}, run {number}, seed {seed}: for {}", age(since))
         });
         std::iter::once(head).chain(lines).collect()
     }
 
-    fn runs(&self) -> MutexGuard<'_, Runs> {
-        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_runs(&self) -> MutexGuard<'_, RunState> {
+        self.run_state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

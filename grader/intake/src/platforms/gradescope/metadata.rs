@@ -1,5 +1,6 @@
-//! The metadata of Gradescope's export. With the autograder's output for every attempt it can have
-//! hundreds of megabytes, so it is read as a stream of events.
+//! Parses the metadata file of a Gradescope export. The file is read as a stream of YAML events,
+//! because it includes the autograder's output for every attempt and can have hundreds of
+//! megabytes.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -14,33 +15,35 @@ use saphyr_parser::{Event, Parser, ScalarStyle};
 
 use handin::time::{Calendar, Meaning};
 
-/// The file, beside a folder for each submission.
-pub(crate) const METADATA: &str = "submission_metadata.yml";
+/// Name of the metadata file, which is next to the submission folders in a Gradescope export.
+pub(crate) const METADATA_FILE: &str = "submission_metadata.yml";
 
-/// Bytes of a value that is kept: a name or a time.
+/// Maximum length in bytes of a YAML value that is retained. Only short values, such as names and
+/// times, are needed.
 const MAX_VALUE_BYTES: usize = 1000;
 
-/// More spaces than any key of the file is indented by.
+/// A number of spaces that exceeds the indentation of every key in the metadata file.
 const MAX_INDENT: usize = 200;
 
-/// The facts about one submission.
+/// The metadata of one submission in a Gradescope export.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExportEntry {
-    /// Name, student id and address of each who handed it in, by Gradescope's keys.
+    /// The name, student ID and email address of each submitter, keyed by Gradescope's field names.
     pub(crate) submitters: Vec<BTreeMap<String, String>>,
     pub(crate) time: Option<Timestamp>,
-    /// The times of its other attempts.
+    /// The times of the other attempts that belong to this submission.
     pub(crate) history: Vec<Timestamp>,
 }
 
-/// A mapping or a sequence that is being read.
-struct Level {
+/// A YAML mapping or sequence that the parser is currently inside.
+struct NestingLevel {
     is_mapping: bool,
-    /// The key whose value comes next; empty in a sequence.
+    /// The key whose value is parsed next. `None` in a sequence, and in a mapping before the next
+    /// key.
     key: Option<String>,
 }
 
-/// The submissions in `file`, by the names of their folders.
+/// Reads the metadata `file`, and returns the submissions keyed by folder name.
 pub(crate) fn read(file: &Path) -> Result<BTreeMap<String, ExportEntry>> {
     ensure!(file.is_file(), "it is not a regular file");
     let mut failure = None;
@@ -49,27 +52,29 @@ pub(crate) fn read(file: &Path) -> Result<BTreeMap<String, ExportEntry>> {
     let text = text.flat_map(|line| {
         let line = String::from_utf8_lossy(&line);
         let line = line.trim_start_matches('\u{feff}');
-        // Older versions of libyaml close a text that ends in a newline in the first column.
+        // Older versions of libyaml write the closing quote in the first column if a string ends
+        // with a newline. Indent that quote, so that the parser accepts it.
         let indent = if line.trim_end() == "'" { MAX_INDENT } else { 0 };
         iter::repeat_n(' ', indent).chain(line.chars()).chain(['\n']).collect::<Vec<_>>()
     });
-    let all = parse(text)?;
-    failure.map_or(Ok(all), |error| Err(error.into()))
+    let submissions = parse(text)?;
+    failure.map_or(Ok(submissions), |error| Err(error.into()))
 }
 
 fn parse(text: impl Iterator<Item = char>) -> Result<BTreeMap<String, ExportEntry>> {
-    let (mut all, mut anchors) = (BTreeMap::new(), BTreeMap::new());
-    let mut levels: Vec<Level> = Vec::new();
+    let (mut submissions, mut anchors) = (BTreeMap::new(), BTreeMap::new());
+    let mut levels: Vec<NestingLevel> = Vec::new();
     for event in Parser::new_from_iter(text) {
         let (event, span) = event?;
         let value = match event {
             Event::MappingStart(..) | Event::SequenceStart(..) => {
                 let is_mapping = matches!(event, Event::MappingStart(..));
-                if let [folder, "submitters", ""] = path(&levels)[..] {
-                    let submission: &mut ExportEntry = all.entry(folder.to_owned()).or_default();
+                if let [folder, "submitters", ""] = key_path(&levels)[..] {
+                    let submission: &mut ExportEntry =
+                        submissions.entry(folder.to_owned()).or_default();
                     submission.submitters.push(BTreeMap::new());
                 }
-                levels.push(Level { is_mapping, key: None });
+                levels.push(NestingLevel { is_mapping, key: None });
                 continue;
             }
             Event::MappingEnd | Event::SequenceEnd => {
@@ -88,35 +93,39 @@ fn parse(text: impl Iterator<Item = char>) -> Result<BTreeMap<String, ExportEntr
             Event::Alias(anchor) => anchors.get(&anchor).cloned().unwrap_or_default(),
             _ => continue,
         };
-        if let Some(Level { is_mapping: true, key: key @ None }) = levels.last_mut() {
-            // Ruby writes a symbol with a colon before it.
+        if let Some(NestingLevel { is_mapping: true, key: key @ None }) = levels.last_mut() {
+            // Strip the leading colon, because Ruby writes a symbol as `:name`.
             *key = Some(value.trim_start_matches(':').to_owned());
             continue;
         }
         if !value.is_empty() {
-            record(&mut all, &path(&levels), value)
+            store_value(&mut submissions, &key_path(&levels), value)
                 .with_context(|| format!("line {}", span.start.line()))?;
         }
         if let Some(level) = levels.last_mut() {
             level.key = None;
         }
     }
-    Ok(all)
+    Ok(submissions)
 }
 
-/// The keys that lead to the value that comes next.
-fn path(levels: &[Level]) -> Vec<&str> {
+/// Returns the sequence of keys that leads to the next value in the YAML document.
+fn key_path(levels: &[NestingLevel]) -> Vec<&str> {
     levels.iter().map(|level| level.key.as_deref().unwrap_or_default()).collect()
 }
 
-fn record(all: &mut BTreeMap<String, ExportEntry>, path: &[&str], value: String) -> Result<()> {
+fn store_value(
+    submissions: &mut BTreeMap<String, ExportEntry>,
+    path: &[&str],
+    value: String,
+) -> Result<()> {
     let time = || {
         let calendar = Calendar { zone: TimeZone::UTC, order: None };
         anyhow::Ok(calendar.resolve(&value.parse()?, Meaning::Submitted)?.timestamp())
     };
-    let [folder, inside @ ..] = path else { return Ok(()) };
-    let submission = all.entry((*folder).to_owned()).or_default();
-    match inside {
+    let [folder, subpath @ ..] = path else { return Ok(()) };
+    let submission = submissions.entry((*folder).to_owned()).or_default();
+    match subpath {
         ["created_at"] | ["created_at", "utc"] => submission.time = Some(time()?),
         ["history", "", "created_at"] | ["history", "", "created_at", "utc"] => {
             submission.history.push(time()?);
@@ -143,12 +152,13 @@ mod tests {
             - :submitters:\n    - :name: Nobody\n    :created_at: *1\n...\nsubmission_2:\n  \
             :created_at: !ruby/object:ActiveSupport::TimeWithZone\n    utc: *1x\n";
         assert!(parse(text.chars()).is_err(), "an alias without an anchor");
-        let all = parse(text.replace("*1x", "2026-12-02 01:00:00 Z").chars()).expect("metadata");
-        let (one, two) = (&all["submission_1"], &all["submission_2"]);
+        let submissions =
+            parse(text.replace("*1x", "2026-12-02 01:00:00 Z").chars()).expect("metadata");
+        let (first, second) = (&submissions["submission_1"], &submissions["submission_2"]);
         let ann = [("email", "ann@example.edu"), ("name", "Lee, Ann")];
-        assert_eq!(one.submitters, [ann.map(|(key, value)| (key.into(), value.into())).into()]);
-        assert_eq!(one.time, "2026-12-01T17:34Z".parse().ok());
-        assert_eq!(one.history, [one.time.expect("a time")]);
-        assert_eq!(two.time, "2026-12-02T01:00Z".parse().ok());
+        assert_eq!(first.submitters, [ann.map(|(key, value)| (key.into(), value.into())).into()]);
+        assert_eq!(first.time, "2026-12-01T17:34Z".parse().ok());
+        assert_eq!(first.history, [first.time.expect("a time")]);
+        assert_eq!(second.time, "2026-12-02T01:00Z".parse().ok());
     }
 }

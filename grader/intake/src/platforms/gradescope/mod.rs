@@ -1,5 +1,5 @@
-//! Gradescope. Its export has a folder for each active submission, and a file that says whose each
-//! one is and when it came.
+//! Support for Gradescope. A Gradescope export has one folder for each active submission, and a
+//! metadata file with the submitters and the time of each submission.
 
 mod metadata;
 
@@ -9,63 +9,66 @@ use std::path::{Path, PathBuf};
 use protocol::harmless;
 use reports::class::{self, HandedIn};
 
-use crate::platform::{Identity, Index, Platform};
+use crate::platform::{Identity, IndexFile, Platform};
 use crate::upload::{Person, Upload};
 use crate::{Error, Result};
-use metadata::{ExportEntry, METADATA};
+use metadata::{ExportEntry, METADATA_FILE};
 
 pub(super) static PLATFORM: Platform = Platform {
     id: class::Platform::Gradescope,
-    index: Some(Index {
-        file: METADATA,
-        number_in: |name| {
+    index_file: Some(IndexFile {
+        name: METADATA_FILE,
+        folder_number: |name| {
             name.strip_prefix("submission_").filter(|rest| rest.parse::<u64>().is_ok())
         },
-        apply: add_people,
+        apply: apply_metadata,
     }),
     identity: Identity::Email,
     ..Platform::PLAIN
 };
 
-/// Says who handed in each of `uploads`, and when, by the metadata in `files`. A student's active
-/// submission is the latest. Returns the names of those that are nobody's active one.
-fn add_people(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<String>> {
+/// Sets the submitters and the submission time of the `uploads` from the metadata in `files`.
+///
+/// A student's latest submission is treated as the active submission. Removes the uploads that are
+/// not active for any student, and returns their names.
+fn apply_metadata(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<String>> {
     let mut metadata = BTreeMap::new();
     for file in files {
-        metadata.extend(metadata::read(file).map_err(|why| {
-            let why = harmless::line(&format!("{why:#}"));
+        metadata.extend(metadata::read(file).map_err(|error| {
+            let reason = harmless::line(&format!("{error:#}"));
             Error::input(format!(
-                "cannot read {}: {why}; export the submissions again",
+                "cannot read {}: {reason}; export the submissions again",
                 file.display()
             ))
         })?);
     }
     let mut latest = BTreeMap::<String, (_, usize)>::new();
     for (folder, submission) in &metadata {
-        for person in people(submission) {
-            let this = (submission.time, folder.clone());
-            let (last, attempts) = latest.entry(person.id).or_insert((this.clone(), 0));
-            *last = this.max(last.clone());
+        for person in submitters(submission) {
+            let current = (submission.time, folder.clone());
+            let (last, attempts) = latest.entry(person.id).or_insert((current.clone(), 0));
+            *last = current.max(last.clone());
             *attempts += 1 + submission.history.len();
         }
     }
-    let places = uploads.iter().enumerate().map(|(at, it)| (it.name.clone(), at));
-    let places: BTreeMap<PathBuf, usize> = places.collect();
+    let indices = uploads.iter().enumerate().map(|(index, upload)| (upload.name.clone(), index));
+    let indices: BTreeMap<PathBuf, usize> = indices.collect();
     let mut unused = Vec::new();
-    let mut earlier = BTreeSet::new();
+    let mut superseded = BTreeSet::new();
     for (folder, submission) in metadata {
-        let at = places.get(Path::new(&folder)).copied().unwrap_or_else(|| {
+        let index = indices.get(Path::new(&folder)).copied().unwrap_or_else(|| {
             let refusal = Some(format!("the export has no folder {}", harmless::line(&folder)));
-            uploads.push(Upload { refusal, ..Upload::new(folder.clone().into()) });
+            uploads
+                .push(Upload { rejection_reason: refusal, ..Upload::new(folder.clone().into()) });
             uploads.len() - 1
         });
-        let upload = &mut uploads[at];
-        upload.people = people(&submission);
+        let upload = &mut uploads[index];
+        upload.people = submitters(&submission);
         let had_people = !upload.people.is_empty();
         upload.people.retain(|person| latest[&person.id].0.1 == folder);
         if had_people && upload.people.is_empty() {
             unused.push(format!("{} (an earlier attempt)", harmless::line(&folder)));
-            earlier.insert(upload.name.clone());
+            superseded.insert(upload.name.clone());
         }
         let attempts = upload.people.iter().map(|person| latest[&person.id].1).max();
         let HandedIn { platform, time, notes, .. } = &mut upload.handed_in;
@@ -76,16 +79,16 @@ fn add_people(files: &[PathBuf], uploads: &mut Vec<Upload>) -> Result<Vec<String
             notes.push(format!("of {attempts} attempts, the {which} counts"));
         }
     }
-    uploads.retain(|upload| !earlier.contains(&upload.name));
+    uploads.retain(|upload| !superseded.contains(&upload.name));
     Ok(unused)
 }
 
-fn people(submission: &ExportEntry) -> Vec<Person> {
+fn submitters(submission: &ExportEntry) -> Vec<Person> {
     let person = |submitter: &BTreeMap<String, String>| {
-        let of = |key: &str| submitter.get(key).map(|text| harmless::line(text));
-        let (name, email, number) = (of("name"), of("email"), of("sid"));
-        let id = email.as_ref().or(number.as_ref()).or(name.as_ref())?.clone();
-        Some(Person { id, name, email, number })
+        let field = |key: &str| submitter.get(key).map(|text| harmless::line(text));
+        let (name, email, school_id) = (field("name"), field("email"), field("sid"));
+        let id = email.as_ref().or(school_id.as_ref()).or(name.as_ref())?.clone();
+        Some(Person { id, name, email, school_id })
     };
     submission.submitters.iter().filter_map(person).collect()
 }

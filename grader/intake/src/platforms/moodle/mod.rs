@@ -1,4 +1,5 @@
-//! Moodle. Its download has no times, and its grading worksheet has them.
+//! Support for Moodle. A Moodle download contains no submission times, but the grading worksheet
+//! does.
 
 mod status;
 mod worksheet;
@@ -8,65 +9,67 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 use reports::class;
 
-use crate::file_name::{FileName, regex};
-use crate::platform::{Addressee, GroupIds, Identity, Importer, Platform};
+use crate::file_name::{ParsedName, compile_regex};
+use crate::platform::{FeedbackRecipients, GroupIds, Identity, Importer, Platform};
 use crate::table::column::Column;
 use crate::upload::Upload;
 
 pub(super) static PLATFORM: Platform = Platform {
     id: class::Platform::Moodle,
-    read_name,
+    parse_name,
     identity: Identity::Number(Column::Identifier),
-    group_ids: GroupIds::Own,
-    note_origins,
-    read_status: status::read,
+    group_ids: GroupIds::Separate,
+    set_origins,
+    parse_status: status::parse,
     importer: Some(Importer {
         name: "moodle",
         platform: class::Platform::Moodle,
         feedback_button: "Upload multiple feedback files in a zip",
         lists_all_assignments: false,
-        comment_column: Some(worksheet::COMMENTS),
-        takes_bonus: false,
-        // Moodle's mod/assign/feedback/offline/locallib.php at 0bd8f1fd takes 0 for no change.
+        comment_column: Some(worksheet::COMMENTS_COLUMN),
+        accepts_bonus: false,
+        // Moodle treats an imported 0 as "no change". See
+        // `mod/assign/feedback/offline/locallib.php` in Moodle at commit 0bd8f1fd.
         may_skip_zero: true,
         renames_feedback: false,
-        is_own_list: worksheet::is_worksheet,
-        sheet: worksheet::sheet,
+        recognizes_list: worksheet::is_worksheet,
+        build_sheet: worksheet::build_sheet,
         upload_number: |origin| origin.owner_id.parse().ok(),
-        address,
+        feedback_prefix,
     }),
     ..Platform::PLAIN
 };
 
-/// `Name_ID_assignsubmission_file`, with a `_` behind it in older versions, and then the file's own
-/// name unless the download has folders.
-static NAME: LazyLock<Regex> =
-    LazyLock::new(|| regex(r"^(.*)_(\d+)_+assignsubmission_([a-z0-9]+)(?:_(.*))?$"));
+/// Matches a Moodle file name, which has the form `Name_ID_assignsubmission_file`. Older versions
+/// append `_`. If the download has no folders, the original file name follows.
+static FILE_NAME_REGEX: LazyLock<Regex> =
+    LazyLock::new(|| compile_regex(r"^(.*)_(\d+)_+assignsubmission_([a-z0-9]+)(?:_(.*))?$"));
 
-fn read_name(name: &str) -> Option<FileName> {
-    let found = name.contains("_assignsubmission_").then(|| NAME.captures(name))??;
-    let original = found.get(4).filter(|name| !name.is_empty()).or(found.get(3))?;
-    Some(FileName {
-        owner: Some(found[1].to_owned()),
-        user: found[2].to_owned(),
+fn parse_name(name: &str) -> Option<ParsedName> {
+    let captures =
+        name.contains("_assignsubmission_").then(|| FILE_NAME_REGEX.captures(name))??;
+    let original = captures.get(4).filter(|name| !name.is_empty()).or(captures.get(3))?;
+    Some(ParsedName {
+        owner: Some(captures[1].to_owned()),
+        user_id: captures[2].to_owned(),
         original: original.as_str().to_owned(),
-        ..FileName::of(class::Platform::Moodle)
+        ..ParsedName::empty(class::Platform::Moodle)
     })
 }
 
-fn note_origins(uploads: &mut [&mut Upload]) {
+fn set_origins(uploads: &mut [&mut Upload]) {
     for upload in uploads {
-        upload.handed_in.origin = upload.people.first().map(|person| Box::new(person.as_origin()));
+        upload.handed_in.origin = upload.people.first().map(|person| Box::new(person.to_origin()));
     }
 }
 
-fn address(to: &Addressee<'_>) -> Result<String, &'static str> {
-    let number = match to.upload {
+fn feedback_prefix(recipients: &FeedbackRecipients<'_>) -> Result<String, &'static str> {
+    let number = match recipients.upload {
         Some((_, number)) => number,
-        None if to.has_groups => {
+        None if recipients.has_groups => {
             return Err("with groups, Moodle takes it only for an upload in its download");
         }
-        None => to.members[0],
+        None => recipients.student_ids[0],
     };
     Ok(format!("Participant_{number}_assignfeedback_file_"))
 }

@@ -1,11 +1,12 @@
-//! The column `Status` of Moodle's grading worksheet, the only place where it writes an extension.
+//! Parses the column `Status` of Moodle's grading worksheet. This column is the only place where
+//! Moodle exports a deadline extension.
 
-use crate::platform::Cells;
+use crate::platform::CellsByHeading;
 use grader_ledger::policy::SubmissionStatus;
 use handin::time::Moment;
 
-/// Remarks that change no grade.
-const HARMLESS: [&str; 12] = [
+/// The status remarks that do not affect a grade.
+const IGNORED_REMARKS: [&str; 12] = [
     "No submission",
     "Submission changes not allowed",
     "Graded",
@@ -20,9 +21,10 @@ const HARMLESS: [&str; 12] = [
     "",
 ];
 
-/// The state of a submission and the end of its extension, if the `cells` are of a worksheet.
-pub(super) fn read(cells: &Cells) -> Option<(SubmissionStatus, Option<Moment>)> {
-    let cell = |heading: &str| cells.iter().find(|(own, _)| own.eq_ignore_ascii_case(heading));
+/// Parses the submission status and the extended deadline from a student's `cells`. Returns `None`
+/// if the cells are not from a Moodle worksheet.
+pub(super) fn parse(cells: &CellsByHeading) -> Option<(SubmissionStatus, Option<Moment>)> {
+    let cell = |heading: &str| cells.iter().find(|(key, _)| key.eq_ignore_ascii_case(heading));
     cell("Identifier").filter(|(_, id)| id.starts_with("Participant "))?;
     let mut status = SubmissionStatus { platform: "Moodle", ..SubmissionStatus::default() };
     let mut extension = None;
@@ -33,16 +35,16 @@ pub(super) fn read(cells: &Cells) -> Option<(SubmissionStatus, Option<Moment>)> 
             ("Submitted for grading", _) => status.is_submitted = true,
             ("Draft (not submitted)", _) => status.is_draft = true,
             ("Reopened", _) => (status.is_draft, status.is_reopened) = (true, true),
-            _ if is_lateness(remark) => status.is_late = true,
-            _ if HARMLESS.contains(&remark) => {}
+            _ if is_late_remark(remark) => status.is_late = true,
+            _ if IGNORED_REMARKS.contains(&remark) => {}
             _ => status.unknown.push(remark.to_owned()),
         }
     }
     Some((status, extension))
 }
 
-/// Whether `remark` is like "2 days 3 hours late".
-fn is_lateness(remark: &str) -> bool {
-    let is_span = |span: &str| span == "now" || span.starts_with(|it: char| it.is_ascii_digit());
+/// Returns `true` if `remark` reports a late submission, such as "2 days 3 hours late".
+fn is_late_remark(remark: &str) -> bool {
+    let is_span = |span: &str| span == "now" || span.starts_with(|c: char| c.is_ascii_digit());
     remark.strip_suffix(" late").is_some_and(is_span) || remark.starts_with("Assignment is overdue")
 }

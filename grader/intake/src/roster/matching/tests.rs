@@ -1,4 +1,4 @@
-//! Classes whose names differ only in what a loose match ignores.
+//! Tests matching with classes whose names differ only in ways that a loose match ignores.
 
 use proptest::prelude::*;
 use proptest::sample::subsequence;
@@ -6,30 +6,32 @@ use proptest::test_runner::RngSeed;
 
 use super::*;
 
-/// Families of names that can be taken for each other, under the heading of their column.
-const CONFUSABLE: [(&str, &[&[&str]]); 4] = [
+/// For each column heading, groups of names that a loose match treats as equal.
+const CONFUSABLE_NAMES: [(&str, &[&[&str]]); 4] = [
     ("login", &[&["ann", "Ann", "ANN"], &["bo", "Bo"], &["cy"]]),
     ("sid", &[&["7", "07", "007", "7.0"], &["70", "070"], &["8"]]),
     ("name", &[&["José Li", "Jose Li", "Li, Jose", "jose_li"], &["Al Bo", "Bo Al"], &["Cy"]]),
     ("group", &[&["Team 1.11", "Team 11.1", "team111"], &["A-b", "Ab", "ab"], &["Owls"]]),
 ];
 
-/// The folder that each line gets, in a list whose column `heading` has `cells`.
-fn matched<'a>(heading: &str, cells: &[&str], folders: &[&'a str]) -> Vec<Option<&'a str>> {
+/// Returns the folder that is matched with each row of a class list whose column `heading` contains
+/// `cells`.
+fn matched_folders<'a>(heading: &str, cells: &[&str], folders: &[&'a str]) -> Vec<Option<&'a str>> {
     let lines = cells.iter().zip(900..).map(|(cell, id)| vec![id.to_string(), (*cell).to_owned()]);
-    let table = Table::of_lines(&["id".to_owned(), heading.to_owned()], lines).expect("a table");
+    let table = Table::from_lines(&["id".to_owned(), heading.to_owned()], lines).expect("a table");
     let upload = |name: &&str| Upload::named((*name).into(), (*name).into());
     let uploads: Vec<Upload> = folders.iter().map(upload).collect();
-    let author = |(at, upload)| Author { at, upload, person: None };
+    let author = |(upload_index, upload)| Author { upload_index, upload, person: None };
     let authors: Vec<_> = uploads.iter().enumerate().map(author).collect();
-    let lines = Matches::of(&table, &authors).lines;
+    let lines = Matches::find(&table, &authors).lines;
     lines.into_iter().map(|found| Some(folders[found?.author()])).collect()
 }
 
-/// A place in [`CONFUSABLE`], and some of its names for the list and for the folders.
+/// Generates an index into [`CONFUSABLE_NAMES`], and two random selections of the names at that
+/// index. The first selection is for the class list, and the second is for the folders.
 fn classes() -> impl Strategy<Value = (usize, Vec<&'static str>, Vec<&'static str>)> {
-    (0..CONFUSABLE.len()).prop_flat_map(|kind| {
-        let all = CONFUSABLE[kind].1.concat();
+    (0..CONFUSABLE_NAMES.len()).prop_flat_map(|kind| {
+        let all = CONFUSABLE_NAMES[kind].1.concat();
         let some = || subsequence(all.clone(), 1..=all.len()).prop_shuffle();
         (Just(kind), some(), some())
     })
@@ -45,8 +47,8 @@ proptest! {
 
     #[test]
     fn a_match_is_exact_or_the_only_one_in_both_directions((kind, cells, folders) in classes()) {
-        let (heading, families) = CONFUSABLE[kind];
-        for (cell, found) in cells.iter().zip(matched(heading, &cells, &folders)) {
+        let (heading, families) = CONFUSABLE_NAMES[kind];
+        for (cell, found) in cells.iter().zip(matched_folders(heading, &cells, &folders)) {
             let family = families.iter().find(|family| family.contains(cell)).expect("a family");
             let lines = cells.iter().filter(|name| family.contains(name)).count();
             let alike: Vec<_> = folders.iter().filter(|name| family.contains(name)).collect();
@@ -63,16 +65,22 @@ proptest! {
 #[test]
 fn a_whole_name_comes_before_a_part_of_it() {
     let teams = ["team-900", "team-901"];
-    assert_eq!(matched("group", &["team-901", "team-900"], &teams), [teams[1], teams[0]].map(Some));
+    assert_eq!(
+        matched_folders("group", &["team-901", "team-900"], &teams),
+        [teams[1], teams[0]].map(Some)
+    );
     let folders = ["lab-ann", "lab-Ann", "lab-bo"];
-    assert_eq!(matched("login", &["Ann", "ann", "ANN"], &folders)[1..], [Some("lab-ann"), None]);
+    assert_eq!(
+        matched_folders("login", &["Ann", "ann", "ANN"], &folders)[1..],
+        [Some("lab-ann"), None]
+    );
 }
 
 #[test]
 fn an_answer_names_one_student_or_none() {
     let students = ["ann", "Ann", "bob"].map(str::to_owned);
     let lines = students.iter().map(|student| vec![student.clone()]);
-    let table = Table::of_lines(&["login".to_owned()], lines).expect("a table");
-    let lines = ["Ann", "ANN", "BOB", ""].map(|text| line_called(&table, &students, text));
+    let table = Table::from_lines(&["login".to_owned()], lines).expect("a table");
+    let lines = ["Ann", "ANN", "BOB", ""].map(|text| find_line(&table, &students, text));
     assert_eq!(lines, [Some(1), None, Some(2), None]);
 }

@@ -1,36 +1,41 @@
-//! The share of continuations that fail, over the time of a run, and where to measure it next.
+//! Tracks the failure rate of continuations over the time of a run, and chooses the time to measure
+//! next. A continuation is a rerun that uses new random numbers from a given time on.
 //!
-//! The share starts at the test's own rate and ends at 1. The search halves the interval over which
-//! it rises most, until that is a few lines of the log. It does so with few continuations first,
-//! and then again with twice as many, so it has an answer whenever its time ends.
+//! The rate starts at the test's normal failure rate and ends at 1. The search bisects the interval
+//! in which the rate rises most, until that interval covers only a few log lines. It starts with
+//! few continuations and adds more in each round, so it has a result whenever its time runs out.
 
 use std::collections::BTreeMap;
 
-/// Continuations for each moment, from round to round.
-const ROUNDS: [u64; 4] = [2, 6, 16, 48];
-/// The most jumps that are looked for.
-const MOST_JUMPS: usize = 3;
-/// The least [`rise`] that is a jump: as from 0 to 10 %, or from 35 % to 65 %.
-const LEAST_RISE: f64 = 0.3;
-/// A jump must be so many standard errors high.
-const LEAST_SCORE: f64 = 2.5;
-/// An interval is halved until it has so many lines of the log at most,
-const FEW_LINES: usize = 4;
-/// and is one part in so many of the run.
-const SHORT_PART: u64 = 512;
-/// A window has so many lines from its jump on, and in all one part in so many of the log at most.
-const WINDOW_LINES: usize = 12;
-const WINDOW_PART: usize = 20;
+/// Total number of reruns for each sampled time, in each round of the search.
+const RUNS_PER_ROUND: [u64; 4] = [2, 6, 16, 48];
+/// Maximum number of jumps in the failure rate that the search looks for.
+const MAX_JUMPS: usize = 3;
+/// Minimum [`rise`] of the failure rate that counts as a jump. It corresponds to an increase from 0
+/// to 10 %, or from 35 % to 65 %.
+const MIN_RISE: f64 = 0.3;
+/// Minimum height of a significant jump in the failure rate, measured in standard errors.
+const MIN_Z_SCORE: f64 = 2.5;
+/// The search bisects an interval until it contains at most this number of log lines.
+const MAX_INTERVAL_LINES: usize = 4;
+/// The search bisects an interval until it is no longer than the run's duration divided by this
+/// number.
+const INTERVAL_LENGTH_DIVISOR: u64 = 512;
+/// Maximum number of log lines in the reported window, counted from the start of the jump in the
+/// failure rate.
+const MAX_WINDOW_LINES: usize = 12;
+/// The reported window may contain at most the log's line count divided by this number.
+const WINDOW_LINES_DIVISOR: usize = 20;
 
-/// The continuations from one moment.
+/// Counts the total and the failed reruns that switched to new random numbers at the same time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Tally {
+pub(super) struct FailureTally {
     pub(super) failed: u64,
     pub(super) runs: u64,
 }
 
-impl Tally {
-    pub(super) fn share(self) -> f64 {
+impl FailureTally {
+    pub(super) fn failure_rate(self) -> f64 {
         self.failed as f64 / self.runs.max(1) as f64
     }
 
@@ -39,36 +44,38 @@ impl Tally {
     }
 }
 
-/// The distance between two shares on a scale on which chance errors are equal everywhere (half of
-/// Cohen's h). So a step from 0 to 20 % counts more than one from 40 % to 60 %.
-fn rise(before: Tally, after: Tally) -> f64 {
-    after.share().sqrt().asin() - before.share().sqrt().asin()
+/// Returns the increase between two failure rates on the arcsine scale (half of Cohen's h). On this
+/// scale, the sampling error is the same for every rate. An increase from 0 to 20 % is therefore
+/// larger than an increase from 40 % to 60 %.
+fn rise(before: FailureTally, after: FailureTally) -> f64 {
+    after.failure_rate().sqrt().asin() - before.failure_rate().sqrt().asin()
 }
 
-/// The scale on which jumps are ranked. Unlike [`rise`], it makes little of the step from "very
-/// likely" to "certain", which is the failure's last bit of luck and seldom its cause.
-fn weight(tally: Tally) -> f64 {
-    tally.share().sqrt() + tally.share()
+/// Maps a failure rate to the scale on which jumps are ranked. Unlike [`rise`], this scale gives
+/// little weight to the step from "very likely" to "certain". That step is usually the last random
+/// event before the failure, and rarely its cause.
+fn ranking_weight(tally: FailureTally) -> f64 {
+    tally.failure_rate().sqrt() + tally.failure_rate()
 }
 
-/// An interval between two moments that were tried.
+/// An interval between two sampled times, with the failure counts at its start and at its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Jump {
+pub(super) struct RateJump {
     pub(super) from_ns: u64,
     pub(super) to_ns: u64,
-    pub(super) before: Tally,
-    pub(super) after: Tally,
+    pub(super) before: FailureTally,
+    pub(super) after: FailureTally,
 }
 
-impl Jump {
+impl RateJump {
     fn rise(self) -> f64 {
         rise(self.before, self.after)
     }
 
-    /// Whether chance does not explain its height.
+    /// Returns whether the increase in the failure rate is too large to be sampling noise.
     pub(super) fn is_significant(self) -> bool {
         let variance = 0.25 / self.before.runs as f64 + 0.25 / self.after.runs as f64;
-        self.rise() >= LEAST_RISE.max(LEAST_SCORE * variance.sqrt())
+        self.rise() >= MIN_RISE.max(MIN_Z_SCORE * variance.sqrt())
     }
 
     fn overlaps(self, other: Self) -> bool {
@@ -76,71 +83,77 @@ impl Jump {
     }
 }
 
-/// The measurements so far.
-pub(super) struct Curve {
-    points: BTreeMap<u64, Tally>,
-    /// The time of each line of the log, in order.
+/// The failure rates that have been measured so far, as a function of the simulated time.
+pub(super) struct FailureCurve {
+    points: BTreeMap<u64, FailureTally>,
+    /// The simulated time of each log line in nanoseconds, in ascending order.
     line_times: Vec<u64>,
-    /// A moment after the run's end, at which the failure is certain.
+    /// A simulated time just after the end of the run, in nanoseconds. The failure rate at this
+    /// time is 1.
     pub(super) end_ns: u64,
 }
 
-impl Curve {
+impl FailureCurve {
     pub(super) fn new(line_times: Vec<u64>, last_ns: u64) -> Self {
-        let runs = ROUNDS[ROUNDS.len() - 1];
+        let runs = RUNS_PER_ROUND[RUNS_PER_ROUND.len() - 1];
         let end_ns = last_ns + 1;
-        let points = [(0, Tally::default()), (end_ns, Tally { failed: runs, runs })].into();
+        let points =
+            [(0, FailureTally::default()), (end_ns, FailureTally { failed: runs, runs })].into();
         Self { points, line_times, end_ns }
     }
 
-    pub(super) fn add(&mut self, at_ns: u64, more: Tally) {
+    pub(super) fn add(&mut self, at_ns: u64, new_tally: FailureTally) {
         let tally = self.points.entry(at_ns).or_default();
-        *tally = tally.plus(more);
+        *tally = tally.plus(new_tally);
     }
 
-    /// The runs with other seeds from the start.
-    pub(super) fn start(&self) -> Tally {
+    /// Returns the failure counts at time 0, where each rerun uses a different seed from the
+    /// beginning.
+    pub(super) fn initial_tally(&self) -> FailureTally {
         self.points[&0]
     }
 
-    /// The times of the log's lines from one moment up to another.
-    pub(super) fn lines(&self, from_ns: u64, to_ns: u64) -> &[u64] {
+    /// Returns the times of the log lines from `from_ns` (inclusive) to `to_ns` (exclusive).
+    pub(super) fn line_times_between(&self, from_ns: u64, to_ns: u64) -> &[u64] {
         let position = |ns: u64| self.line_times.partition_point(|time| *time < ns);
         &self.line_times[position(from_ns)..position(to_ns)]
     }
 
-    /// Returns the moment to try next, and the numbers of the continuations to make from it.
-    pub(super) fn next(&self) -> Option<(u64, std::ops::Range<u64>)> {
+    /// Returns the next time to sample, and the indices of the reruns to start from that time.
+    /// Returns `None` if the search is complete.
+    pub(super) fn next_sample(&self) -> Option<(u64, std::ops::Range<u64>)> {
         let mut gaps = self.fitted_gaps();
-        gaps.retain(|gap| gap.rise() >= LEAST_RISE / 2.0);
+        gaps.retain(|gap| gap.rise() >= MIN_RISE / 2.0);
         gaps.sort_by(|a, b| b.rise().total_cmp(&a.rise()));
-        ROUNDS.into_iter().zip(0_usize..).find_map(|(runs, round)| {
-            let moments = gaps.iter().take(round.clamp(1, MOST_JUMPS)).flat_map(|gap| {
-                let middle = self.middle(gap).filter(|_| gap.rise() >= LEAST_RISE);
+        RUNS_PER_ROUND.into_iter().zip(0_usize..).find_map(|(runs, round)| {
+            let sample_times = gaps.iter().take(round.clamp(1, MAX_JUMPS)).flat_map(|gap| {
+                let middle = self.split_point(gap).filter(|_| gap.rise() >= MIN_RISE);
                 [gap.from_ns, gap.to_ns].into_iter().chain(middle)
             });
-            [0].into_iter().chain(moments).find_map(|at_ns| {
-                let made = self.points.get(&at_ns).map_or(0, |tally| tally.runs);
-                (made < runs).then_some((at_ns, made..runs))
+            [0].into_iter().chain(sample_times).find_map(|at_ns| {
+                let runs_done = self.points.get(&at_ns).map_or(0, |tally| tally.runs);
+                (runs_done < runs).then_some((at_ns, runs_done..runs))
             })
         })
     }
 
-    /// The intervals between neighbours, with shares that never fall (isotonic regression). Pooled
-    /// like this, a stray result does not lead the search away.
-    pub(super) fn fitted_gaps(&self) -> Vec<Jump> {
-        // Each pool has its first moment, its last one, and their sum.
-        let mut pools: Vec<(u64, u64, Tally)> = Vec::new();
+    /// Fits a non-decreasing curve to the measured failure rates (isotonic regression), and returns
+    /// the intervals in which that curve rises. The fit pools neighbouring samples, so that one
+    /// outlier does not mislead the search.
+    pub(super) fn fitted_gaps(&self) -> Vec<RateJump> {
+        // Each pool of neighbouring samples is a tuple of its first time, its last time and its
+        // summed counts.
+        let mut pools: Vec<(u64, u64, FailureTally)> = Vec::new();
         for (&at_ns, &tally) in &self.points {
             let mut pool = (at_ns, at_ns, tally);
             while let Some((first_ns, _, sum)) =
-                pools.pop_if(|last| last.2.share() >= pool.2.share())
+                pools.pop_if(|last| last.2.failure_rate() >= pool.2.failure_rate())
             {
                 pool = (first_ns, at_ns, sum.plus(pool.2));
             }
             pools.push(pool);
         }
-        let gap = |&[(_, from_ns, before), (to_ns, _, after)]: &[_; 2]| Jump {
+        let gap = |&[(_, from_ns, before), (to_ns, _, after)]: &[_; 2]| RateJump {
             from_ns,
             to_ns,
             before,
@@ -149,52 +162,57 @@ impl Curve {
         pools.array_windows().map(gap).collect()
     }
 
-    /// The moment that halves `gap`, by lines or else by time; `None` if it is narrow enough.
-    fn middle(&self, gap: &Jump) -> Option<u64> {
-        let lines = self.lines(gap.from_ns, gap.to_ns);
-        let inner = self.lines(gap.from_ns + 1, gap.to_ns);
-        if lines.len() > FEW_LINES.min(self.most_lines()) && !inner.is_empty() {
-            return Some(inner[inner.len() / 2]);
+    /// Returns the time at which to bisect `gap`. This is the time of its middle log line, or its
+    /// midpoint if it has few lines. Returns `None` if `gap` is narrow enough.
+    fn split_point(&self, gap: &RateJump) -> Option<u64> {
+        let lines = self.line_times_between(gap.from_ns, gap.to_ns);
+        let inner_lines = self.line_times_between(gap.from_ns + 1, gap.to_ns);
+        if lines.len() > MAX_INTERVAL_LINES.min(self.max_window_lines()) && !inner_lines.is_empty()
+        {
+            return Some(inner_lines[inner_lines.len() / 2]);
         }
-        let is_long = gap.to_ns - gap.from_ns > (self.end_ns / SHORT_PART).max(1);
+        let is_long = gap.to_ns - gap.from_ns > (self.end_ns / INTERVAL_LENGTH_DIVISOR).max(1);
         is_long.then(|| gap.from_ns.midpoint(gap.to_ns))
     }
 
-    fn most_lines(&self) -> usize {
-        (self.line_times.len() / WINDOW_PART).clamp(1, WINDOW_LINES)
+    fn max_window_lines(&self) -> usize {
+        (self.line_times.len() / WINDOW_LINES_DIVISOR).clamp(1, MAX_WINDOW_LINES)
     }
 
-    /// The jumps that chance does not explain, the highest first. Neighbouring intervals form one
-    /// if they fit a window, and each adds to its height.
-    pub(super) fn jumps(&self) -> Vec<Jump> {
+    /// Returns the statistically significant jumps in the failure rate, highest first. Adjacent
+    /// intervals are merged into one jump if they fit into one log window and each interval adds to
+    /// the height.
+    pub(super) fn jumps(&self) -> Vec<RateJump> {
         let gaps = self.fitted_gaps();
         let mut candidates = Vec::new();
         for (position, first) in gaps.iter().enumerate() {
-            for (joined, last) in (0..).zip(&gaps[position..]) {
-                let Jump { from_ns, to_ns, .. } = Jump { from_ns: first.from_ns, ..*last };
-                let fits = self.lines(from_ns, to_ns).len() <= self.most_lines();
-                let jump = Jump {
+            for (merged_count, last) in (0..).zip(&gaps[position..]) {
+                let RateJump { from_ns, to_ns, .. } = RateJump { from_ns: first.from_ns, ..*last };
+                let fits = self.line_times_between(from_ns, to_ns).len() <= self.max_window_lines();
+                let jump = RateJump {
                     from_ns,
                     to_ns,
                     before: self.points[&from_ns],
                     after: self.points[&to_ns],
                 };
-                if (joined == 0 || fits) && jump.is_significant() {
-                    // The pooled shares are steadier, but they hide a dip just before a jump.
-                    let pooled = weight(last.after) - weight(first.before);
-                    let own = weight(jump.after) - weight(jump.before);
-                    let worth = pooled.midpoint(own) - f64::from(joined) * LEAST_RISE / 2.0;
-                    candidates.push((worth, jump));
+                if (merged_count == 0 || fits) && jump.is_significant() {
+                    // Average the pooled and the raw increase. The pooled rates are less noisy, but
+                    // they hide a dip just before a jump.
+                    let pooled_increase = ranking_weight(last.after) - ranking_weight(first.before);
+                    let raw_increase = ranking_weight(jump.after) - ranking_weight(jump.before);
+                    let score = pooled_increase.midpoint(raw_increase)
+                        - f64::from(merged_count) * MIN_RISE / 2.0;
+                    candidates.push((score, jump));
                 }
             }
         }
         candidates.sort_by(|a, b| b.0.total_cmp(&a.0));
-        let mut jumps: Vec<Jump> = Vec::new();
+        let mut jumps: Vec<RateJump> = Vec::new();
         for (_, jump) in candidates {
-            let is_measured =
-                jumps.is_empty() || jump.before.runs.min(jump.after.runs) >= ROUNDS[2];
-            if jumps.len() < MOST_JUMPS
-                && is_measured
+            let has_enough_runs =
+                jumps.is_empty() || jump.before.runs.min(jump.after.runs) >= RUNS_PER_ROUND[2];
+            if jumps.len() < MAX_JUMPS
+                && has_enough_runs
                 && !jumps.iter().any(|higher| higher.overlaps(jump))
             {
                 jumps.push(jump);
@@ -203,32 +221,39 @@ impl Curve {
         jumps
     }
 
-    /// The shortest interval over which the share rises by half of its whole way. It says most of a
-    /// curve without a jump.
-    pub(super) fn steepest_half(&self) -> Option<Jump> {
+    /// Returns the shortest interval that contains half of the total increase in the failure rate.
+    /// This interval is the best summary of a curve that has no clear jump.
+    pub(super) fn steepest_half(&self) -> Option<RateJump> {
         let gaps = self.fitted_gaps();
         let half = rise(gaps.first()?.before, gaps.last()?.after) / 2.0;
-        let from = |(position, first): (usize, &Jump)| {
-            let joined = |last: &Jump| Jump { to_ns: last.to_ns, after: last.after, ..*first };
+        let half_starting_at = |(position, first): (usize, &RateJump)| {
+            let extend_to =
+                |last: &RateJump| RateJump { to_ns: last.to_ns, after: last.after, ..*first };
             gaps[position..]
                 .iter()
-                .map(joined)
+                .map(extend_to)
                 .find(|jump| jump.rise() >= half && jump.is_significant())
         };
-        gaps.iter().enumerate().filter_map(from).min_by_key(|jump| jump.to_ns - jump.from_ns)
+        gaps.iter()
+            .enumerate()
+            .filter_map(half_starting_at)
+            .min_by_key(|jump| jump.to_ns - jump.from_ns)
     }
 
-    /// The start of the window for `jump`. Chance often only decides what comes of an earlier
-    /// fault, so a window goes back to the last one, at `fault_ns`, if it has room for that.
-    pub(super) fn window_start(&self, jump: &Jump, fault_ns: u64) -> u64 {
-        let lines = self.lines(fault_ns, self.window_end(jump)).len();
-        if lines <= self.line_times.len() / WINDOW_PART { fault_ns } else { jump.from_ns }
+    /// Returns the start time of the log window for `jump`. The window extends back to the last
+    /// injected fault, at `fault_ns`, if the line limit allows it. A random choice often only
+    /// decides the effect of an earlier fault.
+    pub(super) fn window_start(&self, jump: &RateJump, fault_ns: u64) -> u64 {
+        let lines = self.line_times_between(fault_ns, self.window_end(jump)).len();
+        if lines <= self.line_times.len() / WINDOW_LINES_DIVISOR { fault_ns } else { jump.from_ns }
     }
 
-    /// The end of the window for `jump`. A timeout or a delay takes effect after it is drawn, so a
-    /// window goes on over the next lines, as far as it has room.
-    pub(super) fn window_end(&self, jump: &Jump) -> u64 {
-        let first_beyond = self.lines(jump.from_ns, self.end_ns).get(self.most_lines());
+    /// Returns the end time of the log window for `jump`. The window includes the following log
+    /// lines up to the line limit, because a random timeout or delay takes effect some time after
+    /// it is chosen.
+    pub(super) fn window_end(&self, jump: &RateJump) -> u64 {
+        let first_beyond =
+            self.line_times_between(jump.from_ns, self.end_ns).get(self.max_window_lines());
         first_beyond.map_or(self.end_ns, |at_ns| jump.to_ns.max(*at_ns))
     }
 }
@@ -240,19 +265,23 @@ mod tests {
 
     const MS: u64 = 1_000_000;
 
-    /// Searches a run of 2 s, with a line in each millisecond, that fails as `percent` says.
-    fn searched(seed: u64, percent: impl Fn(u64) -> u64) -> Curve {
-        let mut curve = Curve::new((0..2000).map(|line| line * MS).collect(), 2000 * MS);
-        while let Some((at_ns, numbers)) = curve.next() {
+    /// Runs the search on a fake run of 2 s that has one log line per millisecond. `percent` maps a
+    /// time in nanoseconds to the failure probability in percent.
+    fn search_fake_run(seed: u64, percent: impl Fn(u64) -> u64) -> FailureCurve {
+        let mut curve = FailureCurve::new((0..2000).map(|line| line * MS).collect(), 2000 * MS);
+        while let Some((at_ns, numbers)) = curve.next_sample() {
             for number in numbers {
-                let drawn = seeds::of_run(seed, &at_ns.to_string(), number) % 100;
-                curve.add(at_ns, Tally { failed: (drawn < percent(at_ns)).into(), runs: 1 });
+                let random_percent = seeds::run_seed(seed, &at_ns.to_string(), number) % 100;
+                curve.add(
+                    at_ns,
+                    FailureTally { failed: (random_percent < percent(at_ns)).into(), runs: 1 },
+                );
             }
         }
         curve
     }
 
-    fn holds(jump: &Jump, at_ns: u64) -> bool {
+    fn is_narrow_jump_at(jump: &RateJump, at_ns: u64) -> bool {
         (jump.from_ns..=jump.to_ns).contains(&at_ns) && jump.to_ns - jump.from_ns <= 10 * MS
     }
 
@@ -260,8 +289,8 @@ mod tests {
     fn one_jump_is_found_wherever_it_is() {
         for seed in 0..100 {
             let cause_ns = (20 * seed + 7) * MS;
-            let curve = searched(seed, |at_ns| if at_ns > cause_ns { 90 } else { 5 });
-            assert!(holds(&curve.jumps()[0], cause_ns), "{seed}: {:?}", curve.jumps());
+            let curve = search_fake_run(seed, |at_ns| if at_ns > cause_ns { 90 } else { 5 });
+            assert!(is_narrow_jump_at(&curve.jumps()[0], cause_ns), "{seed}: {:?}", curve.jumps());
             assert!(curve.points.values().map(|tally| tally.runs).sum::<u64>() < 1500, "{seed}");
         }
     }
@@ -270,17 +299,21 @@ mod tests {
     fn two_jumps_are_told_apart() {
         let causes = [300 * MS, 1500 * MS];
         for seed in 0..50 {
-            let passed = |at_ns| causes.iter().filter(|cause| **cause < at_ns).count() as u64;
-            let jumps = searched(seed, |at_ns| 50 * passed(at_ns)).jumps();
+            let causes_before =
+                |at_ns| causes.iter().filter(|cause| **cause < at_ns).count() as u64;
+            let jumps = search_fake_run(seed, |at_ns| 50 * causes_before(at_ns)).jumps();
             for cause in causes {
-                assert!(jumps.iter().any(|jump| holds(jump, cause)), "{seed}: {jumps:?}");
+                assert!(
+                    jumps.iter().any(|jump| is_narrow_jump_at(jump, cause)),
+                    "{seed}: {jumps:?}"
+                );
             }
         }
     }
 
     #[test]
     fn a_test_that_always_fails_has_no_jump() {
-        let curve = searched(1, |_| 100);
+        let curve = search_fake_run(1, |_| 100);
         assert_eq!((curve.jumps().len(), curve.points.len()), (0, 2));
     }
 }

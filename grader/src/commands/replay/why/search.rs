@@ -1,4 +1,5 @@
-//! Makes the continuations that a [`Curve`] asks for, until it is done or the time is over.
+//! Performs the reruns that a [`FailureCurve`] requests, until the curve is complete or the time
+//! limit is reached.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -11,21 +12,24 @@ use reports::units::plural;
 use runner::parallel::{self, Message};
 use runner::{RunResult, run_once};
 
-use super::curve::{Curve, Jump, Tally};
-use crate::commands::replay::debug::Run;
+use super::curve::{FailureCurve, FailureTally, RateJump};
+use crate::commands::replay::debug::RunSpec;
 use crate::plan::seeds;
 use crate::signals::Interrupt;
 use crate::terminal::Progress;
 
-/// How many of a jump's longest delays are tried, and with how many continuations on either side.
-const DELAYS_TRIED: usize = 3;
-const RUNS_FOR_A_DELAY: u64 = 12;
+/// Maximum number of scheduler delays that are tested as the cause of a failure. The longest delays
+/// are tested first.
+const MAX_DELAYS_TESTED: usize = 3;
+/// Number of reruns that start just before a tested delay, and also just after it.
+const RUNS_PER_DELAY: u64 = 12;
 
-/// The search in one failed run.
-pub(super) struct Search<'a> {
-    pub(super) run: Run<'a>,
+/// Reruns a failed run with new random numbers from different times on, to find out when the
+/// failure became likely.
+pub(super) struct CauseSearch<'a> {
+    pub(super) run: RunSpec<'a>,
     pub(super) failure: &'a Failure,
-    /// The time on the run's clock at which it ended.
+    /// The simulated time at which the failed run ended, in seconds.
     pub(super) ended_s: f64,
     pub(super) jobs: usize,
     pub(super) start: Instant,
@@ -34,113 +38,121 @@ pub(super) struct Search<'a> {
     pub(super) interrupt: &'a Interrupt,
 }
 
-/// The runs and the time that a search has used.
+/// Statistics about the reruns and the wall-clock time of a `--why` search.
 #[derive(Default)]
-pub(super) struct Effort {
+pub(super) struct SearchStats {
     pub(super) runs: u64,
-    /// The continuations that did not pass, and did not fail as the run itself does.
+    /// Number of reruns that failed in a different way than the original run.
     pub(super) other_failures: u64,
-    /// Those among them that were made from the start.
+    /// Number of reruns that used a new seed from time 0 and failed in a different way than the
+    /// original run.
     pub(super) other_failures_from_start: u64,
     pub(super) time: Duration,
-    /// Whether the budget has ended it.
+    /// Whether the search stopped before it was complete, because its time ran out.
     pub(super) is_cut_short: bool,
 }
 
-impl Search<'_> {
-    /// Fills in `curve`. The result does not depend on the number of jobs.
-    pub(super) fn measure(&self, curve: &mut Curve, effort: &mut Effort) {
-        while let Some((at_ns, numbers)) = curve.next().filter(|_| self.goes_on()) {
-            let tally = self.tally(at_ns, numbers, effort);
+impl CauseSearch<'_> {
+    /// Measures the failure rates that `curve` requests, until the curve is complete or the time
+    /// runs out. A complete curve does not depend on the number of parallel jobs.
+    pub(super) fn measure(&self, curve: &mut FailureCurve, stats: &mut SearchStats) {
+        while let Some((at_ns, numbers)) = curve.next_sample().filter(|_| self.may_continue()) {
+            let tally = self.sample_at(at_ns, numbers, stats);
             if tally.runs > 0 {
                 curve.add(at_ns, tally);
             }
         }
-        effort.is_cut_short = curve.next().is_some();
+        stats.is_cut_short = curve.next_sample().is_some();
     }
 
-    /// Returns the one of `steps` at which a delay of the scheduler has made the failure likely, if
-    /// one has. Most delays are harmless.
-    pub(super) fn decisive_delay<'a>(
+    /// Returns the step among `steps` at which a scheduler delay made the failure likely. Returns
+    /// `None` if no tested delay has a significant effect, which is common because most delays are
+    /// harmless.
+    pub(super) fn find_decisive_delay<'a>(
         &self,
         steps: impl Iterator<Item = &'a ThreadStep>,
-        effort: &mut Effort,
+        stats: &mut SearchStats,
     ) -> Option<&'a ThreadStep> {
         let mut delays: Vec<&ThreadStep> = steps.filter(|step| step.delay_us > 0).collect();
         delays.sort_by_key(|step| Reverse(step.delay_us));
-        delays.into_iter().take(DELAYS_TRIED).find(|step| {
+        delays.into_iter().take(MAX_DELAYS_TESTED).find(|step| {
             let [from_ns, to_ns] = [step.at_ns, step.at_ns + 1];
             let [before, after] =
-                [from_ns, to_ns].map(|at_ns| self.tally(at_ns, 0..RUNS_FOR_A_DELAY, effort));
-            Jump { from_ns, to_ns, before, after }.is_significant()
+                [from_ns, to_ns].map(|at_ns| self.sample_at(at_ns, 0..RUNS_PER_DELAY, stats));
+            RateJump { from_ns, to_ns, before, after }.is_significant()
         })
     }
 
-    fn goes_on(&self) -> bool {
+    fn may_continue(&self) -> bool {
         self.start.elapsed() < self.budget && self.interrupt.signal().is_none()
     }
 
-    /// Makes the continuations from `at_ns` with these `numbers`, as far as the time allows.
-    fn tally(&self, at_ns: u64, numbers: Range<u64>, effort: &mut Effort) -> Tally {
+    /// Performs one rerun with new random numbers from `at_ns` on for each index in `numbers`, and
+    /// counts the failures. Stops early if the time runs out.
+    fn sample_at(&self, at_ns: u64, numbers: Range<u64>, stats: &mut SearchStats) -> FailureTally {
         let next = AtomicU64::new(numbers.start);
-        let take = || Some(next.fetch_add(1, Ordering::Relaxed));
-        let mut tally = Tally::default();
+        let next_number = || Some(next.fetch_add(1, Ordering::Relaxed));
+        let mut tally = FailureTally::default();
         parallel::run(
             self.jobs,
             self.jobs,
-            || take().filter(|number| numbers.contains(number) && self.goes_on()),
+            || next_number().filter(|number| numbers.contains(number) && self.may_continue()),
             |number, send| {
-                send(Message::Finished(number, Box::new(self.continuation(at_ns, number))));
+                send(Message::Finished(number, Box::new(self.run_continuation(at_ns, number))));
             },
             |message| {
                 if let Message::Finished(_, result) = message {
-                    let is_same = self.fails_alike(&result);
-                    let other = u64::from(!is_same && !result.passed());
-                    tally = tally.plus(Tally { failed: is_same.into(), runs: 1 });
-                    effort.runs += 1;
-                    effort.other_failures += other;
-                    effort.other_failures_from_start += if at_ns == 0 { other } else { 0 };
+                    let is_same = self.has_same_failure(&result);
+                    let other_failures = u64::from(!is_same && !result.passed());
+                    tally = tally.plus(FailureTally { failed: is_same.into(), runs: 1 });
+                    stats.runs += 1;
+                    stats.other_failures += other_failures;
+                    stats.other_failures_from_start += if at_ns == 0 { other_failures } else { 0 };
                 }
-                let made = plural(effort.runs, "continuation");
-                let line = format!("{made}, now from {:.3} s", at_ns as f64 / 1e9);
+                let progress_text = plural(stats.runs, "continuation");
+                let line = format!("{progress_text}, now from {:.3} s", at_ns as f64 / 1e9);
                 self.progress.heartbeat(|| line.clone());
                 self.progress.message(line);
             },
         );
-        effort.time = self.start.elapsed();
+        stats.time = self.start.elapsed();
         tally
     }
 
-    /// Makes the run up to `at_ns`, and goes on with the seed of this `number`.
-    fn continuation(&self, at_ns: u64, number: u64) -> RunResult {
-        let seed = seeds::of_run(self.run.request.seed, &at_ns.to_string(), number);
+    /// Repeats the run up to `at_ns`, and continues it with a new seed that is derived from
+    /// `number`.
+    fn run_continuation(&self, at_ns: u64, number: u64) -> RunResult {
+        let seed = seeds::run_seed(self.run.request.seed, &at_ns.to_string(), number);
         if at_ns > 0 {
-            return self.probed(Probe::Branch { at_ns, seed });
+            return self.run_with_probe(Probe::Branch { at_ns, seed });
         }
-        // Some numbers are drawn before the clock starts, such as the keys of hash tables.
-        self.make(&Request { seed, ..self.run.request.clone() })
+        // At time 0, replace the seed of the whole run. Some random numbers, such as hash table
+        // keys, are generated before the clock starts.
+        self.run_request(&Request { seed, ..self.run.request.clone() })
     }
 
-    pub(super) fn probed(&self, probe: Probe) -> RunResult {
-        self.make(&Request { probe: Some(probe), ..self.run.request.clone() })
+    pub(super) fn run_with_probe(&self, probe: Probe) -> RunResult {
+        self.run_request(&Request { probe: Some(probe), ..self.run.request.clone() })
     }
 
-    pub(super) fn make(&self, request: &Request) -> RunResult {
+    pub(super) fn run_request(&self, request: &Request) -> RunResult {
         run_once(self.run.program, request, self.run.allowance, self.interrupt.cancel())
     }
 
-    /// Whether `result` has the failure that is searched for. Which property is violated first is
-    /// often chance, and so are a message's servers and values. A much later failure has a cause
-    /// of its own.
-    pub(super) fn fails_alike(&self, result: &RunResult) -> bool {
-        let own = self.failure;
+    /// Returns whether `result` failed in the same way as the original run.
+    ///
+    /// The failure messages and the violated properties are not compared, because they often vary
+    /// by chance. A failure that occurs much later does not match, because it has a different
+    /// cause.
+    pub(super) fn has_same_failure(&self, result: &RunResult) -> bool {
+        let original = self.failure;
         let is_later = result
             .record
             .as_ref()
             .is_some_and(|record| record.virtual_s > 1.25 * self.ended_s + 1.0);
         result.failure().filter(|_| !is_later).is_some_and(|other| {
-            let is_violation = own.property.is_some() && other.property.is_some();
-            other.kind == own.kind && (is_violation || other.location == own.location)
+            let is_violation = original.property.is_some() && other.property.is_some();
+            other.kind == original.kind && (is_violation || other.location == original.location)
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The threads that ran in a window, and the lines that they passed.
+//! Summarizes which threads ran in a time window, and which source lines they executed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,69 +6,78 @@ use protocol::cluster::name_servers;
 use protocol::probe::ThreadStep;
 use protocol::trace::ServerName;
 
-const OF_THE_TEST: &str = "calls of the test";
+const TEST_CALLS_LABEL: &str = "calls of the test";
 
-/// The threads of one name.
+/// The servers and source lines at which the threads with the same name were active.
 #[derive(Default)]
-struct Activity<'a> {
+struct ThreadActivity<'a> {
     name: &'a str,
     servers: BTreeSet<usize>,
     lines_by_file: BTreeMap<&'a str, BTreeSet<u32>>,
 }
 
-/// Returns a line for each name of a thread in `steps`, in the order in which they first ran:
-/// `ticker on server 2: src/raft.rs:80,95`. Clients are numbered after so many `servers`.
-pub(super) fn summary(steps: &[ThreadStep], servers: usize) -> Vec<String> {
-    let mut all: Vec<Activity<'_>> = Vec::new();
+/// Returns one line for each thread name in `steps`, in order of first appearance. An example is
+/// `ticker on server 2: src/raft.rs:80,95`.
+///
+/// `servers` is the number of servers. IDs from that number on belong to clients, and are not
+/// listed.
+pub(super) fn summarize(steps: &[ThreadStep], servers: usize) -> Vec<String> {
+    let mut activities: Vec<ThreadActivity<'_>> = Vec::new();
     for step in steps {
-        let name = name(step);
-        let position = all.iter().position(|known| known.name == name).unwrap_or_else(|| {
-            all.push(Activity { name, ..Activity::default() });
-            all.len() - 1
-        });
+        let name = thread_name(step);
+        let position =
+            activities.iter().position(|activity| activity.name == name).unwrap_or_else(|| {
+                activities.push(ThreadActivity { name, ..ThreadActivity::default() });
+                activities.len() - 1
+            });
         let (file, line) = step.place.rsplit_once(':').unwrap_or((&step.place, ""));
-        all[position].servers.extend(server(step).filter(|server| *server < servers));
-        all[position].lines_by_file.entry(file).or_default().extend(line.parse::<u32>());
+        activities[position].servers.extend(server_id(step).filter(|server| *server < servers));
+        activities[position].lines_by_file.entry(file).or_default().extend(line.parse::<u32>());
     }
-    all.iter().map(Activity::text).collect()
+    activities.iter().map(ThreadActivity::format_line).collect()
 }
 
-/// The one of `steps` at which a debugger should stop: that of the delayed thread next to its
-/// `delay`, or else the first one that the test has not asked for.
-pub(super) fn for_breakpoint<'a>(
+/// Chooses the step at which a debugger should stop. If a `delay` is given, this is the delayed
+/// thread's step that is closest to the delay. Otherwise, it is the first step, preferably of a
+/// thread that does not handle a call from the test.
+pub(super) fn breakpoint_step<'a>(
     steps: &'a [ThreadStep],
     delay: Option<&ThreadStep>,
 ) -> Option<&'a ThreadStep> {
-    let arrivals = || steps.iter().filter(|step| step.delay_us == 0);
+    let undelayed_steps = || steps.iter().filter(|step| step.delay_us == 0);
     let near_delay = delay.and_then(|delay| {
-        arrivals()
+        undelayed_steps()
             .filter(|step| step.thread == delay.thread)
             .min_by_key(|step| step.at_ns.abs_diff(delay.at_ns))
     });
-    near_delay.or_else(|| arrivals().min_by_key(|step| name(step) == OF_THE_TEST))
+    near_delay
+        .or_else(|| undelayed_steps().min_by_key(|step| thread_name(step) == TEST_CALLS_LABEL))
 }
 
-/// The server whose thread makes `step`.
-pub(super) fn server(step: &ThreadStep) -> Option<usize> {
+/// Returns the ID of the server whose thread performed `step`, or `None` if the thread belongs to
+/// no server.
+pub(super) fn server_id(step: &ThreadStep) -> Option<usize> {
     ServerName::of_thread(&step.thread).map(|ServerName(server)| server)
 }
 
-/// The name of the thread that makes `step`, without its server and its number.
-fn name(step: &ThreadStep) -> &str {
+/// Returns the display name of the thread that performed `step`, without the server prefix and the
+/// thread number.
+fn thread_name(step: &ThreadStep) -> &str {
     match step.thread.split_once('/').map_or(&*step.thread, |(_, name)| name) {
-        "main" | "call" | "kill" | "state" | "internals" => OF_THE_TEST,
+        "main" | "call" | "kill" | "state" | "internals" => TEST_CALLS_LABEL,
         name if name.starts_with("thread ") => "unnamed threads",
         name => name,
     }
 }
 
-impl Activity<'_> {
-    fn text(&self) -> String {
-        let places = self.lines_by_file.iter().map(|(file, lines)| {
+impl ThreadActivity<'_> {
+    fn format_line(&self) -> String {
+        let locations = self.lines_by_file.iter().map(|(file, lines)| {
             format!("{file}:{}", lines.iter().map(u32::to_string).collect::<Vec<_>>().join(","))
         });
         let servers: Vec<usize> = self.servers.iter().copied().collect();
-        let on = if servers.is_empty() { "" } else { &format!(" on {}", name_servers(&servers)) };
-        format!("{}{on}: {}", self.name, places.collect::<Vec<_>>().join(" "))
+        let on_servers =
+            if servers.is_empty() { "" } else { &format!(" on {}", name_servers(&servers)) };
+        format!("{}{on_servers}: {}", self.name, locations.collect::<Vec<_>>().join(" "))
     }
 }

@@ -1,4 +1,5 @@
-//! The file that describes an entry: `bug.toml` or `variant.toml`.
+//! Parses the file that describes an entry of the audit corpus, which is `bug.toml` or
+//! `variant.toml`.
 
 use std::collections::BTreeMap;
 
@@ -9,24 +10,26 @@ use serde::Deserialize;
 use crate::lab::Lab;
 use crate::settings::parse;
 
-/// A kind of entry, and its file.
-pub(crate) trait About: Sized {
-    /// The folder of the kind, in a lab's.
+/// The description of one kind of audit entry (a bug or a correct variant), which is parsed from a
+/// TOML file.
+pub(crate) trait EntryDescription: Sized {
+    /// Name of the subfolder of a lab that contains the entries of this kind.
     const FOLDER: &str;
-    /// The file that describes an entry.
+    /// Name of the file that describes an entry of this kind.
     const FILE: &str;
-    /// Whether an entry may be a whole package.
+    /// Whether an entry of this kind may be a complete package, instead of a set of changes to the
+    /// reference solution.
     const MAY_BE_PACKAGE: bool;
 
-    /// Reads the file's text.
+    /// Parses and validates `text`, the description file of the entry `name` of `lab`.
     ///
     /// # Errors
-    /// A message that says what is wrong and what would be right. It goes on after the file's name,
-    /// with a colon and, if there is one, the number of the line.
+    /// The error message explains the problem and how to fix it. The caller prepends the file name,
+    /// so the message starts with a colon and the line number, if there is one.
     fn read(lab: &Lab, name: &str, text: &str) -> Result<Self>;
 }
 
-/// `bug.toml`.
+/// The contents of a `bug.toml` file, which describes a faulty solution.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct BugFile {
@@ -44,7 +47,7 @@ struct BugFile {
     note: Option<String>,
 }
 
-/// `variant.toml`.
+/// The contents of a `variant.toml` file, which describes a correct solution.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct VariantFile {
@@ -55,25 +58,25 @@ struct VariantFile {
     note: Option<String>,
 }
 
-impl About for AboutBug {
+impl EntryDescription for AboutBug {
     const FOLDER: &str = "bugs";
     const FILE: &str = "bug.toml";
     const MAY_BE_PACKAGE: bool = false;
 
     fn read(lab: &Lab, name: &str, text: &str) -> Result<Self> {
         let file: BugFile = parse(text)?;
-        one_line("title", &file.title)?;
-        one_line("breaks", &file.breaks)?;
-        some("origin", &file.origin)?;
+        ensure_single_line("title", &file.title)?;
+        ensure_single_line("breaks", &file.breaks)?;
+        ensure_not_empty("origin", &file.origin)?;
         for test in &file.tests {
-            let suite = suite_of(test).with_context(|| {
+            let suite = suite_id(test).with_context(|| {
                 format!(
                     ": `tests` has {test:?}, which is not a full test id like \
                      `part2/rpc-efficiency`"
                 )
             })?;
             ensure!(
-                file.suites.iter().any(|known| known == suite),
+                file.suites.iter().any(|listed| listed == suite),
                 ": `tests` names {test:?}, but `suites` does not name {suite:?}; add it there"
             );
         }
@@ -89,55 +92,57 @@ impl About for AboutBug {
             breaks: file.breaks,
             suites: file.suites,
             tests: file.tests,
-            origin: flowing(&file.origin),
+            origin: join_lines(&file.origin),
             explore: file.explore,
             warns: file.warns,
-            note: file.note.as_deref().map(flowing),
+            note: file.note.as_deref().map(join_lines),
         })
     }
 }
 
-impl About for AboutVariant {
+impl EntryDescription for AboutVariant {
     const FOLDER: &str = "variants";
     const FILE: &str = "variant.toml";
     const MAY_BE_PACKAGE: bool = true;
 
     fn read(lab: &Lab, name: &str, text: &str) -> Result<Self> {
         let file: VariantFile = parse(text)?;
-        one_line("title", &file.title)?;
-        some("differs", &file.differs)?;
-        for (what, why) in &file.skip {
-            some(&format!("skip.{what}"), why)?;
+        ensure_single_line("title", &file.title)?;
+        ensure_not_empty("differs", &file.differs)?;
+        for (id, reason) in &file.skip {
+            ensure_not_empty(&format!("skip.{id}"), reason)?;
         }
-        let left_out = |(what, why): (String, String)| LeftOut { what, why: flowing(&why) };
+        let left_out =
+            |(id, reason): (String, String)| LeftOut { what: id, why: join_lines(&reason) };
         Ok(Self {
             lab: lab.name.to_owned(),
             name: name.to_owned(),
             title: file.title,
-            differs: flowing(&file.differs),
+            differs: join_lines(&file.differs),
             skipped: file.skip.into_iter().map(left_out).collect(),
-            note: file.note.as_deref().map(flowing),
+            note: file.note.as_deref().map(join_lines),
         })
     }
 }
 
-/// Text that was broken into lines by hand, as one line: whoever shows it breaks it anew.
-fn flowing(text: &str) -> String {
+/// Joins manually wrapped text into one line, so that each report can wrap it to its own width.
+fn join_lines(text: &str) -> String {
     text.split_whitespace().collect::<Vec<&str>>().join(" ")
 }
 
-/// The suite of the test with this full id.
-fn suite_of(test: &str) -> Option<&str> {
+/// Returns the suite ID from the full test ID `test`, or `None` if `test` does not have the form
+/// `suite/name`.
+fn suite_id(test: &str) -> Option<&str> {
     test.split_once('/').filter(|(_, name)| !name.is_empty()).map(|(suite, _)| suite)
 }
 
-fn some(key: &str, text: &str) -> Result<()> {
+fn ensure_not_empty(key: &str, text: &str) -> Result<()> {
     ensure!(!text.trim().is_empty(), ": `{key}` is empty; describe it in words");
     Ok(())
 }
 
-fn one_line(key: &str, text: &str) -> Result<()> {
-    some(key, text)?;
+fn ensure_single_line(key: &str, text: &str) -> Result<()> {
+    ensure_not_empty(key, text)?;
     ensure!(text.trim().lines().count() == 1, ": `{key}` must be a single line");
     Ok(())
 }
@@ -148,41 +153,42 @@ mod tests {
     use crate::lab::Labs;
 
     fn raft() -> &'static Lab {
-        Labs::all().each().next().expect("a lab")
+        Labs::all().iter().next().expect("a lab")
     }
 
-    fn bug(text: &str) -> Result<AboutBug> {
+    fn parse_bug(text: &str) -> Result<AboutBug> {
         AboutBug::read(raft(), "x", text)
     }
 
-    const GOOD: &str =
+    const VALID_BUG_TOML: &str =
         "title = 'T'\nbreaks = 'B'\nsuites = ['part2']\ntests = ['part2/t']\norigin = 'O'";
 
     #[test]
     fn a_bug_says_what_should_catch_it() {
-        let about = bug(GOOD).expect("good");
+        let about = parse_bug(VALID_BUG_TOML).expect("good");
         assert_eq!((about.lab.as_str(), about.name.as_str(), about.explore), ("raft", "x", false));
-        let wrong =
-            |from: &str, to: &str| bug(&GOOD.replace(from, to)).expect_err("wrong").to_string();
-        assert_eq!(wrong("'T'", "''"), ": `title` is empty; describe it in words");
-        assert_eq!(wrong("'T'", "\"a\\nb\""), ": `title` must be a single line");
+        let error_with = |from: &str, to: &str| {
+            parse_bug(&VALID_BUG_TOML.replace(from, to)).expect_err("wrong").to_string()
+        };
+        assert_eq!(error_with("'T'", "''"), ": `title` is empty; describe it in words");
+        assert_eq!(error_with("'T'", "\"a\\nb\""), ": `title` must be a single line");
         assert_eq!(
-            wrong("part2/t", "part1/t"),
+            error_with("part2/t", "part1/t"),
             ": `tests` names \"part1/t\", but `suites` does not name \"part1\"; add it there"
         );
         assert_eq!(
-            wrong("part2/t", "t"),
+            error_with("part2/t", "t"),
             ": `tests` has \"t\", which is not a full test id like `part2/rpc-efficiency`"
         );
-        assert!(wrong("['part2/t']", "[]").contains("must say what should catch it"));
-        assert!(wrong("title", "titel").starts_with(":1: there is no key `titel` here"));
-        assert!(wrong("origin = 'O'", "").contains("the key `origin` is missing"));
+        assert!(error_with("['part2/t']", "[]").contains("must say what should catch it"));
+        assert!(error_with("title", "titel").starts_with(":1: there is no key `titel` here"));
+        assert!(error_with("origin = 'O'", "").contains("the key `origin` is missing"));
     }
 
     #[test]
     fn what_is_left_to_exploring_needs_no_suite() {
         let text = "title = 'T'\nbreaks = 'B'\norigin = 'O'\nexplore = true";
-        assert!(bug(text).expect("good").explore);
+        assert!(parse_bug(text).expect("good").explore);
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! `grader class` without a compiler: a submission's source says how many tests it passes.
+//! Runs `grader class` in tests without a compiler. A fake `Examiner` reads the number of passing
+//! tests from the submission's source code.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,17 +10,17 @@ use protocol::{Catalogue, Failure, FailureKind, Record, Request};
 use reports::{Aggregate, Report, RunOutcome};
 use serde_json::json;
 
-use crate::call::{self, Call};
 use crate::cli::{self, Command};
 use crate::examiner::Examiner;
 use crate::exit::{PASSED, Result};
 use crate::folders::ReportFolders;
+use crate::invocation::{self, Invocation};
 use crate::plan::ClassPlan;
-use crate::session::about;
-use crate::settings::{Settings, Unnamed};
+use crate::session::metadata;
+use crate::settings::{DiscoveredFiles, Settings};
 use crate::signals::Interrupt;
 use crate::terminal::ProgressMode;
-use crate::workers::Turn;
+use crate::workers::TaskContext;
 use crate::workers::environment::GradeOptions;
 use grader_core::plan::TestPlan;
 use grader_core::plan::submission::Source;
@@ -34,53 +35,55 @@ static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
     let suite = json!({
         "id": "s", "title": "", "course": "", "budget_s": 1, "implemented": true, "tests": tests,
     });
-    let all = json!({"protocol": protocol::PROTOCOL, "submission": "", "suites": [suite]});
-    serde_json::from_value(all).expect("a catalogue")
+    let catalogue = json!({"protocol": protocol::PROTOCOL, "submission": "", "suites": [suite]});
+    serde_json::from_value(catalogue).expect("a catalogue")
 });
 
 static INTERRUPT: LazyLock<Interrupt> = LazyLock::new(|| Interrupt::listen().expect("signals"));
 
-/// Runs `grader class WORDS` with the settings in the current folder, and returns its exit code.
-pub(crate) fn class(words: &str) -> Result<u8> {
-    let words = ["grader", "class"].into_iter().chain(words.split_whitespace());
-    let Command::Class(args) = cli::parse(words).expect("valid words").command else {
+/// Runs `grader class` with the arguments in `command_line` and the settings in the current
+/// directory. Returns the exit code.
+pub(crate) fn run_class(command_line: &str) -> Result<u8> {
+    let argv = ["grader", "class"].into_iter().chain(command_line.split_whitespace());
+    let Command::Class(args) = cli::parse(argv).expect("valid words").command else {
         unreachable!("the command is `class`")
     };
     let settings =
-        Settings::find(Some("grader.toml".as_ref()), None, Path::new("."), Unnamed::None)?;
-    let class = call::read(ClassPlan::new(args, &settings)?, true)?;
+        Settings::find(Some("grader.toml".as_ref()), None, Path::new("."), DiscoveredFiles::None)?;
+    let class = invocation::load_class(ClassPlan::new(args, &settings)?, true)?;
     if !class.plan.repair.is_empty() {
-        return call::begin_repairs(class).map(|()| PASSED);
+        return invocation::begin_repairs(class).map(|()| PASSED);
     }
-    let call = Call {
-        examiner: &StandIn,
+    let grading = Invocation {
+        examiner: &FakeExaminer,
         catalogue: &CATALOGUE,
         folders: &ReportFolders::prepare(&class.plan.out)?,
         interrupt: &INTERRUPT,
         progress: ProgressMode::None,
-        places: Vec::new(),
+        private_folders: Vec::new(),
         start: Instant::now(),
     };
-    call.grade(class)
+    grading.grade(class)
 }
 
-/// The library of the `version`th upload, which passes so many tests.
-pub(crate) fn library(passes: usize, version: usize) -> String {
+/// Returns the `lib.rs` of a fake submission that passes `passes` tests. `version` makes the
+/// content of each upload unique.
+pub(crate) fn library_source(passes: usize, version: usize) -> String {
     format!("pub const VERSION: u32 = {version};\n{}", "// passes\n".repeat(passes))
 }
 
-struct StandIn;
+struct FakeExaminer;
 
-impl Examiner for StandIn {
-    fn terms(&self) -> Result<Vec<(&'static str, String)>> {
+impl Examiner for FakeExaminer {
+    fn build_settings(&self) -> Result<Vec<(&'static str, String)>> {
         Ok(Vec::new())
     }
 
-    fn start(&self, _: &Source, _: &TestPlan) -> Result<()> {
+    fn try_start(&self, _: &Source, _: &TestPlan) -> Result<()> {
         Ok(())
     }
 
-    fn prove(&self, _: &ClassPlan, _: &Catalogue) -> Result<()> {
+    fn validate_setup(&self, _: &ClassPlan, _: &Catalogue) -> Result<()> {
         Ok(())
     }
 
@@ -90,12 +93,12 @@ impl Examiner for StandIn {
         plan: &TestPlan,
         _: GradeOptions<'_>,
         _: PathBuf,
-        _: Turn<'_>,
+        _: TaskContext<'_>,
     ) -> Result<Report> {
         let library = fs::read_to_string(source.path().join("src/lib.rs")).expect("a library");
         let mut aggregate = Aggregate::new(CATALOGUE.suites.clone(), 1);
-        for (at, test) in CATALOGUE.suites[0].tests.iter().enumerate() {
-            let fails = at >= library.matches("// passes").count();
+        for (index, test) in CATALOGUE.suites[0].tests.iter().enumerate() {
+            let fails = index >= library.matches("// passes").count();
             aggregate.record(&RunOutcome {
                 test: test.id.clone(),
                 iteration: 0,
@@ -111,7 +114,7 @@ impl Examiner for StandIn {
             });
         }
         let session = reports::Session {
-            tool: about::tool(),
+            tool: metadata::tool_info(),
             seed: plan.seed,
             clock: plan.world.clock,
             policy: plan.world.policy,

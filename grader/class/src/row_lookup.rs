@@ -1,4 +1,4 @@
-//! The rows that a flag such as `--explain ann` names.
+//! Finds the summary rows that a flag such as `--explain ann` refers to.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,17 +11,18 @@ use grader_ledger::grade::Grade;
 use crate::exit::{Result, Stop};
 use crate::suggest::hint;
 
-/// A row, with all by which an instructor may name it.
+/// A summary row with all identifiers that an instructor may use to refer to it.
 pub(crate) struct NamedRow<'a> {
     pub(crate) id: &'a str,
     pub(crate) name: Option<&'a str>,
-    /// The student's cells in the list.
+    /// The student's cells in the student list, keyed by column heading.
     pub(crate) columns: &'a BTreeMap<String, String>,
 }
 
 impl NamedRow<'_> {
-    /// Whether `word` is the student's name, or a login, an address or a number in the list.
-    fn is_called(&self, word: &str) -> bool {
+    /// Returns whether `word` matches the student's name, or a login, email address or number from
+    /// the student list.
+    fn matches_name(&self, word: &str) -> bool {
         let ids = self
             .columns
             .iter()
@@ -34,8 +35,9 @@ impl NamedRow<'_> {
     }
 }
 
-/// The row of each of `grades`, which are those of `members`.
-pub(crate) fn rows<'a>(grades: &'a [Grade], members: &'a [Member]) -> Vec<NamedRow<'a>> {
+/// Returns a `NamedRow` for each of `grades`. The student's name and list columns are taken from
+/// `members`.
+pub(crate) fn named_rows<'a>(grades: &'a [Grade], members: &'a [Member]) -> Vec<NamedRow<'a>> {
     let row = |grade: &'a Grade| {
         let Member { name, columns, .. } = &members[grade.student];
         NamedRow { id: &grade.row, name: name.as_deref(), columns }
@@ -43,8 +45,9 @@ pub(crate) fn rows<'a>(grades: &'a [Grade], members: &'a [Member]) -> Vec<NamedR
     grades.iter().map(row).collect()
 }
 
-/// The ids of the `rows` that `words` name. A word may have several names, separated by commas.
-pub(crate) fn named(
+/// Returns the IDs of the `rows` that the values `words` of `flag` refer to. One value may contain
+/// several names, separated by commas. Fails if a name is unknown or ambiguous.
+pub(crate) fn find_row_ids(
     flag: &str,
     words: &[String],
     rows: &[NamedRow<'_>],
@@ -53,32 +56,32 @@ pub(crate) fn named(
         let name = names::plain(name);
         rows.iter().map(|row| row.id).filter(|id| names::means(&name, id)).collect()
     };
-    let by_other = |name: &str| -> Vec<&str> {
-        rows.iter().filter(|row| row.is_called(name)).map(|row| row.id).collect()
+    let by_name = |name: &str| -> Vec<&str> {
+        rows.iter().filter(|row| row.matches_name(name)).map(|row| row.id).collect()
     };
-    let mut all = BTreeSet::new();
+    let mut row_ids = BTreeSet::new();
     for word in words {
-        // The name of a folder or a person may have a comma.
-        let is_one = !by_id(word).is_empty() || !by_other(word).is_empty();
-        let several = if is_one { vec![word.as_str()] } else { word.split(',').collect() };
-        for name in several.into_iter().map(str::trim) {
-            let mut found = by_id(name);
-            if found.is_empty() {
-                found = by_other(name);
-                if let [one, other, ..] = found[..] {
+        // Try the whole value first, because the name of a folder or a person may contain a comma.
+        let is_single_name = !by_id(word).is_empty() || !by_name(word).is_empty();
+        let parts = if is_single_name { vec![word.as_str()] } else { word.split(',').collect() };
+        for name in parts.into_iter().map(str::trim) {
+            let mut matching_ids = by_id(name);
+            if matching_ids.is_empty() {
+                matching_ids = by_name(name);
+                if let [first, second, ..] = matching_ids[..] {
                     return Err(Stop::usage(format!(
-                        "{flag}: `{name}` fits both {one} and {other}; use one of these ids"
+                        "{flag}: `{name}` fits both {first} and {second}; use one of these ids"
                     )));
                 }
             }
-            if found.is_empty() {
+            if matching_ids.is_empty() {
                 let hint = hint(name, rows.iter().map(|row| row.id));
                 return Err(Stop::usage(format!(
                     "{flag}: there is no submission `{name}` in the class{hint}"
                 )));
             }
-            all.extend(found.into_iter().map(str::to_owned));
+            row_ids.extend(matching_ids.into_iter().map(str::to_owned));
         }
     }
-    Ok(all)
+    Ok(row_ids)
 }

@@ -1,0 +1,258 @@
+//! Parses a [`Moment`] in the formats that course platforms, spreadsheets, git and TOML use.
+//! Existing libraries are not used because they guess when a date is ambiguous, and a wrong guess
+//! would change a grade.
+
+use std::str::FromStr;
+use std::sync::LazyLock;
+
+use anyhow::{Context, Error, Result};
+use jiff::civil::{Date, DateTime, Time, date};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{Timestamp, ToSpan, Zoned};
+use regex_lite::{Captures, Regex};
+
+use super::{DateOrder, Moment, ParsedDate, ParsedZone};
+
+/// Maximum length in bytes of a string that is parsed as a date and time.
+const MAX_BYTES: usize = 100;
+
+/// The range of plausible years. A date outside this range is rejected, because it must come from a
+/// misread number.
+const PLAUSIBLE_YEARS: std::ops::Range<i16> = 2001..2100;
+
+const MONTHS: &str = "JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER \
+                      NOVEMBER DECEMBER";
+const WEEKDAYS: &str = "MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY";
+const FILLER_WORDS: [&str; 10] = ["AT", "BY", "OF", "ON", "ST", "ND", "RD", "TH", "UM", "UHR"];
+
+/// Time zone abbreviations that have a single fixed UTC offset, with that offset in hours.
+const FIXED_OFFSET_ZONES: [(&str, i8); 11] = [
+    ("Z UT UTC GMT WET", 0),
+    ("CET WEST", 1),
+    ("CEST EET", 2),
+    ("EEST", 3),
+    ("JST", 9),
+    ("AEST", 10),
+    ("EDT", -4),
+    ("EST CDT", -5),
+    ("MDT", -6),
+    ("MST PDT", -7),
+    ("PST", -8),
+];
+
+/// Abbreviations of time zones whose UTC offset depends on the date, and `AOE` ("anywhere on
+/// Earth"), each with its IANA name.
+const NAMED_ZONES: [(&str, &str); 5] = [
+    ("ET", "America/New_York"),
+    ("CT", "America/Chicago"),
+    ("MT", "America/Denver"),
+    ("PT", "America/Los_Angeles"),
+    ("AOE", "Etc/GMT+12"),
+];
+
+static TIME_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
+    let minutes = r":(\d\d)(?::(\d\d)(?:[.,]\d+)?)?\s*(?:([AP])\.?M\b\.?)?";
+    regex(&format!(r"(?:^|[\s,]|T)(\d\d?)(?:{minutes}|\s*([AP])\.?M\b\.?)"))
+});
+static OFFSET_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| regex(r"(?:\s|UTC|GMT)([+-])(\d\d?)(?::?(\d\d))?(?:\s+[A-Z]+|\s*\(.*\))?$"));
+static ZONE_NAME_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| regex(r"\s\(?([A-Z]+/[A-Z][\w/+-]+)\)?$"));
+static TOKEN_PATTERN: LazyLock<Regex> = LazyLock::new(|| regex(r"\d+|[A-Z]+|[^\s,./()年月日-]"));
+
+fn regex(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("a valid pattern")
+}
+
+impl FromStr for Moment {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let parse = |text: &str| {
+            parse_number(text).or_else(|| parse_free_form(text)).or_else(|| parse_iso(text))
+        };
+        let moment = (text.len() <= MAX_BYTES).then(|| parse(&text)).flatten();
+        let is_plausible = |moment: &Self| match moment.day {
+            ParsedDate::Known(date, _) | ParsedDate::Ambiguous(date, _) => {
+                PLAUSIBLE_YEARS.contains(&date.year())
+            }
+        };
+        moment.filter(is_plausible).context(
+            "expected a date and a time: `2026-03-01 23:59`, or with a time zone \
+             `2026-03-01T23:59-05:00`",
+        )
+    }
+}
+
+fn moment_from_datetime(time: DateTime, zone: ParsedZone) -> Moment {
+    Moment { day: ParsedDate::Known(time.date(), None), time: Some(time.time()), zone }
+}
+
+fn moment_from_timestamp(time: Timestamp) -> Moment {
+    moment_from_datetime(TimeZone::UTC.to_datetime(time), ParsedZone::Known(TimeZone::UTC))
+}
+
+/// Parses the less common formats of ISO 8601 and RFC 9557.
+fn parse_iso(text: &str) -> Option<Moment> {
+    let from_zoned = |time: Zoned| {
+        moment_from_datetime(time.datetime(), ParsedZone::Known(time.time_zone().clone()))
+    };
+    text.parse().ok().map(from_zoned).or_else(|| text.parse().ok().map(moment_from_timestamp))
+}
+
+/// Parses a plain number as a spreadsheet's day count, as a Unix timestamp, or as a date such as
+/// `20261201`.
+fn parse_number(text: &str) -> Option<Moment> {
+    let number: f64 = text.replace(',', ".").parse().ok()?;
+    let day =
+        |date| Moment { day: ParsedDate::Known(date, None), time: None, zone: ParsedZone::Missing };
+    let epoch = date(1899, 12, 30);
+    match number {
+        3e4..1e5 if number.fract() == 0.0 => {
+            epoch.checked_add((number as i64).days()).ok().map(day)
+        }
+        3e4..1e5 => {
+            let seconds = (number * 86_400.0).round() as i64;
+            let time = epoch.at(0, 0, 0, 0).checked_add(seconds.seconds()).ok()?;
+            Some(moment_from_datetime(time, ParsedZone::Missing))
+        }
+        1e7..1e8 => text.parse().ok().map(day),
+        1e9..1e10 => Timestamp::from_second(number as i64).ok().map(moment_from_timestamp),
+        1e12..1e13 => Timestamp::from_millisecond(number as i64).ok().map(moment_from_timestamp),
+        _ => None,
+    }
+}
+
+/// Parses a free-form date and time. First removes the time of day and the time zone from `text`,
+/// and then parses the rest as a date.
+fn parse_free_form(text: &str) -> Option<Moment> {
+    let mut rest = text.to_uppercase();
+    let mut zone = match extract_match(&ZONE_NAME_PATTERN, &mut rest, |captures| {
+        TimeZone::get(&captures[1]).ok()
+    }) {
+        Some(named_zone) => ParsedZone::Known(named_zone?),
+        None => ParsedZone::Missing,
+    };
+    let clock = extract_match(&TIME_PATTERN, &mut rest, parse_time_of_day);
+    if clock.is_some()
+        && let Some(offset) = extract_match(&OFFSET_PATTERN, &mut rest, parse_offset)
+    {
+        zone = ParsedZone::Known(TimeZone::fixed(offset?));
+    }
+    let (mut numbers, mut month) = (Vec::new(), None);
+    for token in TOKEN_PATTERN.find_iter(&rest).map(|token| token.as_str()) {
+        let position_in = |names: &str| {
+            names.split(' ').position(|name| token.len() >= 3 && name.starts_with(token))
+        };
+        if token.bytes().all(|byte| byte.is_ascii_digit()) {
+            numbers.push(token);
+        } else if let (None, Some(index)) = (month, position_in(MONTHS)) {
+            month = i8::try_from(index + 1).ok();
+        } else if position_in(WEEKDAYS).is_none() && !FILLER_WORDS.contains(&token) {
+            let is_zone = token.len() <= 4 && token.ends_with('T');
+            let unknown_zone = is_zone.then(|| ParsedZone::Abbreviated(token.to_owned()));
+            let named_zone = zone_from_abbreviation(token).map(ParsedZone::Known).or(unknown_zone);
+            zone = named_zone.filter(|_| zone == ParsedZone::Missing)?;
+        }
+    }
+    let mut day = parse_date(&numbers, month, rest.contains('.') && !rest.contains('/'))?;
+    let time = match clock {
+        None => None,
+        Some(Some((24, 0, 0))) => {
+            day = match day {
+                ParsedDate::Known(date, order) => ParsedDate::Known(date.tomorrow().ok()?, order),
+                ParsedDate::Ambiguous(month_first, day_first) => {
+                    ParsedDate::Ambiguous(month_first.tomorrow().ok()?, day_first.tomorrow().ok()?)
+                }
+            };
+            Some(Time::MIN)
+        }
+        Some(clock) => Some(clock.and_then(|(h, m, s)| Time::new(h, m, s, 0).ok())?),
+    };
+    Some(Moment { day, time, zone })
+}
+
+/// Replaces the first match of `pattern` in `text` with a space, and returns the result of calling
+/// `parse` on that match. Returns `None` if there is no match.
+fn extract_match<T>(
+    pattern: &Regex,
+    text: &mut String,
+    parse: impl Fn(&Captures<'_>) -> T,
+) -> Option<T> {
+    let captures = pattern.captures(text)?;
+    let (value, range) = (parse(&captures), captures.get(0)?.range());
+    text.replace_range(range, " ");
+    Some(value)
+}
+
+/// Parses capture group `index` as a number. A group that did not match counts as 0.
+fn parse_group(captures: &Captures<'_>, index: usize) -> Option<i8> {
+    captures.get(index).map_or(Some(0), |digits| digits.as_str().parse().ok())
+}
+
+/// Converts a match of `TIME_PATTERN` to (hour, minute, second) in 24-hour format.
+fn parse_time_of_day(captures: &Captures<'_>) -> Option<(i8, i8, i8)> {
+    let hour = match (
+        parse_group(captures, 1)?,
+        captures.get(4).or(captures.get(5)).map(|half| half.as_str()),
+    ) {
+        (hour @ 0..=12, Some("A")) => hour % 12,
+        (hour @ 1..=12, Some("P")) => hour % 12 + 12,
+        (hour, None) | (hour @ 13..=23, Some("P")) => hour,
+        _ => return None,
+    };
+    Some((hour, parse_group(captures, 2)?, parse_group(captures, 3)?))
+}
+
+fn parse_offset(captures: &Captures<'_>) -> Option<Offset> {
+    let minutes = i32::from(parse_group(captures, 2)?) * 60 + i32::from(parse_group(captures, 3)?);
+    Offset::from_seconds(if &captures[1] == "-" { -60 } else { 60 } * minutes).ok()
+}
+
+/// Returns the time zone for the uppercase abbreviation `name`, or `None` if the abbreviation is
+/// unknown or ambiguous.
+pub(super) fn zone_from_abbreviation(name: &str) -> Option<TimeZone> {
+    let fixed = FIXED_OFFSET_ZONES
+        .iter()
+        .find(|(names, _)| names.split(' ').any(|abbreviation| abbreviation == name));
+    let named_zone = || {
+        TimeZone::get(NAMED_ZONES.iter().find(|(abbreviation, _)| *abbreviation == name)?.1).ok()
+    };
+    fixed.map(|(_, hours)| TimeZone::fixed(Offset::constant(*hours))).or_else(named_zone)
+}
+
+/// Builds a date from the numeric tokens `numbers`, and from `month` if the month was written as a
+/// word. If the numbers are separated by dots, an ambiguous date is read with the day first.
+fn parse_date(numbers: &[&str], month: Option<i8>, has_dots: bool) -> Option<ParsedDate> {
+    let date = |year: &str, month: i8, day: &str| {
+        // Reject two-digit years below 20, because a date such as `1/2/03` could also start with
+        // the year.
+        let year = match (year.len(), year.parse::<i16>().ok()?) {
+            (2, year @ 20..) => year + 2000,
+            (4, year) => year,
+            _ => return None,
+        };
+        Date::new(year, month, day.parse().ok()?).ok()
+    };
+    let numeric_date = |year, month: &str, day| date(year, month.parse().ok()?, day);
+    let known_date = |date: Option<Date>, order| Some(ParsedDate::Known(date?, order));
+    match (numbers, month) {
+        ([year, day], Some(month)) if year.len() == 4 => known_date(date(year, month, day), None),
+        ([day, year], Some(month)) => known_date(date(year, month, day), None),
+        ([year, month, day], None) if year.len() == 4 => {
+            known_date(numeric_date(year, month, day), None)
+        }
+        ([a, b, year], None) => match (numeric_date(year, a, b), numeric_date(year, b, a)) {
+            (Some(month_first), Some(day_first)) if month_first == day_first || has_dots => {
+                known_date(Some(day_first), None)
+            }
+            (Some(month_first), Some(day_first)) => {
+                Some(ParsedDate::Ambiguous(month_first, day_first))
+            }
+            (month_first @ Some(_), None) => known_date(month_first, Some(DateOrder::MonthFirst)),
+            (None, day_first) => known_date(day_first, Some(DateOrder::DayFirst)),
+        },
+        _ => None,
+    }
+}

@@ -1,0 +1,87 @@
+//! Builds the session metadata for a report: the tool version, the sandbox and the submission.
+
+use confine::protection::{Kind, Protection};
+use confine::{Mode, Sandbox, children};
+use protocol::Clock;
+use reports::sandbox::Protection as Reported;
+
+use crate::build::Harness;
+use crate::plan::BaseConfig;
+use crate::plan::submission::Source;
+
+/// Returns the name, version and commit of `grader`, for a report.
+pub fn tool_info() -> reports::Tool {
+    reports::Tool {
+        name: "grader".to_owned(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: crate::cli::commit().map(str::to_owned),
+    }
+}
+
+/// Returns the report section that lists the sandbox protections for runs of `harness` on `clock`.
+pub fn harness_sandbox_info(harness: &Harness, clock: Clock) -> reports::Sandbox {
+    let mut sandbox = sandbox_info(&harness.sandbox, harness.may_run_before_main());
+    sandbox.isolation = harness.isolation;
+    if clock == Clock::Real || !harness.can_do_without_clocks() {
+        let clocks = Kind::Clocks.to_string();
+        sandbox.protections.retain(|protection| protection.name != clocks);
+    }
+    if harness.program().shares_network()
+        && let (Err(reason), Mode::Auto) = (harness.sandbox.own_network(), harness.sandbox.mode())
+    {
+        let name = Kind::Network.to_string();
+        let reason = format!("runs use the machine's, one at a time, since {reason}");
+        for protection in sandbox.protections.iter_mut().filter(|entry| entry.name == name) {
+            *protection = Reported::new(&name, Err(&reason));
+        }
+    }
+    sandbox
+}
+
+/// Returns the report section that lists the protections of `sandbox`. `may_run_before_main`
+/// specifies whether the submission may contain code that runs before `main`.
+pub fn sandbox_info(sandbox: &Sandbox, may_run_before_main: bool) -> reports::Sandbox {
+    let to_reported = |Protection { kind, standing }| {
+        let name = kind.to_string();
+        if kind == Kind::Clocks && may_run_before_main && standing.is_ok() {
+            let reason = "the course accepts code that can read them before `main`";
+            return Reported::new(name, Err(reason));
+        }
+        Reported::new(name, standing)
+    };
+    let orphan_cleanup = if children::adopts_orphans() {
+        Ok("its process group is killed, and so are adopted orphans".to_owned())
+    } else {
+        Err("orphaned processes cannot be adopted")
+    };
+    let usage_monitoring = if cfg!(target_os = "linux") {
+        Ok("checked from time to time".to_owned())
+    } else {
+        Err("this system does not report their use")
+    };
+    let run_protections = [
+        Reported::new("nothing left running", orphan_cleanup),
+        Reported::new("memory and disk", usage_monitoring),
+    ];
+    let protections = sandbox.protections().into_iter().map(to_reported).chain(run_protections);
+    reports::Sandbox {
+        mode: sandbox.mode().to_string(),
+        isolation: None,
+        protections: protections.collect(),
+    }
+}
+
+/// Returns the name and path of the submission, for a report. The path is omitted for the toolkit's
+/// reference solution.
+pub fn submission_info(
+    source: &Source,
+    harness: &Harness,
+    base: &BaseConfig,
+) -> reports::SubmissionInfo {
+    let reference = base.toolkit().ok().and_then(|toolkit| toolkit.reference_folder());
+    let is_reference = reference.is_some_and(|reference| reference == source.path());
+    reports::SubmissionInfo {
+        name: harness.catalogue.submission.clone(),
+        path: (!is_reference).then(|| source.path().to_string_lossy().into_owned()),
+    }
+}

@@ -1,0 +1,182 @@
+//! Restricts a settings file inside a submission. Such a file is untrusted, because the
+//! submission's author wrote it.
+//!
+//! On their own machines, students may use the file to choose which suites to run and how often.
+//! The file may not control how the submission is built, judged or sandboxed, how points are
+//! awarded, or which files are written. Graders keep their settings file outside the submission, or
+//! specify it explicitly.
+//!
+//! The file may also define scenarios as tests. These tests are never part of a grade.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use toml::{Table, Value};
+
+use super::{FILE_NAME, Settings, TestChange, TestSettings, profile};
+use crate::exit::{Result, Stop};
+use crate::files::Links;
+use crate::{package, terminal};
+
+/// The keys that a submission's settings file may set. They only select runs and control the
+/// output. None of them refers to another file, starts a program or affects points.
+const ALLOWED_KEYS: &[&str] = &[
+    "suite",
+    "test",
+    "count",
+    "explore",
+    "fail-fast",
+    "jobs",
+    "seed",
+    "clock",
+    "policy",
+    "vlevel",
+    "progress",
+    "color",
+];
+
+/// Key of the table in which a submission's settings file defines the author's own tests.
+const TESTS_KEY: &str = "tests";
+
+/// Returns whether `[tests]` exists and each of its entries only defines a scenario, with an
+/// optional description. Entries may not set points or limits.
+fn has_only_scenarios(file: &Table) -> bool {
+    let is_scenario = |test: &Table| {
+        test.contains_key("scenario")
+            && test.keys().all(|key| key == "scenario" || key == "description")
+    };
+    let tests = file.get(TESTS_KEY).and_then(Value::as_table);
+    tests.is_some_and(|tests| tests.values().all(|test| test.as_table().is_some_and(is_scenario)))
+}
+
+/// Returns whether `file` is inside a submission and contains nothing except the author's own
+/// tests. Such a file does not hide the course's settings file in a parent folder.
+pub(super) fn has_only_author_tests(file: &Path) -> bool {
+    let table =
+        super::read_text(file, Links::Refused).ok().and_then(|text| text.parse::<Table>().ok());
+    let has_only_tests = |table: Table| table.len() == usize::from(has_only_scenarios(&table));
+    table.is_some_and(has_only_tests)
+        && file.parent().and_then(package::enclosing_submission).is_some()
+}
+
+impl Settings {
+    /// Returns the tests that the author defined in the settings file of the submission in
+    /// `folder`, by test ID.
+    pub(crate) fn author_tests(&self, folder: &Path) -> Result<BTreeMap<String, TestChange>> {
+        let explicit_file = self.file.as_ref().filter(|file| file.is_explicit);
+        let file = super::files_above(folder).next().filter(|file| {
+            file.parent().and_then(package::enclosing_submission).is_some()
+                && explicit_file.is_none_or(|explicit_file| {
+                    explicit_file.path.canonicalize().ok() != file.canonicalize().ok()
+                })
+        });
+        let Some(file) = file else { return Ok(BTreeMap::new()) };
+        let text = super::read_text(&file, Links::Refused)?;
+        let settings: Self = super::parse(&text)
+            .map_err(|error| Stop::usage(format!("{}{error:#}", file.display())))?;
+        let tests = settings.tests.into_iter().filter(|(_, test)| test.scenario.is_some());
+        let to_change = |TestSettings { scenario, description, .. }| TestChange {
+            scenario,
+            description,
+            is_from_submission: true,
+            ..TestChange::default()
+        };
+        Ok(tests.map(|(id, test)| (id, to_change(test))).collect())
+    }
+}
+
+/// Validates `text`, the contents of the settings file `file` inside the submission `package`.
+/// Prints a note that lists the keys that the file sets.
+///
+/// # Errors
+/// Returns a one-line error with the file name and the keys if the file sets keys that are not
+/// allowed.
+pub(super) fn check_allowed_keys(text: &str, file: &Path, package: &Path) -> Result<()> {
+    // Invalid TOML is ignored here, because it is reported when the settings are parsed.
+    let Ok(table) = text.parse::<Table>() else { return Ok(()) };
+    // The file may set `isolation` only to `full`, and only if it has no profile that could lower
+    // the isolation again.
+    let is_full_isolation = table.get("isolation").and_then(Value::as_str) == Some("full")
+        && !table.contains_key(profile::PROFILE_KEY);
+    let is_allowed = |key: &&String| {
+        ALLOWED_KEYS.contains(&key.as_str()) || (*key == "isolation" && is_full_isolation)
+    };
+    let profiles = table.get(profile::PROFILE_KEY).and_then(Value::as_table);
+    let in_profiles = profiles.into_iter().flat_map(Table::values).filter_map(Value::as_table);
+    let keys = table.keys().filter(|key| *key != profile::PROFILE_KEY || profiles.is_none());
+    let keys = keys.filter(|key| *key != TESTS_KEY || !has_only_scenarios(&table));
+    let keys: BTreeSet<&String> = keys.chain(in_profiles.flat_map(Table::keys)).collect();
+    let (allowed, refused): (Vec<&String>, Vec<&String>) = keys.into_iter().partition(is_allowed);
+    let format_keys = |keys: &[&String]| {
+        let keys: Vec<String> =
+            keys.iter().map(|key| format!("`{}`", key.escape_debug())).collect();
+        keys.join(", ")
+    };
+    if refused == [TESTS_KEY] {
+        return Err(Stop::usage(format!(
+            "{} may not set `tests`, except for the `scenario` and `description` of a test of your \
+             own; remove the rest, or name this file with --config if you trust it",
+            file.display()
+        )));
+    }
+    if !refused.is_empty() {
+        return Err(Stop::usage(format!(
+            "{} may not set {}: it is part of the submission {}, and only whoever grades may \
+             decide that; use flags or a {FILE_NAME} outside of the submission, or name this one \
+             with --config if you trust it",
+            file.display(),
+            format_keys(&refused),
+            package.display(),
+        )));
+    }
+    if !allowed.is_empty() {
+        let (file, allowed) = (file.display(), format_keys(&allowed));
+        terminal::tell(&format!("note: the submission's own {file} sets {allowed}\n"));
+    }
+    Ok(())
+}
+
+/// Returns the warning that `file` is ignored, because the submission's author may have written it.
+pub(super) fn ignored_file_warning(file: &Path) -> String {
+    format!(
+        "{} is ignored: the author of the submission may have written it, and this result is for \
+         others; if you trust the file, name it with --config",
+        file.display()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check_text(text: &str) -> Result<(), String> {
+        check_allowed_keys(text, Path::new("/me/grader.toml"), Path::new("/me"))
+            .map_err(|stop| stop.message)
+    }
+
+    #[test]
+    fn a_submissions_file_says_which_runs_are_made_and_no_more() {
+        assert_eq!(check_text("suite = ['part1']\ncount = 5\ncolor = 'never'\n"), Ok(()));
+        for refused in [
+            "toolkit = '..'",
+            "submission = 'other'",
+            "sandbox = 'auto'",
+            "json = 'report.json'",
+            "logs = 'logs'",
+            "no-tests = 'pass'",
+            "[build]\nallow-unsafe = true",
+            "[build.dependencies]\nx = '1'",
+            "[history]\nfolder = '/'",
+            "[limits]\ntime-limit = 1",
+            "[points]\nflaky = 'proportional'",
+            "\"a\\nb\" = 1",
+            "[profile.x]\ntoolkit = '..'",
+        ] {
+            let message = check_text(refused).expect_err(refused);
+            assert!(message.starts_with("/me/grader.toml may not set `"), "{message}");
+            assert_eq!(message.lines().count(), 1, "{message}");
+        }
+        let message = check_text("count = 5\ntoolkit = 'x'\nbuild = {}\n").expect_err("two");
+        assert!(message.contains("may not set `build`, `toolkit`: "), "{message}");
+    }
+}

@@ -1,0 +1,137 @@
+//! Resolves the `-S` flag to a submission. The path may also be an archive, or contain only the
+//! files that the student wrote.
+
+use std::env;
+use std::path::{Path, PathBuf};
+
+use confine::walk;
+use etcetera::base_strategy::{BaseStrategy, Xdg};
+use go_labs::plan::TEST;
+use go_labs::plan::course::Course;
+use grader_intake::package::reader::Reader;
+use grader_intake::unpack::workspace::Workspace;
+use grader_intake::upload::Upload;
+use grader_ledger::hand_in::Assumptions;
+
+use super::digests::Digests;
+use super::finder::{Finder, SubmissionKind};
+use super::starter::Starters;
+use crate::cli::SubmissionArgs;
+use crate::exit::{Result, Stop, USAGE};
+use crate::plan::BaseConfig;
+use crate::plan::search::{self, Found};
+use crate::plan::submission::Source;
+use crate::{files, terminal};
+
+/// Returns the submission that the flags or the settings specify.
+pub fn resolve_source(args: &SubmissionArgs, base: &BaseConfig) -> Result<Source> {
+    resolve_source_with_notes(args, base, &mut Vec::new())
+}
+
+/// Returns the submission that the flags or the settings specify, like [`resolve_source`]. Also
+/// appends to `notes` which files were chosen and which were added from a starter.
+pub fn resolve_source_with_notes(
+    args: &SubmissionArgs,
+    base: &BaseConfig,
+    notes: &mut Vec<String>,
+) -> Result<Source> {
+    let settings = &base.settings;
+    let has_other_source = args.harness.is_some() || args.reference;
+    let specified_path = args.submission.as_ref().or(settings.submission.as_ref());
+    let starter = args.starter.starter.as_deref().or(settings.starter.as_deref());
+    let (starters, digests) = (Starters::new(starter)?, Digests::default());
+    let mut finder = Finder { kind: SubmissionKind::Any, starters, digests };
+    let path = specified_path.map_or(Path::new("."), PathBuf::as_path);
+    let is_file = path.is_file() && !path.ends_with("Cargo.toml");
+    let is_complete = |source: &Source| match specified_path {
+        _ if has_other_source => true,
+        Some(_) if is_untested_go(source) => false,
+        Some(_) => !finder.is_partial(source) && !finder.starters.is_untouched(source),
+        // Without an explicit path, add no starter files to a Rust package or a Go lab, because
+        // `cargo test` and `go test` in the student's folder would not get those files either.
+        None => source.servers().is_none() || !finder.is_partial(source),
+    };
+    let direct = match (!is_file || has_other_source).then(|| base.find_source(args)) {
+        Some(Ok(source)) if is_complete(&source) => return Ok(source),
+        Some(Err(stop))
+            if stop.code != USAGE
+                || !path.is_dir()
+                || specified_path.is_none()
+                || has_other_source =>
+        {
+            return Err(stop);
+        }
+        direct => direct,
+    };
+    let tests = args.go.tests.as_deref().or(settings.go.tests.as_deref());
+    let real_path = path.canonicalize().unwrap_or_else(|_| files::absolute(path));
+    finder.kind = match tests {
+        Some(tests) => SubmissionKind::Go(Course::read(tests, &settings.go, Some(&real_path))?),
+        None if settings.build.rust_only => SubmissionKind::Rust,
+        None => SubmissionKind::Any,
+    };
+    let cache = Xdg::new().map_or_else(|_| env::temp_dir(), |folders| folders.cache_dir());
+    let workspace =
+        Workspace::new(&cache.join("grader/unpacked")).part(&real_path.to_string_lossy());
+    let reader = Reader { finder: &finder, assumptions: &Assumptions::new(), has_one_row: false };
+    let mut opened =
+        reader.read(&Upload::named(PathBuf::new(), real_path.clone()), &real_path, &workspace)?;
+    if !opened.has_row_each {
+        opened.found.truncate(1);
+    }
+    let folder = match (&opened.found[..], direct) {
+        (_, Some(Ok(direct))) if opened.notes.is_empty() && opened.folder == real_path => {
+            return Ok(direct);
+        }
+        // Keep the error of `base.source`, because this search only improves on it for servers and
+        // for loose files.
+        ([Found { package: Ok(source), .. }], Some(Err(stop)))
+            if opened.notes.is_empty()
+                && opened.folder == real_path
+                && source.servers().is_none() =>
+        {
+            return Err(stop);
+        }
+        ([Found { package: Ok(source), .. }], _) => {
+            let lab = source.go_package().and_then(|package| package.root.as_deref());
+            lab.filter(|root| root.starts_with(&opened.folder)).unwrap_or(source.path()).to_owned()
+        }
+        (several @ [Found { package: Ok(Source::Command(_)), .. }, _, ..], None | Some(Err(_))) => {
+            let only = search::require_single(&opened.folder, several.to_vec()).package;
+            return only.map_err(Stop::no_package);
+        }
+        (_, Some(direct)) if opened.folder == real_path => return direct,
+        ([Found { package: Err(reason), .. }], _) if opened.folder == real_path => {
+            return Err(Stop::no_package(reason));
+        }
+        // Let `base.source` examine the folder. It either finds a Go lab that contains its own
+        // tests, or reports why there is no submission.
+        _ => skip_wrapper_folders(opened.folder.clone()),
+    };
+    opened.notes.iter().for_each(|note| terminal::tell(&format!("note: {note}\n")));
+    notes.extend(opened.notes);
+    base.find_source(&SubmissionArgs { submission: Some(folder), ..args.clone() })
+}
+
+/// Returns whether `source` contains Go files but no tests. Such files may belong to a server whose
+/// `node.toml` is missing.
+fn is_untested_go(source: &Source) -> bool {
+    source.go_package().is_some_and(|package| {
+        let is_test = |entry: walk::Entry| entry.name().to_string_lossy().ends_with(TEST);
+        package.course.is_none()
+            && package.labs.is_empty()
+            && !walk::entries(&package.folder).any(is_test)
+    })
+}
+
+/// Descends from `folder` as long as the only entry is a subfolder other than `src`, and returns
+/// the folder that it reaches.
+fn skip_wrapper_folders(folder: PathBuf) -> PathBuf {
+    let mut entries = walk::entries(&folder);
+    match (entries.next(), entries.next()) {
+        (Some(entry), None) if entry.kind.is_dir() && entry.name() != "src" => {
+            skip_wrapper_folders(entry.path)
+        }
+        _ => folder,
+    }
+}

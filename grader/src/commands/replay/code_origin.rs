@@ -1,0 +1,66 @@
+//! Makes sure that a replay runs the submission that the user intends, when the path comes from a
+//! report or from another machine.
+
+use std::path::{Path, PathBuf};
+
+use reports::replay::COURSE_SETTINGS;
+
+use crate::cli::{GlobalArgs, ReplayArgs};
+use crate::exit::Result;
+use crate::files::current_folder;
+use crate::package;
+use crate::plan::submission::Source;
+use crate::terminal;
+
+/// Prints the folder of the submission that a report selected, unless the current folder is inside
+/// that folder.
+pub(super) fn print_source_folder(source: &Source) -> Result<()> {
+    let current_dir = current_folder()?;
+    if !current_dir.starts_with(source.path()) {
+        let remedy = package::enclosing_submission(&current_dir)
+            .map_or("", |_| "; for the code here, add -S .");
+        terminal::tell(&format!(
+            "note: this runs the code in {}{remedy}\n",
+            source.path().display()
+        ));
+    }
+    Ok(())
+}
+
+/// Removes absolute paths that do not exist on this machine from the arguments. This lets a replay
+/// command from another machine, such as a CI job, work in a submission's folder.
+///
+/// Only commands with `--was` are changed. The grader adds that flag to the commands that it
+/// prints, so a mistyped path is still an error.
+pub(crate) fn remove_foreign_paths(args: &mut ReplayArgs, global: &mut GlobalArgs) -> Result<()> {
+    let is_foreign = |path: &mut PathBuf| path.is_absolute() && !path.exists();
+    let current_dir = current_folder()?;
+    // Start the search for a package in `src`, because a Go course has its module there.
+    if args.was.is_none() || package::enclosing_submission(&current_dir.join("src")).is_none() {
+        return Ok(());
+    }
+    let submission = &mut args.submission;
+    let options = [
+        ("-S", &mut submission.submission),
+        ("--tests", &mut submission.go.tests),
+        ("--toolkit", &mut global.toolkit),
+        ("--config", &mut global.config),
+    ];
+    for (option, path) in options {
+        let Some(foreign) = path.take_if(is_foreign) else { continue };
+        let fallback = if foreign.ends_with(COURSE_SETTINGS) && Path::new(COURSE_SETTINGS).is_file()
+        {
+            *path = Some(COURSE_SETTINGS.into());
+            "the one in this folder is used"
+        } else if option == "-S" {
+            "the code in this folder is used"
+        } else {
+            "it is left out"
+        };
+        terminal::warn(&format!(
+            "{option} {} is not on this machine; {fallback}",
+            foreign.display()
+        ));
+    }
+    Ok(())
+}

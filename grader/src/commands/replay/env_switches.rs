@@ -1,0 +1,49 @@
+//! Passes environment variables such as `VERBOSE=1` from the shell to a Go lab during a replay. No
+//! other command passes them, so they cannot change a grade.
+
+use std::env;
+
+use crate::plan::submission::Source;
+use crate::terminal;
+
+/// The words that are allowed as the value of a forwarded environment variable. Small numbers are
+/// allowed too. Any other value may be a secret, and the replayed code may be untrusted.
+const ALLOWED_WORDS: [&str; 15] = [
+    "true", "false", "on", "off", "yes", "no", "y", "n", "all", "trace", "debug", "info", "warn",
+    "warning", "error",
+];
+const MAX_DIGITS: usize = 3;
+
+/// Returns `NAME=VALUE` for each environment variable that `source` reads and that is set to an
+/// allowed value. Warns that these variables may change the run. Also warns about each variable
+/// whose value is not allowed.
+pub(super) fn forwarded_variables(source: &Source) -> Vec<String> {
+    let Source::Go(package) = source else { return Vec::new() };
+    let mut forwarded = Vec::new();
+    for name in go_labs::build::variables::read_by(package) {
+        let is_valid_name =
+            name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+        match env::var(&name) {
+            Ok(value) if !is_valid_name || value.is_empty() => {}
+            Ok(value) if is_allowed_value(&value) => forwarded.push(format!("{name}={value}")),
+            Ok(_) => terminal::warn(&format!(
+                "the lab reads {name} but does not get it, since its value may be a secret; use \
+                 a number below 1000, or a word such as `true` or `debug`"
+            )),
+            Err(_) => {}
+        }
+    }
+    if !forwarded.is_empty() {
+        terminal::warn(&format!(
+            "this replay gets {}, unlike a graded run; that may change the run, since even \
+             printing takes simulated time",
+            forwarded.join(" ")
+        ));
+    }
+    forwarded
+}
+
+fn is_allowed_value(value: &str) -> bool {
+    let is_number = value.len() <= MAX_DIGITS && value.bytes().all(|byte| byte.is_ascii_digit());
+    is_number || ALLOWED_WORDS.iter().any(|word| word.eq_ignore_ascii_case(value))
+}

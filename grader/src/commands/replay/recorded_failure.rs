@@ -1,0 +1,164 @@
+//! Finds a failure in a saved report, and converts it to the arguments for a replay.
+
+use std::ffi::OsStr;
+use std::path::Path;
+
+use protocol::mark::Mark;
+use regex_lite::Regex;
+use reports::model::{FailureGroup, TestReport};
+use reports::units::plural;
+use reports::{Report, replay};
+
+use crate::cli::values::Count;
+use crate::cli::{self, Command, ReplayArgs, WorldArgs};
+use crate::commands::history;
+use crate::exit::{NO_TESTS, Result, SETUP, Stop};
+use crate::files::current_folder;
+use crate::history::SessionSummary;
+use crate::plan::BaseConfig;
+use crate::terminal;
+
+/// The original failure of a replayed run, as recorded in a report.
+pub(super) struct RecordedFailure {
+    /// Name of the report that contains the failure. This is a file path or a description of a
+    /// stored session.
+    pub(super) report_name: String,
+    pub(super) failure: FailureGroup,
+}
+
+/// Finds the failure that `args` selects in a report, and parses its replay command. Returns the
+/// parsed arguments and the recorded failure. Options in `args` override the recorded options.
+pub(super) fn find_failure(
+    args: &ReplayArgs,
+    base: &BaseConfig,
+) -> Result<(ReplayArgs, RecordedFailure)> {
+    let setup_error = |message: String| Stop::new(SETUP, message);
+    let (report, name) = match &args.report {
+        Some(file) => {
+            (history::load_report(&file.to_string_lossy(), base)?, file.display().to_string())
+        }
+        None => latest_with_failures(base)?,
+    };
+    let (test, failure) = select_failure(&report, args, &name)?;
+    let words = replay::words(&failure.replay).unwrap_or_default();
+    let Ok(Command::Replay(mut recorded)) = cli::parse(words).map(|cli| cli.command) else {
+        let line = &failure.replay;
+        return Err(setup_error(format!("{name} has an unexpected replay line: {line}")));
+    };
+    let is_unconfined_file = args.debug && args.report.as_deref().is_some_and(Path::is_file);
+    let race = args.submission.go.race.or(recorded.submission.go.race);
+    if args.submission.is_given() {
+        recorded.submission.clone_from(&args.submission);
+    } else if let Some(harness) = &recorded.submission.harness {
+        return Err(untrusted_harness_error(&name, harness));
+    } else if let Some(node) = recorded.submission.node.as_ref().filter(|_| is_unconfined_file) {
+        return Err(Stop::usage(format!(
+            "{name} names a command, which --debug would run outside the sandbox; if you trust \
+             it, add {}",
+            replay::line(["--node", node])
+        )));
+    } else if let Some(path) = recorded.submission.submission.take_if(|path| !path.exists()) {
+        let path = path.display();
+        terminal::warn(&format!(
+            "{name} is about {path}, which is not on this machine; the package in the current \
+             folder is used"
+        ));
+    }
+    recorded.submission.go.race = race;
+    recorded.date = args.date.or(recorded.date);
+    recorded.world = apply_overrides(&args.world, recorded.world);
+    // Take `--debug` only from the user's command line. A report must not be able to start a
+    // debugger.
+    recorded.debug = args.debug;
+    recorded.why = args.why;
+    recorded.time = args.time;
+    recorded.was = Some(failure_mark(test, failure));
+    recorded.trace.clone_from(&args.trace);
+    recorded.log.clone_from(&args.log);
+    recorded.html.clone_from(&args.html);
+    Ok((recorded, RecordedFailure { report_name: name, failure: failure.clone() }))
+}
+
+/// Returns the `Mark` (a short fingerprint of the run) for a failure of `test`. It is computed
+/// here, because replay commands in reports of earlier releases contain no mark.
+fn failure_mark(test: &TestReport, group: &FailureGroup) -> Mark {
+    Mark::of(group.trace_hash.as_deref(), Some(&group.as_failure()))
+        .seen_in(group.runs, test.runs + test.errors)
+}
+
+/// Returns the report and the name of the current folder's latest session that has a replayable
+/// failure.
+fn latest_with_failures(base: &BaseConfig) -> Result<(Report, String)> {
+    let store = base.history()?;
+    let entries = store.package_entries_or_all(&current_folder()?);
+    let has_failures = |entry: &&SessionSummary| entry.totals.failed_runs + entry.totals.errors > 0;
+    // Skip a session whose report cannot be read, and continue with older sessions.
+    let latest = entries.iter().filter(has_failures).find_map(|entry| {
+        let report = store.read_report(entry).ok()?;
+        let is_replayable = report.replayable().next().is_some();
+        is_replayable.then(|| (report, format!("session {} of {}", entry.id, entry.submission)))
+    });
+    latest.ok_or_else(|| {
+        let (store, sessions) = (store.folder().display(), plural(entries.len() as u64, "session"));
+        let message = format!(
+            "nothing to replay: no run failed in the {sessions} of this folder that {store} keeps"
+        );
+        Stop::new(NO_TESTS, message)
+    })
+}
+
+/// Returns the error for a report whose replay command specifies a harness executable. The
+/// executable is not started, because the report may come from someone else.
+fn untrusted_harness_error(report: &str, harness: &Path) -> Stop {
+    Stop::usage(format!(
+        "{report} was made with the executable {}, and a report alone cannot start a program; if \
+         you trust it, add {}",
+        harness.display().to_string().escape_debug(),
+        replay::line([OsStr::new("--harness"), harness.as_os_str()])
+    ))
+}
+
+/// Selects the failure in `report` that `--test` and `--failure` specify. The default is the first
+/// failure. `name` is the report's name in error messages.
+fn select_failure<'a>(
+    report: &'a Report,
+    args: &ReplayArgs,
+    name: &str,
+) -> Result<(&'a TestReport, &'a FailureGroup)> {
+    let regex = args.test.as_deref().map(Regex::new).transpose().map_err(|_| {
+        let pattern = args.test.as_deref().unwrap_or_default();
+        Stop::usage(format!("--test {pattern:?} is not a regular expression"))
+    })?;
+    let is_selected = |id: &str, course_name: &str| {
+        regex.as_ref().is_none_or(|regex| regex.is_match(id) || regex.is_match(course_name))
+    };
+    let failures: Vec<_> =
+        report.replayable().filter(|(test, _)| is_selected(&test.id, &test.course_name)).collect();
+    let filter_text =
+        regex.as_ref().map_or_else(String::new, |regex| format!(" of tests matching `{regex}`"));
+    if failures.is_empty() {
+        return Err(Stop::new(NO_TESTS, format!("{name} has no failures{filter_text}")));
+    }
+    let number = args.failure.map_or(1, Count::get);
+    failures.get(number as usize - 1).copied().ok_or_else(|| {
+        let count = plural(failures.len() as u64, "distinct failure");
+        Stop::usage(format!("--failure {number}: {name} has {count}{filter_text}"))
+    })
+}
+
+fn apply_overrides(overrides: &WorldArgs, recorded: WorldArgs) -> WorldArgs {
+    WorldArgs {
+        clock: overrides.clock.or(recorded.clock),
+        policy: overrides.policy.or(recorded.policy),
+        isolation: if overrides.isolation.isolation.is_some() {
+            overrides.isolation
+        } else {
+            recorded.isolation
+        },
+        vlevel: overrides.vlevel.or(recorded.vlevel),
+        time_limit: overrides.time_limit.or(recorded.time_limit),
+        rpc_limit: overrides.rpc_limit.or(recorded.rpc_limit),
+        byte_limit: overrides.byte_limit.or(recorded.byte_limit),
+        busy_limit: overrides.busy_limit.or(recorded.busy_limit),
+    }
+}

@@ -1,0 +1,162 @@
+//! Formats the result of a replayed run, and compares it with the failure in a report.
+
+use std::fmt::Write;
+
+use protocol::mark::Mark;
+use protocol::{Clock, Failure, Observation, Record};
+use reports::model::FailureGroup;
+use runner::RunResult;
+
+use crate::exit;
+use crate::terminal::Screen;
+
+/// Formats the result of a run for `screen`. If `is_log_shown` is true, omits the location and the
+/// details of the failure, because the printed log already contains them.
+pub(super) fn describe_run(result: &RunResult, is_log_shown: bool, screen: Screen) -> String {
+    let mut text = String::new();
+    // Wrap lines only on a terminal, which would otherwise break them inside a word. In a file,
+    // unwrapped lines are easier to search.
+    let format_line =
+        |line: String| if screen.is_terminal() { screen.wrapped(&line) } else { line + "\n" };
+    text +=
+        &format_line(result.failure().map_or_else(
+            || "passed".to_owned(),
+            |failure| format!("failed: {}", failure.headline()),
+        ));
+    // Writing to a string cannot fail.
+    if let Some(Failure { step, location, details, .. }) =
+        result.failure().filter(|_| !is_log_shown)
+    {
+        for (label, value) in [("step", step), ("at", location)] {
+            if let Some(value) = value {
+                let _ = writeln!(text, "  {label}: {value}");
+            }
+        }
+        for line in details {
+            let _ = writeln!(text, "  {line}");
+        }
+    }
+    if let Some(record) = &result.record {
+        for line in &record.history {
+            let _ = writeln!(text, "  {line}");
+        }
+        for warning in &record.warnings {
+            text += &format_line(format!("warning: {warning}"));
+        }
+        text += &screen.wrapped(&format!(
+            "{} on the {} clock; {:.3} s wall, {:.3} s CPU, {} steps",
+            record.figures(),
+            record.clock.name(),
+            record.wall_s,
+            record.cpu_s,
+            record.steps
+        ));
+        for line in format_properties(record, result.failure()) {
+            text += &screen.wrapped(&line);
+        }
+        if !record.trace_hash.is_empty() {
+            let _ = writeln!(text, "trace hash {}", record.trace_hash);
+        }
+    }
+    text
+}
+
+/// Describes the outcome of the run without a debugger. Adds a note if the run differs from the
+/// earlier run that `previous_mark` identifies.
+pub(super) fn preview_outcome(result: &RunResult, previous_mark: Option<Mark>) -> String {
+    let time = result.record.as_ref().map(|record| format!(" at {:.6} s", record.virtual_s));
+    let time = time.unwrap_or_default();
+    let outcome = result.failure().map_or_else(
+        || format!("This run passes{time}."),
+        |failure| format!("This run fails{time}: {}", failure.headline()),
+    );
+    let location = result.failure().and_then(|failure| failure.location.as_ref());
+    let location = location.map(|location| format!("\n  at {location}")).unwrap_or_default();
+    let is_different =
+        previous_mark.is_some_and(|mark| mark.is_same_run(result.mark()) == Some(false));
+    let note =
+        if is_different { "\nIt is another run than the one that failed before." } else { "" };
+    format!("{outcome}{location}{note}")
+}
+
+/// Returns a warning if the run under the debugger has a different trace hash or kind of failure
+/// than the `ordinary` run.
+pub(super) fn debugger_divergence_warning(
+    ordinary: &RunResult,
+    debugged: &RunResult,
+) -> Option<String> {
+    let hash = |run: &RunResult| run.record.as_ref().map(|record| record.trace_hash.clone());
+    let kind = |run: &RunResult| run.failure().map(|failure| failure.kind);
+    match hash(ordinary).filter(|hash| !hash.is_empty()) {
+        Some(usual) if hash(debugged).as_ref() != Some(&usual) => Some(format!(
+            "without --debug the trace hash is {usual}, so this was another run: a variable was \
+             set in the debugger, or the code depends on addresses, the machine or optimization"
+        )),
+        _ if kind(ordinary) == kind(debugged) => None,
+        _ => Some(format!(
+            "--debug checks neither wall time nor determinism; without it, the run {}",
+            ordinary
+                .failure()
+                .map_or("passes".into(), |failure| format!("fails: {}", failure.headline()))
+        )),
+    }
+}
+
+/// Formats the properties that were checked throughout the run. One line lists the properties that
+/// held. The properties that were not observed get one line per reason.
+///
+/// A violated property is omitted, because the failure message already mentions it.
+fn format_properties(record: &Record, failure: Option<&Failure>) -> Vec<String> {
+    let (mut held, mut unobserved) = (Vec::new(), Vec::<(&str, Vec<&str>)>::new());
+    for watched in &record.watched {
+        let name = watched.property.as_str();
+        match watched.observation(failure) {
+            Observation::Held => held.push(name),
+            Observation::NotObserved(reason) => {
+                match unobserved.iter_mut().find(|line| line.0 == reason) {
+                    Some((_, names)) => names.push(name),
+                    None => unobserved.push((reason, vec![name])),
+                }
+            }
+            Observation::Violated => {}
+        }
+    }
+    let held = (!held.is_empty()).then(|| format!("held: {}", held.join(", ")));
+    let unobserved = unobserved
+        .into_iter()
+        .map(|(reason, names)| format!("not observed: {} ({reason})", names.join(", ")));
+    held.into_iter().chain(unobserved).collect()
+}
+
+/// Compares a replayed run with the failure `expected` from the report called `name`. Returns a
+/// message and the exit code.
+///
+/// On the real clock, the failure messages may differ, because no two runs are identical.
+/// `change_reason` is the explanation to show if the failure is the same but the trace hash
+/// differs.
+pub(super) fn compare_with_report(
+    name: &str,
+    expected: &FailureGroup,
+    result: &RunResult,
+    clock: Clock,
+    change_reason: &str,
+) -> (String, u8) {
+    let reported = format!("{name} says: {}: {}", expected.title(), expected.message);
+    let Some(failure) = result.failure() else {
+        return (format!("it passes now; {reported}"), exit::NOT_REPRODUCED);
+    };
+    let is_same_message = failure.message == expected.message || clock == Clock::Real;
+    let is_same_kind = failure.kind == expected.kind && failure.property == expected.property;
+    if !is_same_kind || !is_same_message {
+        return (format!("it fails in another way now; {reported}"), exit::NOT_REPRODUCED);
+    }
+    let hash = result.record.as_ref().map(|record| record.trace_hash.as_str());
+    let note = match (&expected.trace_hash, hash) {
+        (Some(expected), Some(hash)) if expected == hash => ", with the same trace hash".to_owned(),
+        (Some(expected), Some(_)) => {
+            format!(", but the report's trace hash is {expected}: {change_reason}")
+        }
+        _ => String::new(),
+    };
+    (format!("reproduced: it failed in the same way{note}"), exit::PASSED)
+}
