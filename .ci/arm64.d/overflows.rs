@@ -1,4 +1,5 @@
-//! A server overflows its stack. The guard below a stack is one page.
+//! A test submission whose server overflows its stack. The guard region below a stack is one memory
+//! page.
 
 use std::hint::black_box;
 

@@ -1,5 +1,5 @@
-//! Stops a build for another system than Linux. Everything depends on this crate, and its script
-//! runs before the crates that would fail there with pages of errors.
+//! Fails the build with a clear message if the target is not Linux. Everything depends on this
+//! crate, so this script runs before the crates that would otherwise fail with pages of errors.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");

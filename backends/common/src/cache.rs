@@ -1,4 +1,4 @@
-//! Folders that are made once and kept for as long as somebody uses them.
+//! Manages cache folders, which are created once and removed after a week without use.
 
 use std::fmt::Write;
 use std::fs::{self, File};
@@ -10,16 +10,16 @@ use confine::walk;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
-/// Name of the program in a folder that is kept.
+/// File name of the built program inside a cache folder.
 pub const PROGRAM: &str = "submission";
 
-/// Said by whoever waits for another process that builds the same.
+/// Message to print while waiting for another `grader` process that is running the same build.
 pub const OTHER_BUILDS: &str = "another grader is building, this one waits";
 
-/// Folders that nobody used for this long are removed.
-const KEPT: Duration = Duration::from_hours(7 * 24);
+/// A cache folder is removed if it has not been used for this long.
+const MAX_UNUSED_AGE: Duration = Duration::from_hours(7 * 24);
 
-/// A name for a folder whose content has this hash: its first 16 hexadecimal digits.
+/// Returns the first 16 hexadecimal digits of `hash`, for use as the name of a cache folder.
 pub fn short_name(hash: Sha256) -> String {
     let mut name = String::new();
     for byte in &hash.finalize()[..8] {
@@ -29,28 +29,31 @@ pub fn short_name(hash: Sha256) -> String {
     name
 }
 
-/// Marks a folder as used just now. Where that fails it is made again sooner than need be.
+/// Marks a cache folder as recently used by updating its modification time. Errors are ignored,
+/// because the worst result is that the folder is removed early and created again.
 pub fn touch(folder: &Path) {
     let _ = File::open(folder).and_then(|folder| folder.set_modified(SystemTime::now()));
 }
 
-/// Removes the folders in `all` that nobody used for long, unfinished ones included. A folder that
-/// cannot be removed stays.
-pub fn prune(all: &Path) {
-    for entry in walk::entries(all) {
-        let used = entry.path.symlink_metadata().and_then(|found| found.modified());
-        let old = used.is_ok_and(|used| used.elapsed().is_ok_and(|since| since > KEPT));
-        if old {
+/// Removes the folders in `cache_root` that have not been used for a week, including incomplete
+/// folders. Errors during removal are ignored.
+pub fn prune(cache_root: &Path) {
+    for entry in walk::entries(cache_root) {
+        let last_used = entry.path.symlink_metadata().and_then(|metadata| metadata.modified());
+        let is_expired = last_used
+            .is_ok_and(|last_used| last_used.elapsed().is_ok_and(|age| age > MAX_UNUSED_AGE));
+        if is_expired {
             let _ = fs::remove_dir_all(entry.path);
         }
     }
 }
 
-/// Moves what was made to its place; somebody else may have made the same meanwhile.
-pub fn keep(stage: TempDir, folder: &Path) -> io::Result<()> {
-    let path = stage.keep();
+/// Moves the temporary folder `staging` into the cache as `folder`. If another process has already
+/// put the program there, deletes `staging` instead.
+pub fn keep(staging: TempDir, folder: &Path) -> io::Result<()> {
+    let path = staging.keep();
     match std::fs::rename(&path, folder) {
         Err(_) if folder.join(PROGRAM).is_file() => std::fs::remove_dir_all(&path),
-        moved => moved,
+        result => result,
     }
 }

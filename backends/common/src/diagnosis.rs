@@ -1,7 +1,8 @@
-//! The compiler's errors in one build.
+//! Collects the compiler errors of one build.
 //!
-//! They quote the source, which may contain commands for whatever shows it, and may cause thousands
-//! of errors of megabytes each: what is kept is harmless, and bounded.
+//! Compiler errors quote the source code, which may contain terminal escape sequences or CI
+//! commands. A source file can also cause thousands of errors of several megabytes each. The stored
+//! text is therefore sanitized and limited in size.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -12,156 +13,169 @@ use reports::github::Mistake;
 pub use style::rustc::Diagnostic;
 use style::rustc::Span;
 
-/// The errors of one build.
+/// The compiler errors of one build.
 #[derive(Debug, Default)]
 pub struct Diagnosis {
-    /// The first one in short.
-    first: Option<String>,
-    /// The first ones, by their places.
+    /// One-line summary of the first compiler error.
+    first_summary: Option<String>,
+    /// Source locations and messages of the first compiler errors, up to `MAX_ERROR_LOCATIONS`.
     mistakes: Vec<Mistake>,
-    /// The codes of all.
+    /// Error codes and lint names of all recorded compiler errors.
     codes: BTreeSet<String>,
-    /// The first ones, as the compiler shows them.
+    /// Full text of the first compiler errors, as the compiler formats them.
     rendered: String,
-    /// How many are not among those.
-    hidden: usize,
-    count: usize,
-    /// Bytes that were heard.
-    bytes: usize,
+    /// Number of errors that were left out of `rendered` because of its size limit.
+    omitted_count: usize,
+    error_count: usize,
+    /// Total size of all recorded errors in bytes, before truncation.
+    total_bytes: usize,
 }
 
-/// The compiler's closing word, which says nothing new.
-const ABORTING: &str = "aborting due to ";
+/// Start of the compiler's final summary message. The summary is ignored, because it adds no
+/// information.
+const ABORTING_PREFIX: &str = "aborting due to ";
 
-/// Bytes of one error, and of all, that are shown. Nobody reads more.
-const ERROR_BYTES: usize = 16 << 10;
-const SHOWN_BYTES: usize = 256 << 10;
+/// Maximum number of bytes that are shown of a single compiler error.
+const MAX_ERROR_BYTES: usize = 16 << 10;
+/// No further compiler errors are added to the displayed text once it has this many bytes.
+const MAX_RENDERED_BYTES: usize = 256 << 10;
 
-/// Errors whose places are kept: more than anybody shows one by one.
-const PLACES: usize = 20;
+/// Maximum number of errors whose source locations are stored. No report lists more errors
+/// individually.
+const MAX_ERROR_LOCATIONS: usize = 20;
 
-/// Errors, and bytes of them, after which the compiler need not go on.
-const ENOUGH_ERRORS: usize = 1_000;
-const ENOUGH_BYTES: usize = 32 << 20;
+/// Number of errors after which the compiler can be stopped.
+const MAX_ERRORS: usize = 1_000;
+/// Total size of the errors, in bytes, after which the compiler can be stopped.
+const MAX_TOTAL_BYTES: usize = 32 << 20;
 
 impl Diagnosis {
-    /// Takes in what the compiler said, if it is an error.
+    /// Records a compiler diagnostic if it is an error. Ignores warnings and the compiler's final
+    /// summary.
     pub fn hear(&mut self, diagnostic: Diagnostic) {
         let Diagnostic { level, message, code, rendered, spans } = diagnostic;
-        if !level.starts_with("error") || message.starts_with(ABORTING) {
+        if !level.starts_with("error") || message.starts_with(ABORTING_PREFIX) {
             return;
         }
         let rendered = rendered.unwrap_or_default();
-        self.count += 1;
-        self.bytes += message.len() + rendered.len();
+        self.error_count += 1;
+        self.total_bytes += message.len() + rendered.len();
         self.codes.extend(code.map(|code| code.code));
-        if self.mistakes.len() < PLACES {
-            self.mistakes.extend(mistake(&message, spans));
+        if self.mistakes.len() < MAX_ERROR_LOCATIONS {
+            self.mistakes.extend(to_mistake(&message, spans));
         }
-        self.first.get_or_insert_with(|| cut(&harmless::line(&cut(&message))));
-        if self.hidden == 0 && self.rendered.len() < SHOWN_BYTES {
-            self.rendered += &shown(&rendered);
+        self.first_summary.get_or_insert_with(|| cut(&harmless::line(&cut(&message))));
+        if self.omitted_count == 0 && self.rendered.len() < MAX_RENDERED_BYTES {
+            self.rendered += &sanitize_rendered(&rendered);
         } else {
-            self.hidden += 1;
+            self.omitted_count += 1;
         }
     }
 
-    /// Whether so much is wrong already that nobody needs to hear the rest.
+    /// Returns `Break` if the errors are so many or so large that the compiler should be stopped.
     pub fn is_enough(&self) -> ControlFlow<()> {
-        if self.count >= ENOUGH_ERRORS || self.bytes >= ENOUGH_BYTES {
+        if self.error_count >= MAX_ERRORS || self.total_bytes >= MAX_TOTAL_BYTES {
             ControlFlow::Break(())
         } else {
             ControlFlow::Continue(())
         }
     }
 
-    /// Whether there was no error.
+    /// Returns whether no error has been recorded.
     pub fn is_empty(&self) -> bool {
-        self.count == 0
+        self.error_count == 0
     }
 
-    /// How many were heard.
+    /// Returns the number of recorded errors.
     pub fn count(&self) -> usize {
-        self.count
+        self.error_count
     }
 
-    /// As many of them as somebody reads, as the compiler shows them.
+    /// Returns the errors as the compiler formats them, up to a size limit. A final line gives the
+    /// number of omitted errors, if there are any.
     pub fn rendered(&self) -> String {
-        match self.hidden {
+        match self.omitted_count {
             0 => self.rendered.clone(),
-            hidden => format!("{}… {hidden} more errors are not shown\n", self.rendered),
+            omitted => format!("{}… {omitted} more errors are not shown\n", self.rendered),
         }
     }
 
-    /// The first one in short.
+    /// Returns a one-line summary of the first error, or `None` if there are no errors.
     pub fn first(&self) -> Option<&str> {
-        self.first.as_deref()
+        self.first_summary.as_deref()
     }
 
-    /// The first ones, by their places in the package that lies in `folder`.
+    /// Returns the locations and messages of the first errors. Each file path is prefixed with
+    /// `folder`, the folder of the package.
     pub fn mistakes_in(&self, folder: &Path) -> Vec<Mistake> {
-        let inside =
+        let with_full_path =
             |mistake: &Mistake| Mistake { file: folder.join(&mistake.file), ..mistake.clone() };
-        self.mistakes.iter().map(inside).collect()
+        self.mistakes.iter().map(with_full_path).collect()
     }
 
-    /// Whether some error is that of this lint, or has this code.
+    /// Returns whether any recorded error has `code` as its error code or lint name.
     pub fn has(&self, code: &str) -> bool {
         self.codes.contains(code)
     }
 }
 
-/// The reason why a source does not build.
+/// The reason why compilation failed.
 pub enum CompileError {
-    /// The compiler's errors in the source.
+    /// The compiler reported errors in the source code.
     Errors(Diagnosis),
-    /// Another reason, such as how the compiler ended and what it said last.
+    /// Compilation failed for another reason. The string describes the failure, for example with
+    /// the compiler's exit status and last output.
     Other(String),
 }
 
 impl CompileError {
-    /// The first error in short, and all of them as the compiler shows them.
+    /// Returns a one-line summary of the failure, and the full text of the compiler errors. The
+    /// full text is empty for `Other`.
     pub fn told(&self) -> (String, String) {
         match self {
-            Self::Other(why) => (why.clone(), String::new()),
+            Self::Other(reason) => (reason.clone(), String::new()),
             Self::Errors(diagnosis) => {
                 let first = diagnosis.first().unwrap_or_default();
-                let short = match diagnosis.count() {
+                let summary = match diagnosis.count() {
                     0 | 1 => first.to_owned(),
-                    many if diagnosis.is_enough().is_break() => {
-                        format!("{first} (and at least {} more)", many - 1)
+                    count if diagnosis.is_enough().is_break() => {
+                        format!("{first} (and at least {} more)", count - 1)
                     }
-                    many => format!("{first} (and {} more)", many - 1),
+                    count => format!("{first} (and {} more)", count - 1),
                 };
-                // The file may well be there, in the folder from which the sources were copied.
-                let is_unread =
+                // Add a hint to a "No such file" error, because the file may exist in the student's
+                // folder. Only `.rs` files are copied from there for the build.
+                let is_missing_file =
                     first.starts_with("couldn't read") && first.contains("No such file");
-                let why = "; only the package's `.rs` files are compiled, so put its text into one";
-                (short + if is_unread { why } else { "" }, diagnosis.rendered())
+                let hint =
+                    "; only the package's `.rs` files are compiled, so put its text into one";
+                (summary + if is_missing_file { hint } else { "" }, diagnosis.rendered())
             }
         }
     }
 }
 
-/// An error in a line, at the first place that it points to.
-fn mistake(message: &str, spans: Vec<Span>) -> Option<Mistake> {
+/// Converts a compiler error to a one-line `Mistake` at its first primary span. Returns `None` if
+/// the error has no primary span.
+fn to_mistake(message: &str, spans: Vec<Span>) -> Option<Mistake> {
     let Span { file_name, line_start, label, .. } =
         spans.into_iter().find(|span| span.is_primary)?;
     let label = label.map_or_else(String::new, |label| format!(": {}", cut(&label)));
-    let what = cut(&harmless::line(&format!("{}{label}", cut(message))));
-    Some(Mistake { file: file_name.into(), line: Some(line_start), what })
+    let description = cut(&harmless::line(&format!("{}{label}", cut(message))));
+    Some(Mistake { file: file_name.into(), line: Some(line_start), what: description })
 }
 
-/// An error as the compiler shows it, harmless and not too long.
-fn shown(rendered: &str) -> String {
-    let kept = &rendered[..rendered.floor_char_boundary(ERROR_BYTES)];
-    let mut shown = harmless::colored_lines(kept);
-    if kept.len() < rendered.len() {
-        let reset = if kept.contains('\u{1b}') { "\u{1b}[0m" } else { "" };
-        shown += reset;
-        shown += "\n… (cut)\n\n";
+/// Truncates the text of one compiler error to `MAX_ERROR_BYTES` and sanitizes it. Colours are
+/// preserved.
+fn sanitize_rendered(rendered: &str) -> String {
+    let prefix = &rendered[..rendered.floor_char_boundary(MAX_ERROR_BYTES)];
+    let mut sanitized = harmless::colored_lines(prefix);
+    if prefix.len() < rendered.len() {
+        let reset = if prefix.contains('\u{1b}') { "\u{1b}[0m" } else { "" };
+        sanitized += reset;
+        sanitized += "\n… (cut)\n\n";
     }
-    shown
+    sanitized
 }
 
 #[cfg(test)]
@@ -170,7 +184,7 @@ mod tests {
 
     use super::*;
 
-    fn error(message: &str, rendered: &str) -> Diagnostic {
+    fn error_diagnostic(message: &str, rendered: &str) -> Diagnostic {
         let (level, code) = ("error".to_owned(), Some(Code { code: "E0425".to_owned() }));
         let (message, rendered) = (message.to_owned(), Some(rendered.to_owned()));
         Diagnostic { level, message, code, rendered, spans: Vec::new() }
@@ -180,27 +194,30 @@ mod tests {
     fn thousands_of_huge_errors_take_no_memory_and_end_soon() {
         let huge = "x\u{1b}[2J".repeat(100_000);
         let mut diagnosis = Diagnosis::default();
-        let mut heard = 0;
+        let mut error_count = 0;
         while diagnosis.is_enough().is_continue() {
-            diagnosis.hear(error(&huge, &huge));
-            heard += 1;
+            diagnosis.hear(error_diagnostic(&huge, &huge));
+            error_count += 1;
         }
-        assert!(heard < 100, "{heard}");
-        assert!(diagnosis.rendered().len() < 2 * SHOWN_BYTES);
+        assert!(error_count < 100, "{error_count}");
+        assert!(diagnosis.rendered().len() < 2 * MAX_RENDERED_BYTES);
         assert!(diagnosis.first().is_some_and(|first| first.chars().count() <= 2_000));
         assert!(diagnosis.rendered().ends_with(" more errors are not shown\n"));
-        assert_eq!((diagnosis.count(), diagnosis.has("E0425")), (heard, true));
+        assert_eq!((diagnosis.count(), diagnosis.has("E0425")), (error_count, true));
 
         let mut diagnosis = Diagnosis::default();
-        (0..ENOUGH_ERRORS).for_each(|_| diagnosis.hear(error("short", "short\n")));
+        (0..MAX_ERRORS).for_each(|_| diagnosis.hear(error_diagnostic("short", "short\n")));
         assert!(diagnosis.is_enough().is_break());
     }
 
     #[test]
     fn what_a_source_says_in_an_error_is_harmless() {
         let mut diagnosis = Diagnosis::default();
-        let said = "a\n::error::b";
-        diagnosis.hear(error(said, &format!("\u{1b}[0m\u{1b}[1merror\u{1b}[0m: {said}\u{9b}2J\n")));
+        let message = "a\n::error::b";
+        diagnosis.hear(error_diagnostic(
+            message,
+            &format!("\u{1b}[0m\u{1b}[1merror\u{1b}[0m: {message}\u{9b}2J\n"),
+        ));
         assert_eq!(diagnosis.first(), Some("a\\n::error::b"));
         let expected = "\u{1b}[0m\u{1b}[1merror\u{1b}[0m: a\n: :error::b\\u{9b}2J\n";
         assert_eq!(diagnosis.rendered(), expected);

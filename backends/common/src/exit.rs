@@ -1,7 +1,8 @@
-//! Exit codes, and the error that carries one.
+//! Defines the exit codes, and `Stop`, the error type that carries an exit code.
 //!
-//! The codes follow nextest's where nextest has one. They are part of the interface: scripts read
-//! them, `docs/grader.md` lists them, and none is ever given a second meaning.
+//! A code matches the code of nextest if nextest has an equivalent. The codes are part of the
+//! public interface, because scripts read them and `docs/grader.md` lists them. A code is never
+//! reused with a different meaning.
 
 use std::fmt::Display;
 use std::io;
@@ -9,80 +10,84 @@ use std::io;
 use reports::github::Mistake;
 use reports::writer::WriteError;
 
-/// Every run of every test passed (or the command did what it was asked).
+/// Every run of every test passed, or a command that runs no tests succeeded.
 pub const PASSED: u8 = 0;
-/// The command line, an environment variable or the settings file is wrong.
+/// The command line, an environment variable or the settings file is invalid.
 pub const USAGE: u8 = 2;
-/// No test matches what was asked for.
+/// No test matches the user's selection.
 pub const NO_TESTS: u8 = 4;
-/// Something that the grader needs is missing or broken: its toolkit, a report to replay, the
-/// machine.
+/// Something that the grader needs is missing or broken, such as its toolkit, a report to replay or
+/// a part of the system.
 pub const SETUP: u8 = 96;
-/// The machine cannot do the work: it has no compiler, no room on the disk, no descriptors or
-/// threads left. Nothing is said of a submission.
+/// The machine lacks a compiler, disk space, file descriptors or threads. This exit code implies
+/// nothing about the submission.
 pub const MACHINE: u8 = 97;
 /// At least one test failed in all of its runs, a required contract is not implemented, or an
-/// iteration took longer than its suites may take as a whole.
+/// iteration exceeded the total time limit of its suites.
 pub const TESTS_FAILED: u8 = 100;
 /// The submission does not build.
 pub const BUILD_FAILED: u8 = 101;
-/// The harness did not list its tests.
+/// The test harness failed to list its tests.
 pub const LISTING_FAILED: u8 = 104;
 /// A report, a log or the output cannot be written.
 pub const WRITE_FAILED: u8 = 110;
-/// Some tests failed, and each of them passed in some of its runs.
+/// Some tests failed, but each of these tests also passed in at least one run.
 pub const FLAKY: u8 = 120;
-/// A replayed run did not fail in the way the report says.
+/// A replayed run did not reproduce the failure that the report describes.
 pub const NOT_REPRODUCED: u8 = 121;
-/// Nothing failed, but nothing can be said about some tests: the toolkit itself failed in a run, or
-/// the session ended before all runs were made.
+/// No test failed, but some tests have no verdict. Either the toolkit itself failed in a run, or
+/// the session ended before all runs were complete.
 pub const UNDETERMINED: u8 = 122;
-/// The machine cannot confine a submission as `--sandbox require` wants.
+/// The machine cannot provide the sandbox that `--sandbox require` demands.
 pub const UNCONFINED: u8 = 123;
 
-/// A class is not finished: rows are under review, its deadline came, or something was in the way.
+/// The grading of a class is incomplete, because some results still need review, the command
+/// reached its deadline, or a problem blocked the grading.
 pub const CLASS_UNFINISHED: u8 = 124;
-/// Of two reports that were compared, the later one is worse in something.
+/// A comparison of two reports found a regression in the newer report.
 pub const REGRESSED: u8 = 125;
 
-/// A bug is not caught as it should be, a correct solution was not left alone, or nothing can be
-/// said of an entry. A course whose reference or starter fails its proof ends so, too.
+/// An audit failed, because a known bug was not detected as expected, a correct solution was
+/// flagged, or an entry has no verdict. This code is also used if a course's reference solution or
+/// starter fails the check that precedes grading.
 pub const AUDIT_FAILED: u8 = 119;
 
-/// The code of a command that was ended by signal `number`, as shells count: 130 for Ctrl-C
-/// (SIGINT), 143 for SIGTERM, 129 for SIGHUP.
+/// Returns the exit code for a command that was terminated by signal `number`. The code follows the
+/// shell convention, so it is 130 for Ctrl-C (SIGINT), 143 for SIGTERM and 129 for SIGHUP.
 pub const fn interrupted(number: i32) -> u8 {
     128 + number as u8
 }
 
-/// Whose fault an error is. Only [`Fault::Submission`] may cost points; the exit code never
-/// decides that.
+/// The party that is responsible for an error. Only [`Fault::Submission`] may cost the student
+/// points. The exit code is never used to decide whether points are lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The submission has this defect.
+    /// The error was caused by the given defect of the submission.
     Submission(Defect),
-    /// The course's own labs or tests are wrong. The error's details may quote their sources.
+    /// The error is in the course's own labs or tests. The error details may quote the source code
+    /// of those labs or tests.
     Course,
-    /// Anything else, such as the machine, the settings or a signal. This is the default.
+    /// The error has any other cause, such as the machine, the settings or a signal. This is the
+    /// default.
     Other,
 }
 
-/// Why no test of a submission can be run.
+/// The reason why none of a submission's tests can be run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Defect {
-    /// What was handed in has no package that can be graded.
+    /// The upload contains no package that can be graded.
     NoPackage,
-    /// It does not compile, is refused, or starts no server.
+    /// The submission does not compile, has forbidden content, or does not start a server.
     DoesNotBuild,
-    /// Its program does not say what it implements.
+    /// The submission's program fails to list the contracts that it implements.
     DoesNotList,
-    /// It implements nothing that is tested.
+    /// The submission implements none of the tested contracts.
     NoTests,
 }
 
 impl Defect {
-    /// The exit code of a command that ends with this defect.
-    const fn code(self) -> u8 {
+    /// Returns the exit code for a command that fails because of this defect.
+    const fn exit_code(self) -> u8 {
         match self {
             Self::NoPackage => USAGE,
             Self::DoesNotBuild => BUILD_FAILED,
@@ -91,99 +96,107 @@ impl Defect {
         }
     }
 
-    /// Whether it showed while the submission was built or started, which a broken machine can
-    /// cause, too.
+    /// Returns whether the defect appears while the submission is built or started. A broken
+    /// machine can cause the same symptoms.
     pub fn is_of_build(self) -> bool {
         matches!(self, Self::DoesNotBuild | Self::DoesNotList)
     }
 }
 
-/// The reason why a command ends early: what to tell the person, and the exit code.
+/// An error that stops a command early. It contains the message for the user and the exit code.
 #[derive(Clone, Debug)]
 pub struct Stop {
-    /// One of this module's codes.
+    /// The exit code, which is one of the constants in this module.
     pub code: u8,
-    /// Whose fault it is.
+    /// The party that is responsible for the error.
     pub fault: Fault,
-    /// The message: what is wrong and what would be right.
+    /// The error message, which describes the problem and how to fix it.
     pub message: String,
-    /// Full output of the compiler or another tool, to be shown before the message; often empty.
+    /// Full output of the compiler or another tool, which is printed before the error message.
+    /// Often empty.
     pub details: String,
-    /// Places in the submission that must be corrected, as far as they are known.
+    /// Known source locations in the submission that must be fixed.
     pub mistakes: Vec<Mistake>,
-    /// The part of the message that says why something does not build, without naming it.
+    /// For a build failure, the part of the message that gives the reason, without the name of the
+    /// submission.
     pub reason: Option<Box<str>>,
-    /// Notes on files of the submission that did not count.
+    /// Notes about files of the submission that were ignored.
     pub on_files: Box<[String]>,
 }
 
-/// The result of a step of a command, or the reason why the command ends early.
+/// The result of a step of a command. The default error type is `Stop`, which stops the command
+/// early.
 pub type Result<T, E = Stop> = std::result::Result<T, E>;
 
 impl Stop {
-    /// An end with `code` that says nothing of a submission. Where the message is an error, it
-    /// names the causes, too.
+    /// Creates an error with the exit code `code` that does not blame the submission. If `message`
+    /// is an error value, the text also includes its causes.
     pub fn new(code: u8, message: impl Display) -> Self {
         let message = format!("{message:#}");
         let (details, mistakes, reason, on_files) = Default::default();
         Self { code, fault: Fault::Other, message, details, mistakes, reason, on_files }
     }
 
-    /// An end because of a `defect` of the submission, which then gets no points.
+    /// Creates an error for a `defect` of the submission. A submission with a defect gets no
+    /// points.
     pub fn of_submission(defect: Defect, message: impl Display) -> Self {
-        // Such a message quotes the submission.
+        // Truncate the message, because it may quote text from the submission.
         let message = protocol::cut(&format!("{message:#}"));
-        Self { fault: Fault::Submission(defect), ..Self::new(defect.code(), message) }
+        Self { fault: Fault::Submission(defect), ..Self::new(defect.exit_code(), message) }
     }
 
-    /// An end because what was handed in has no package that can be graded.
+    /// Creates an error for an upload that contains no package that can be graded.
     pub fn no_package(message: impl Display) -> Self {
         Self::of_submission(Defect::NoPackage, message)
     }
 
-    /// An end because the submission does not build.
+    /// Creates an error for a submission that does not build.
     pub fn does_not_build(message: impl Display) -> Self {
         Self::of_submission(Defect::DoesNotBuild, message)
     }
 
-    /// An end because `what`, a submission or a part of one, does not build for this `reason`.
-    pub fn unbuilt(what: impl Display, reason: &str) -> Self {
-        let stop = Self::does_not_build(format!("{what} does not build: {reason}"));
+    /// Creates a build error with the message "`subject` does not build: `reason`". `subject`
+    /// describes a submission or a part of a submission.
+    pub fn unbuilt(subject: impl Display, reason: &str) -> Self {
+        let stop = Self::does_not_build(format!("{subject} does not build: {reason}"));
         Self { reason: Some(protocol::cut(reason).into()), ..stop }
     }
 
-    /// Adds a `remedy` to the end of the message.
+    /// Appends `remedy`, a suggested fix, to the error message and to the reason for a build
+    /// failure.
     #[must_use]
     pub fn with_remedy(self, remedy: &str) -> Self {
         let reason = self.reason.map(|reason| format!("{reason}; {remedy}").into());
         Self { message: format!("{}; {remedy}", self.message), reason, ..self }
     }
 
-    /// An end because the course's own labs or tests are wrong.
+    /// Creates an error for a mistake in the course's own labs or tests.
     pub fn of_course(message: impl Display) -> Self {
         Self { fault: Fault::Course, ..Self::usage(message) }
     }
 
-    /// The same end, with the full output of a tool.
+    /// Attaches the full output of a tool to the error, replacing any previous details.
     #[must_use]
     pub fn with_details(self, details: String) -> Self {
         Self { details, ..self }
     }
 
-    /// Adds `notes` that may show the cause below the details.
+    /// Appends `notes` to the error details, one per line. The notes may help the user to find the
+    /// cause.
     #[must_use]
     pub fn with_notes(mut self, notes: &[String]) -> Self {
         self.details.extend(notes.iter().map(|note| format!("note: {note}\n")));
         self
     }
 
-    /// The same end, with the places that must be corrected.
+    /// Attaches the source locations that must be fixed to the error.
     #[must_use]
     pub fn with_mistakes(self, mistakes: Vec<Mistake>) -> Self {
         Self { mistakes, ..self }
     }
 
-    /// The defect for which the submission gets no points. `None` means that it has no result.
+    /// Returns the defect for which the submission gets no points. Returns `None` if the submission
+    /// is not at fault, in which case it gets no result.
     pub fn defect(&self) -> Option<Defect> {
         match self.fault {
             Fault::Submission(defect) => Some(defect),
@@ -191,7 +204,7 @@ impl Stop {
         }
     }
 
-    /// An end because of what the person typed.
+    /// Creates an error for invalid user input, with the exit code `USAGE`.
     pub fn usage(message: impl Display) -> Self {
         Self::new(USAGE, message)
     }
@@ -200,26 +213,30 @@ impl Stop {
 impl From<handin::Error> for Stop {
     fn from(error: handin::Error) -> Self {
         match error {
-            handin::Error::Input(why) => Self::usage(why),
-            handin::Error::Write(why) => Self::new(WRITE_FAILED, why),
-            handin::Error::Machine { what, why } => crate::machine::fault(what, why),
+            handin::Error::Input(message) => Self::usage(message),
+            handin::Error::Write(message) => Self::new(WRITE_FAILED, message),
+            handin::Error::Machine { what: action, why: reason } => {
+                crate::machine::fault(action, reason)
+            }
         }
     }
 }
 
-/// Stops because a file named by `--merge` does not fit the others, or the flags.
+/// Creates the usage error for a file passed to `--merge` that does not match the other files or
+/// the flags.
 pub fn unmergeable(error: reports::part::PartError) -> Stop {
     Stop::usage(error.to_string())
 }
 
-/// The end of a command whose report cannot be written.
+/// Creates the error for a report that cannot be written.
 pub fn write_failed(error: WriteError) -> Stop {
     Stop::new(WRITE_FAILED, error.to_string())
 }
 
-/// Ignores a closed pipe: a reader that has seen enough closes it, which is no failure to write.
-pub fn unless_closed(written: Result<(), WriteError>) -> Result<()> {
-    match written {
+/// Converts a write error to a `Stop`, unless it is a broken pipe. A broken pipe only means that
+/// the reader needs no more output.
+pub fn unless_closed(write_result: Result<(), WriteError>) -> Result<()> {
+    match write_result {
         Err(error) if error.reason.kind() != io::ErrorKind::BrokenPipe => Err(write_failed(error)),
         _ => Ok(()),
     }

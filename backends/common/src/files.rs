@@ -1,7 +1,7 @@
-//! Files that the command reads and writes.
+//! Helper functions and size limits for the files that `grader` reads and writes.
 //!
-//! [`text`] and [`bytes`] are the only way in which a submission's files are read, and those that a
-//! person names.
+//! The files of a submission, and files that the user specifies, are read only through [`text`] and
+//! [`bytes`].
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,38 +11,43 @@ pub use handin::files::{absolute, decoded, folder_name};
 
 use crate::exit::{self, SETUP, Stop};
 
-/// Bytes of a `Cargo.toml`, of a settings file, of the formatter's settings.
+/// Maximum size in bytes of a `Cargo.toml`, a settings file or the formatter's configuration file.
 pub const SETTINGS_CAP: u64 = 1 << 20;
 
-/// Bytes of a class's journal: a class of thousands, rescored a hundred times.
+/// Maximum size in bytes of a class's journal file. This is enough for thousands of students whose
+/// scores are recomputed a hundred times.
 pub const JOURNAL_CAP: u64 = 1 << 30;
-/// Bytes of an audit: a corpus a hundred times as large as ours.
+/// Maximum size in bytes of an audit report. This is enough for a corpus of submissions a hundred
+/// times as large as this project's corpus.
 pub const AUDIT_CAP: u64 = 128 << 20;
 
-/// Bytes of what a shard of an exploration found: a day of runs, each of another mix.
+/// Maximum size in bytes of the result file of one exploration shard. This is enough for a whole
+/// day of runs, even if every run has a different mix of faults.
 pub const FOUND_CAP: u64 = 512 << 20;
 
-/// The line of `text` in which the byte number `at` is, from 1. The end of the text is in its last.
-pub fn line_at(text: &str, at: usize) -> usize {
-    text[..at.min(text.len())].matches('\n').count() + 1
+/// Returns the 1-based number of the line of `text` that contains the byte at `offset`. An offset
+/// at or past the end belongs to the last line.
+pub fn line_at(text: &str, offset: usize) -> usize {
+    text[..offset.min(text.len())].matches('\n').count() + 1
 }
 
-/// The current folder.
+/// Returns the current working directory.
 pub fn current_folder() -> exit::Result<PathBuf> {
     std::env::current_dir()
         .map_err(|error| Stop::new(SETUP, format!("cannot find the current folder: {error}")))
 }
 
-/// Writes `contents` to `file` unless they are there already, since cargo compares times; whether
-/// it did.
+/// Writes `contents` to `file` unless the file already has these contents, and returns whether it
+/// wrote. An unchanged file must keep its modification time, because cargo uses that time to decide
+/// what to rebuild.
 pub fn write_if_changed(file: &Path, contents: impl AsRef<[u8]>) -> io::Result<bool> {
-    if std::fs::read(file).is_ok_and(|old| old == contents.as_ref()) {
+    if std::fs::read(file).is_ok_and(|old_contents| old_contents == contents.as_ref()) {
         return Ok(false);
     }
     let folder = file.parent().unwrap_or(Path::new("."));
-    let mut new = tempfile::NamedTempFile::new_in(folder)?;
-    new.write_all(contents.as_ref())?;
-    new.persist(file)?;
+    let mut temp_file = tempfile::NamedTempFile::new_in(folder)?;
+    temp_file.write_all(contents.as_ref())?;
+    temp_file.persist(file)?;
     Ok(true)
 }
 

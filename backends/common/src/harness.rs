@@ -1,4 +1,5 @@
-//! What every backend makes of a submission: a program that makes its runs, and its tests.
+//! Defines `Harness`, the result of building a submission with any backend. It consists of a
+//! program that executes runs and a catalogue of tests.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,7 +15,7 @@ use tempfile::TempDir;
 use crate::exit::{Result, SETUP, Stop};
 use crate::machine;
 
-/// Limits for each process of a tool that builds a submission in another language than Rust.
+/// Resource limits for each process of a build tool, for submissions in languages other than Rust.
 pub const TOOL_LIMITS: Limits = Limits {
     address_bytes: Some(16 << 30),
     processes: Some(1000),
@@ -23,62 +24,66 @@ pub const TOOL_LIMITS: Limits = Limits {
     cpu_s: Some(600),
 };
 
-/// Gives the ids of the suites of a catalogue that will be run. Of a whole course in Go, only their
-/// labs are built.
+/// A callback that selects the suites to run from a catalogue and returns their IDs. If a Go
+/// submission covers a whole course, only the labs of the selected suites are built.
 pub type Wanted<'a> = &'a dyn Fn(&Catalogue) -> Vec<String>;
 
-/// The runs that a submission is built for.
+/// Describes the runs that a submission must be built for.
 #[derive(Clone, Copy)]
 pub struct Needs<'a> {
-    /// Their suites.
+    /// Callback that selects the suites that will be run.
     pub suites: Wanted<'a>,
-    /// How they are hosted. Runs in one process need a second program.
+    /// The process isolation of the runs. Running the tests and the submission in one process
+    /// requires building a second program.
     pub isolation: Isolation,
 }
 
 impl Needs<'_> {
-    /// Runs of all suites, hosted so.
+    /// Creates a value that requests all suites, with the given `isolation`.
     pub fn all(isolation: Isolation) -> Self {
         Self { suites: &all, isolation }
     }
 }
 
-/// The ids of all suites.
+/// Returns the IDs of all suites in `catalogue`.
 pub fn all(catalogue: &Catalogue) -> Vec<String> {
     catalogue.suites.iter().map(|suite| suite.id.clone()).collect()
 }
 
-/// A submission that is built, and what judges it.
+/// A built submission, together with its judge and its list of tests.
 #[derive(Debug)]
 pub struct Harness {
-    /// The program that makes its runs.
+    /// The program that executes the test runs of the submission.
     pub program: Program,
-    /// The harnesses that make the runs of their own tests: those of a whole course's labs in Go,
-    /// and the one that plays scenarios.
+    /// Additional harnesses, each of which runs its own subset of the tests. A Go submission has
+    /// one for each lab if it covers a whole course, and one for running scenarios.
     pub parts: Vec<Harness>,
-    /// The files that this is started from. They are gone when it is dropped.
+    /// The executable files and the temporary folder that runs are started from. They are deleted
+    /// when the harness is dropped.
     pub files: (Vec<Placed>, Option<TempDir>),
-    /// The sandbox that confines its processes.
+    /// The sandbox in which the processes of the harness run.
     pub sandbox: Sandbox,
-    /// How its runs are hosted; none where there is no choice.
+    /// The process isolation of the runs, or `None` if the backend offers no choice.
     pub isolation: Option<Isolation>,
     /// The suites and tests for the submission.
     pub catalogue: Catalogue,
-    /// A hash of the course's own labs, scenarios and limits, if it has any.
+    /// A hash of the course's own labs, scenarios and limits, or `None` if the course defines none.
     pub course: Option<String>,
-    /// Remarks on what it was built from, for reports.
+    /// Notes about the inputs of the build, which are included in reports.
     pub notes: Vec<String>,
-    /// The subjects of those remarks that are not about the session as a whole.
+    /// The entries of `notes` that are not about the whole session, each with its subject.
     pub subjects: Vec<Note>,
-    /// Why labs of a whole course in Go do not build, while others do. Their tests fail.
+    /// Build errors of individual labs, for a Go submission that covers a whole course and builds
+    /// only in part. The tests of these labs fail.
     pub unbuilt: Vec<Stop>,
-    /// Wall time that went into building the toolkit first, which is not the submission's.
+    /// Wall-clock time that was spent on building the toolkit. It is not counted as build time of
+    /// the submission.
     pub toolkit_time: Duration,
 }
 
 impl Harness {
-    /// Creates the harness whose `program` is started from `files` and has the tests of
-    /// `catalogue`.
+    /// Creates a harness that runs the tests in `catalogue` with `program`. The harness takes
+    /// ownership of `files`, from which the program is started.
     pub fn new(
         program: Program,
         files: (Vec<Placed>, Option<TempDir>),
@@ -100,8 +105,9 @@ impl Harness {
         }
     }
 
-    /// Whether the submission's servers need no clock but the simulated one. Those in other
-    /// languages do, and labs in Go share a process with their tests.
+    /// Returns whether the submission's servers can run without access to the system clocks. This
+    /// is false for servers in other languages, and for submissions that share a process with their
+    /// tests, such as labs in Go.
     pub fn can_do_without_clocks(&self) -> bool {
         let Program { command, judge, .. } = &self.program;
         command.is_none()
@@ -109,13 +115,13 @@ impl Harness {
             && judge.as_ref().is_none_or(|judge| judge.obeys)
     }
 
-    /// Whether the submission may have code that runs before `main`.
+    /// Returns whether the submission may contain code that runs before `main`.
     pub fn may_run_before_main(&self) -> bool {
         self.program.judge.as_ref().is_some_and(|judge| judge.anew)
     }
 
-    /// Returns the command that measures the runtime with this submission: a program and its first
-    /// arguments.
+    /// Returns the command that benchmarks the runtime with this submission. The caller can append
+    /// more arguments.
     pub fn bench(&self) -> Command {
         let Program { path, judge, joined, .. } = &self.program;
         let judge = joined.as_ref().or(judge.as_ref().map(|judge| &judge.path));
@@ -124,8 +130,9 @@ impl Harness {
         command
     }
 
-    /// The same, where each server is told everything twice after each run, and must answer the
-    /// same. Points depend on it, and so does a replay.
+    /// Enables the determinism check for JSON-lines servers. After each run, every server receives
+    /// all of its events a second time and must give the same responses. Grades and replays rely on
+    /// this determinism.
     #[must_use]
     pub fn checking_determinism(mut self) -> Self {
         if let Some(command) = &mut self.program.command {
@@ -134,28 +141,30 @@ impl Harness {
         self
     }
 
-    /// Returns the program that makes its runs.
+    /// Returns the program that executes the test runs of the submission.
     pub fn program(&self) -> Program {
         self.program.clone()
     }
 
-    /// Returns the programs that make the runs of some tests in its place, by the tests' ids.
+    /// Returns a map from test ID to program, for the tests that one of the `parts` runs instead of
+    /// the main program.
     pub fn programs(&self) -> BTreeMap<String, Program> {
-        let of = |part: &Self| {
+        let programs_of_part = |part: &Self| {
             let tests = part.catalogue.suites.iter().flat_map(|suite| &suite.tests);
             tests.map(|test| (test.id.clone(), part.program())).collect::<Vec<_>>()
         };
-        self.parts.iter().flat_map(of).collect()
+        self.parts.iter().flat_map(programs_of_part).collect()
     }
 }
 
-/// From here on, what a submission leaves behind comes to us. The compiler's own servers do not:
-/// they are meant to stay.
+/// Makes this process the parent of all processes that are orphaned from now on, such as those that
+/// a submission leaves running. Compiler servers that were started earlier are not adopted, because
+/// they should keep running.
 pub fn adopt_orphans() {
     let _ = children::adopt_orphans();
 }
 
-/// Puts `program` where runs can start it.
+/// Makes `program` available at a path from which sandboxed runs can execute it.
 pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
     sandbox.place(program).map_err(|error| {
         let program = program.display();
@@ -166,7 +175,7 @@ pub fn place(program: &Path, sandbox: &Sandbox) -> Result<Placed> {
     })
 }
 
-/// A request for one run of `test` outside of a session.
+/// Creates a request for a single run of `test` that is not part of a session.
 pub fn request(test: &str) -> Result<Request> {
     let nonce = runner::secret::nonce()
         .map_err(|error| Stop::new(SETUP, format!("cannot draw a nonce: {error}")))?;

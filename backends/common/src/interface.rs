@@ -1,5 +1,5 @@
-//! What the command asks of a backend: to [`Find`] submissions of its kind, to [`Build`] one, and
-//! to [`List`] the tests that a class is graded by.
+//! The traits that a backend implements for the `grader` command. [`Find`] locates submissions,
+//! [`Build`] builds a submission, and [`List`] lists the tests that a class is graded with.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -12,81 +12,90 @@ use sha2::{Digest, Sha256};
 use crate::exit::{Result, Stop};
 use crate::harness::{Harness, Needs};
 
-/// A submission of some kind, as a backend takes it to [`Build`] it.
+/// A submission that a backend can [`Build`].
 pub trait Buildable {
-    /// Its folder or file, as replay lines and reports name it.
+    /// Returns the submission's folder or file, as it appears in reports and replay commands.
     fn path(&self) -> &Path;
 
-    /// Adds to `hash` all that is taken of it. If it is refused, that is all of its files.
+    /// Adds the parts of the submission that the build uses to `hash`. If the submission is
+    /// rejected, adds all of its files.
     fn hash(&self, hash: &mut Sha256);
 
-    /// Like [`hash`](Self::hash), as version 1.1 did it. Stored classes know it by that hash.
+    /// Like [`hash`](Self::hash), but uses the algorithm of version 1.1. Classes that were stored
+    /// by that version identify submissions by this hash.
     fn former_hash(&self, hash: &mut Sha256) {
         self.hash(hash);
     }
 
-    /// The options that name it on a command line.
+    /// Returns the command-line options that select this submission.
     fn options(&self) -> Vec<OsString> {
         vec!["-S".into(), self.path().into()]
     }
 
-    /// Whether our suites test it, through contracts. Otherwise it shares a process with the tests
-    /// of a course, and its runs may need the real clock.
+    /// Returns whether the toolkit's suites test the submission through contracts. If not, the
+    /// submission shares a process with a course's own tests, and its runs may need the real clock.
     fn has_contracts(&self) -> bool {
         true
     }
 
-    /// Whether the simulated clock of its runs has a date, which a replay must then be told.
+    /// Returns whether the simulated clock has a calendar date in this submission's runs. If so, a
+    /// replay must be given the same date.
     fn has_date(&self) -> bool {
         false
     }
 
-    /// Whether its failed build shows a mistake of its own, so that the machine is not suspected.
+    /// Returns whether the build failure `stop` points to a mistake in the submission. In that case
+    /// the machine is not suspected of causing the failure.
     fn explains(&self, stop: &Stop) -> bool {
         !stop.mistakes.is_empty()
     }
 
-    /// Whether each of its sources is as in the folder with the course's tests.
+    /// Returns whether every source file of the submission equals the corresponding file in the
+    /// course's test folder.
     fn is_the_courses(&self) -> bool {
         false
     }
 }
 
-/// Finds submissions in what somebody handed in, and gives each as an `S`.
+/// Finds submissions of type `S` in an upload.
 pub trait Find<S> {
-    /// Whether `folder` is a submission itself.
+    /// Returns whether `folder` itself is a submission.
     fn is_submission(&self, folder: &Path) -> bool;
 
-    /// The submissions in `folder` and at most `depth` folders down. Links are followed as long as
-    /// they stay in `root`.
+    /// Returns the submissions in `folder` and in its subfolders, down to `depth` levels. Symlinks
+    /// are followed only if they point inside `root`.
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<S>>;
 }
 
-/// Builds submissions of the kind `S`.
+/// Builds submissions of type `S`.
 pub trait Build<S> {
-    /// Builds `submission` for the runs that `needs` names, and lists its tests.
+    /// Builds `submission` for the runs that `needs` describes, and lists its tests.
     fn build(&self, submission: &S, needs: Needs<'_>) -> Result<Harness>;
 
-    /// Makes the [trial](crate::trial) for `submission`, whose failure has printed `output`.
+    /// Checks the machine with a known-good submission (a [trial](crate::trial)) after `submission`
+    /// has failed. `output` is the tool output from that failure.
     fn trial(&self, submission: &S, output: &str) -> Result<()>;
 }
 
-/// The tests that all submissions of a class are graded by.
+/// Describes the tests that are used to grade all submissions of a class.
 pub trait List {
-    /// Their suites.
+    /// Returns the catalogue of the suites that the class is graded with.
     fn suites(&self) -> Result<Catalogue>;
 
-    /// All that a result depends on besides submission, plan and seed, in words.
+    /// Returns name-value pairs for everything that affects a result, apart from the submission,
+    /// the plan and the seed. Examples are the compiler version and the sandbox mode.
     fn terms(&self) -> Result<Vec<(&'static str, String)>>;
 
-    /// Their folder, if `--tests` names one.
+    /// Returns the folder of the tests, if the user specified it with `--tests`.
     fn folder(&self) -> Option<&Path>;
 
-    /// The course's source files with their texts, and the words that define `test` in one.
+    /// Returns the path and text of each of the course's source files, and a string to search for
+    /// in these files to find the definition of `test`.
     fn definition(&self, test: &TestReport) -> (Vec<(PathBuf, String)>, String);
 }
 
-/// Adds `part` to `hash`, so that no two lists of parts give the same bytes.
+/// Adds `part` to `hash` with a length prefix, so that different lists of parts never produce the
+/// same hash input.
 pub fn add(hash: &mut Sha256, part: impl AsRef<[u8]>) {
     hash.update((part.as_ref().len() as u64).to_le_bytes());
     hash.update(part);

@@ -1,22 +1,22 @@
-//! What the command `grader` and its backends share. A backend finds, builds and lists one kind of
-//! submission.
+//! Code that the `grader` command shares with its backends. A backend finds, builds and lists one
+//! kind of submission.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`interface`] | what the command asks of a backend |
-//! | [`work`] | the files of a submission |
-//! | [`harness`] | a submission that is built, and what judges it |
+//! | [`interface`] | the traits that a backend implements |
+//! | [`work`] | reads and hashes the files of a submission |
+//! | [`harness`] | a built submission, with its judge and its list of tests |
 //! | [`trial`] | tries a known-good submission before a failure is blamed on a student |
-//! | [`diagnosis`] | messages of a compiler |
-//! | [`refusal`] | what a submission may not have in it |
-//! | [`cache`] | folders that are kept while somebody uses them |
-//! | [`machine`] | checks that the machine has what the work needs |
-//! | [`process`] | helper processes, read line by line |
-//! | [`signals`] | Ctrl-C and the like |
-//! | [`terminal`] | colours and messages |
-//! | [`settings`] | values of the settings file |
-//! | [`files`] | files that others may have made, read within bounds |
-//! | [`exit`] | exit codes, and the error that carries one |
+//! | [`diagnosis`] | collects compiler errors |
+//! | [`refusal`] | errors for forbidden content in a submission |
+//! | [`cache`] | cached folders, which are removed after a week without use |
+//! | [`machine`] | checks that the machine has the required resources |
+//! | [`process`] | runs a subprocess and reads its output line by line |
+//! | [`signals`] | handles Ctrl-C, SIGTERM and SIGHUP |
+//! | [`terminal`] | prints messages, reports and progress |
+//! | [`settings`] | parses values in the settings file |
+//! | [`files`] | reads untrusted files with a size limit |
+//! | [`exit`] | exit codes, and the error type that carries an exit code |
 
 #![allow(
     clippy::disallowed_methods,

@@ -1,8 +1,8 @@
-//! Checks, before the work begins, that the machine has what it needs, and says what to do where
-//! something is missing.
+//! Checks that the machine has the required resources before grading starts, and tells the user how
+//! to fix a shortage.
 //!
-//! A machine that has no compiler, no room or no descriptors left says nothing about a submission.
-//! A command that finds this ends with [`MACHINE`], and nobody's points depend on it.
+//! A missing compiler, a full disk or a lack of file descriptors is not the fault of a submission.
+//! In these cases the command exits with [`MACHINE`], and no student loses points.
 
 pub mod tools;
 
@@ -17,35 +17,53 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::exit::{MACHINE, Result, Stop};
 
-/// Resources that a process must be granted. With less, a submission would be blamed for it.
-const LIMITS: &[Limit] = &[
-    Limit { of: Resource::Nofile, least: 256, what: "open files", flag: "-n" },
-    Limit { of: Resource::As, least: 8 << 30, what: "bytes of memory", flag: "-v" },
-    Limit { of: Resource::Data, least: 4 << 30, what: "bytes of memory", flag: "-d" },
-    Limit { of: Resource::Fsize, least: 1 << 30, what: "bytes in a file", flag: "-f" },
+/// Minimum resource limits for a process. Lower limits would cause failures that are wrongly blamed
+/// on a submission.
+const REQUIRED_LIMITS: &[RequiredLimit] = &[
+    RequiredLimit { resource: Resource::Nofile, minimum: 256, label: "open files", flag: "-n" },
+    RequiredLimit {
+        resource: Resource::As,
+        minimum: 8 << 30,
+        label: "bytes of memory",
+        flag: "-v",
+    },
+    RequiredLimit {
+        resource: Resource::Data,
+        minimum: 4 << 30,
+        label: "bytes of memory",
+        flag: "-d",
+    },
+    RequiredLimit {
+        resource: Resource::Fsize,
+        minimum: 1 << 30,
+        label: "bytes in a file",
+        flag: "-f",
+    },
 ];
 
-struct Limit {
-    of: Resource,
-    least: u64,
-    what: &'static str,
-    /// Option of `ulimit` for it.
+struct RequiredLimit {
+    resource: Resource,
+    minimum: u64,
+    /// Description of the resource for error messages, such as "open files".
+    label: &'static str,
+    /// The `ulimit` option that sets this limit.
     flag: &'static str,
 }
 
-/// Threads that must be able to live at a time.
-const THREADS: usize = 16;
+/// Minimum number of threads that the machine must be able to run at the same time.
+const MIN_THREADS: usize = 16;
 
-/// Threads and processes of a build and of `grader`, and those of each run beside them. A run in
-/// Go is two programs with several threads each.
+/// Number of threads and processes to reserve for a build and for `grader` itself.
 const BUILD_THREADS: usize = 32;
-const JOB_THREADS: usize = 16;
+/// Number of threads and processes to reserve for each concurrent run. A run of a Go lab consists
+/// of two programs with several threads each.
+const THREADS_PER_JOB: usize = 16;
 
-/// Files that `grader` has open for each run.
-const JOB_FILES: u64 = 8;
+/// Number of files that `grader` keeps open for each concurrent run.
+const OPEN_FILES_PER_JOB: u64 = 8;
 
-/// Compilers print these words when they get no thread or no process.
-const NO_THREAD: &[&str] = &[
+/// Error messages that compilers print when they cannot create a thread or a process.
+const THREAD_ERROR_PATTERNS: &[&str] = &[
     "failed to create new OS thread",
     "pthread_create failed",
     ": resource temporarily unavailable",
@@ -54,15 +72,16 @@ const NO_THREAD: &[&str] = &[
     "unable to create native thread",
 ];
 
-const MORE_THREADS: &str = "allow more processes (`ulimit -u`, or the limit of the container or \
+const THREAD_ADVICE: &str = "allow more processes (`ulimit -u`, or the limit of the container or \
                             the service), or lower --jobs";
 
-/// Bytes that must be free where temporary files and programs go.
-const FREE_BYTES: u64 = 64 << 20;
+/// Minimum free disk space, in bytes, for temporary files and programs.
+const MIN_FREE_BYTES: u64 = 64 << 20;
 
-/// Messages of tools about the machine, and advice for each. Sources may contain the same words: a
-/// caller that asks because of a submission makes sure by a [trial](crate::trial).
-const ADVICE: &[(&[&str], &str)] = &[
+/// Error messages of tools that indicate a problem with the machine, each with advice for the user.
+/// A submission's source code may contain the same strings, so a caller that investigates a failed
+/// submission confirms the problem with a [trial](crate::trial).
+const ADVICE_BY_PATTERN: &[(&[&str], &str)] = &[
     (
         &["Too many open files"],
         "let a process open more files: `ulimit -n 4096`, or `--ulimit nofile=4096` of a container",
@@ -91,7 +110,7 @@ const ADVICE: &[(&[&str], &str)] = &[
         "install a C compiler, which links programs (Debian and Ubuntu: `apt-get install gcc \
          libc6-dev`), and have it in PATH",
     ),
-    (NO_THREAD, MORE_THREADS),
+    (THREAD_ERROR_PATTERNS, THREAD_ADVICE),
     (
         &["Cannot allocate memory", "Resource temporarily unavailable", "memory allocation of"],
         "give it more memory and more processes: see `ulimit -v`, `ulimit -u` and the limits of \
@@ -111,25 +130,29 @@ const ADVICE: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Advice for what a tool said, if there is any.
-pub fn advice(said: &str) -> Option<&'static str> {
-    let fits = |(words, _): &&(&[&str], &str)| words.iter().any(|word| said.contains(word));
-    ADVICE.iter().find(fits).map(|(_, advice)| *advice)
+/// Returns advice for the user if a tool's `output` matches a known problem with the machine.
+pub fn advice(output: &str) -> Option<&'static str> {
+    let is_match =
+        |(patterns, _): &&(&[&str], &str)| patterns.iter().any(|pattern| output.contains(pattern));
+    ADVICE_BY_PATTERN.iter().find(is_match).map(|(_, advice)| *advice)
 }
 
-/// The machine's fault, if a line of a failed build says that it got no thread.
+/// Returns a machine error if a line in the `output` of a failed build reports that a thread could
+/// not be created.
 #[deprecated = "a submission can print such a line; use `check_room`"]
 pub fn lack_of_threads<'a>(output: impl IntoIterator<Item = &'a str>) -> Option<Stop> {
-    let has_place =
+    let has_location =
         |line: &str| line.split(':').skip(1).any(|rest| rest.starts_with(char::is_numeric));
-    let tells = |line: &&str| NO_THREAD.iter().any(|words| line.contains(words));
-    let line = output.into_iter().filter(tells).find(|line| !has_place(line))?;
+    let is_thread_error =
+        |line: &&str| THREAD_ERROR_PATTERNS.iter().any(|pattern| line.contains(pattern));
+    let line = output.into_iter().filter(is_thread_error).find(|line| !has_location(line))?;
     Some(fault("a build got no thread", protocol::harmless::line(line.trim())))
 }
 
-/// The end of a command because of the machine: what could not be done, why, and what helps.
-pub fn fault(what: impl Display, why: impl Display) -> Stop {
-    let mut message = format!("{what}: {why:#}");
+/// Creates an error that blames the machine. The message contains the `action` that failed, the
+/// `reason`, and advice if the problem is a known one.
+pub fn fault(action: impl Display, reason: impl Display) -> Stop {
+    let mut message = format!("{action}: {reason:#}");
     if let Some(advice) = advice(&message) {
         message += "; ";
         message += advice;
@@ -137,116 +160,133 @@ pub fn fault(what: impl Display, why: impl Display) -> Stop {
     Stop::new(MACHINE, message)
 }
 
-/// Checks that the machine can do the work. Limits that may be raised are raised.
+/// Checks the machine's resource limits, available threads and temporary folder. First raises the
+/// soft resource limits as far as permitted.
 ///
 /// # Errors
-/// With what is missing, and what to do.
+/// Returns an error that describes the missing resource and how to provide it.
 pub fn check() -> Result<()> {
-    LIMITS.iter().try_for_each(Limit::check)?;
-    check_threads(THREADS)?;
+    REQUIRED_LIMITS.iter().try_for_each(RequiredLimit::check)?;
+    check_threads(MIN_THREADS)?;
     check_folder(&std::env::temp_dir())
 }
 
-/// Checks that the machine has room for a build and for `jobs` runs at a time.
+/// Checks that the machine allows enough open files and threads for a build and `jobs` concurrent
+/// runs.
 ///
 /// # Errors
-/// With what is missing, and what to do.
+/// Returns an error that describes the missing resource and how to provide it.
 pub fn check_jobs(jobs: usize) -> Result<()> {
-    check_files(JOB_FILES * jobs as u64)?;
-    check_threads(BUILD_THREADS + JOB_THREADS * jobs)
+    check_files(OPEN_FILES_PER_JOB * jobs as u64)?;
+    check_threads(BUILD_THREADS + THREADS_PER_JOB * jobs)
 }
 
-/// Checks that a process may open `least` files.
+/// Checks that a process may have at least `minimum` open files.
 ///
 /// # Errors
-/// With the limit, and how to raise it.
-pub fn check_files(least: u64) -> Result<()> {
-    Limit { of: Resource::Nofile, least, what: "open files", flag: "-n" }.check()
+/// Returns an error that states the current limit and how to raise it.
+pub fn check_files(minimum: u64) -> Result<()> {
+    RequiredLimit { resource: Resource::Nofile, minimum, label: "open files", flag: "-n" }.check()
 }
 
-/// Checks that the machine has files and `threads` more threads to give at this moment.
+/// Checks that this process can currently open more files and start `threads` additional threads.
 ///
 /// # Errors
-/// With what is missing, and what to do.
+/// Returns an error that describes the missing resource and how to provide it.
 pub fn check_room(threads: usize) -> Result<()> {
-    // Checks at the same time would take each other's room.
-    static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock();
+    // Run only one check at a time, because concurrent checks would compete for the same threads
+    // and files.
+    static CHECK_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = CHECK_LOCK.lock();
     io::pipe().map_err(|error| fault("cannot open a file", error))?;
     check_threads(threads)
 }
 
-/// Runs at a time that the limit on processes has room for, with as much left for others.
+/// Returns the number of concurrent runs that the process limit allows, at least 1. Half of the
+/// available processes are left for other programs.
 pub fn room_for_jobs() -> usize {
-    let granted = getrlimit(Resource::Nproc).maximum.map_or(usize::MAX, |most| most as usize);
-    (granted.saturating_sub(BUILD_THREADS) / (2 * JOB_THREADS)).max(1)
+    let process_limit =
+        getrlimit(Resource::Nproc).maximum.map_or(usize::MAX, |limit| limit as usize);
+    (process_limit.saturating_sub(BUILD_THREADS) / (2 * THREADS_PER_JOB)).max(1)
 }
 
-impl Limit {
+impl RequiredLimit {
     fn check(&self) -> Result<()> {
-        let Self { of, least, what, flag } = self;
-        let Rlimit { current, maximum } = getrlimit(*of);
-        // What may not be raised stays, and is looked at then.
-        let raised = setrlimit(*of, Rlimit { current: maximum, maximum }).is_ok();
-        let granted = if raised { maximum } else { current }.unwrap_or(u64::MAX);
-        if granted >= *least {
+        let Self { resource, minimum, label, flag } = self;
+        let Rlimit { current, maximum } = getrlimit(*resource);
+        // Try to raise the soft limit to the hard limit. If that fails, check the unchanged soft
+        // limit.
+        let is_raised = setrlimit(*resource, Rlimit { current: maximum, maximum }).is_ok();
+        let granted = if is_raised { maximum } else { current }.unwrap_or(u64::MAX);
+        if granted >= *minimum {
             return Ok(());
         }
-        // `ulimit` counts bytes in pieces of 1024.
-        let unit = if matches!(of, Resource::Nofile | Resource::Nproc) { 1 } else { 1024 };
-        let (granted, least) = (granted / unit, least / unit);
-        let what = if unit == 1 { (*what).to_owned() } else { what.replace("bytes", "KiB") };
+        // `ulimit` expects sizes in KiB, so convert byte counts for the message.
+        let unit = if matches!(resource, Resource::Nofile | Resource::Nproc) { 1 } else { 1024 };
+        let (granted, minimum) = (granted / unit, minimum / unit);
+        let label = if unit == 1 { (*label).to_owned() } else { label.replace("bytes", "KiB") };
         Err(Stop::new(
             MACHINE,
             format!(
-                "this machine allows a process only {granted} {what}, but grading needs {least}; \
-                 raise the limit (`ulimit {flag}`, or that of the container or the service)"
+                "this machine allows a process only {granted} {label}, but grading needs \
+                 {minimum}; raise the limit (`ulimit {flag}`, or that of the container or the \
+                 service)"
             ),
         ))
     }
 }
 
-/// Checks that `count` more threads can live at a time.
+/// Checks that `count` additional threads can exist at the same time, by starting them.
 fn check_threads(count: usize) -> Result<()> {
-    // The limit does not bind root, but it binds the users that root's runs become.
-    Limit { of: Resource::Nproc, least: count as u64, what: "threads", flag: "-u" }.check()?;
-    let (hold, held) = crossbeam_channel::bounded::<()>(0);
-    let start = || {
-        let held = held.clone();
-        thread::Builder::new().stack_size(128 << 10).spawn(move || held.recv().is_ok())
+    // Also check the process limit explicitly. It does not apply to root, but it applies to the
+    // users that root's runs switch to.
+    RequiredLimit {
+        resource: Resource::Nproc,
+        minimum: count as u64,
+        label: "threads",
+        flag: "-u",
+    }
+    .check()?;
+    let (sender, receiver) = crossbeam_channel::bounded::<()>(0);
+    let spawn_thread = || {
+        let receiver = receiver.clone();
+        thread::Builder::new().stack_size(128 << 10).spawn(move || receiver.recv().is_ok())
     };
-    let started: io::Result<Vec<_>> = (0..count).map(|_| start()).collect();
-    // They live until here.
-    drop(hold);
+    let spawn_result: io::Result<Vec<_>> = (0..count).map(|_| spawn_thread()).collect();
+    // The spawned threads block on the channel, so dropping the sender lets them exit.
+    drop(sender);
     let threads =
-        started.map_err(|error| fault(format_args!("cannot start {count} threads"), error))?;
+        spawn_result.map_err(|error| fault(format_args!("cannot start {count} threads"), error))?;
     for thread in threads {
         let _ = thread.join();
     }
     Ok(())
 }
 
-/// Does `work` on each of `all` at the same time.
+/// Calls `work` on all `items` in parallel, with one thread per item, and returns the results in
+/// order.
 ///
 /// # Errors
-/// When the machine refuses a thread.
+/// Returns an error if a thread cannot be started.
 pub fn at_once<T: Send, R: Send>(
-    all: impl IntoIterator<Item = T>,
+    items: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
 ) -> Result<Vec<R>> {
     thread::scope(|scope| {
-        let start = |one| thread::Builder::new().spawn_scoped(scope, || work(one));
-        let started: io::Result<Vec<_>> = all.into_iter().map(start).collect();
-        let threads = started.map_err(|error| fault("cannot start a thread", error))?;
-        let ends = threads.into_iter().map(thread::ScopedJoinHandle::join);
-        Ok(ends.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect())
+        let spawn_thread = |item| thread::Builder::new().spawn_scoped(scope, || work(item));
+        let spawn_result: io::Result<Vec<_>> = items.into_iter().map(spawn_thread).collect();
+        let threads = spawn_result.map_err(|error| fault("cannot start a thread", error))?;
+        let results = threads.into_iter().map(thread::ScopedJoinHandle::join);
+        Ok(results
+            .map(|result| result.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect())
     })
 }
 
-/// Checks that files can be made in the folder for temporary files, and that there is room for
-/// them.
+/// Checks that temporary files can be created in `folder`, and that its file system has enough free
+/// space.
 pub fn check_folder(folder: &Path) -> Result<()> {
-    let shown = folder.display();
+    let folder_display = folder.display();
     let write = || -> io::Result<()> {
         let mut file: File = tempfile::tempfile_in(folder)?;
         file.write_all(&[0; 4096])
@@ -254,23 +294,26 @@ pub fn check_folder(folder: &Path) -> Result<()> {
     write().map_err(|error| match error.kind() {
         ErrorKind::NotFound => Stop::new(
             MACHINE,
-            format!("there is no folder {shown} for temporary files; make it, or set TMPDIR"),
+            format!(
+                "there is no folder {folder_display} for temporary files; make it, or set TMPDIR"
+            ),
         ),
-        _ => fault(format_args!("cannot write temporary files to {shown}"), error),
+        _ => fault(format_args!("cannot write temporary files to {folder_display}"), error),
     })?;
     match free_bytes(folder) {
-        Some(free) if free < FREE_BYTES => {
-            let why = format!("the disk is full, it has {} MiB left", free >> 20);
-            Err(fault(format_args!("no room in {shown}"), why))
+        Some(free) if free < MIN_FREE_BYTES => {
+            let reason = format!("the disk is full, it has {} MiB left", free >> 20);
+            Err(fault(format_args!("no room in {folder_display}"), reason))
         }
         _ => Ok(()),
     }
 }
 
-/// Bytes that may still be written where `folder` is.
+/// Returns the available space, in bytes, on the file system that contains `folder`. Returns `None`
+/// if the query fails.
 fn free_bytes(folder: &Path) -> Option<u64> {
-    let found = rustix::fs::statvfs(folder).ok()?;
-    Some(found.f_bavail.saturating_mul(found.f_frsize))
+    let stats = rustix::fs::statvfs(folder).ok()?;
+    Some(stats.f_bavail.saturating_mul(stats.f_frsize))
 }
 
 #[cfg(test)]
@@ -291,8 +334,8 @@ mod tests {
     #[test]
     fn this_machine_will_do() {
         assert!(check().is_ok(), "{:?}", check());
-        let gone = tempfile::tempdir().expect("a folder").path().join("gone");
-        let stop = check_folder(&gone).expect_err("it is not there");
+        let missing_folder = tempfile::tempdir().expect("a folder").path().join("gone");
+        let stop = check_folder(&missing_folder).expect_err("it is not there");
         assert!(stop.message.contains("set TMPDIR"), "{}", stop.message);
     }
 }

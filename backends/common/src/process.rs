@@ -1,4 +1,5 @@
-//! A helper process (cargo, a harness that lists or measures), read line by line.
+//! Runs a subprocess, such as cargo or a harness that lists tests or runs a benchmark, and reads
+//! its output line by line.
 
 use std::io::{self, BufRead, BufReader, Read};
 use std::ops::ControlFlow;
@@ -13,44 +14,47 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::signals::Interrupt;
 
-/// A line that the process printed, without the end of the line.
+/// A line of output from a subprocess, without the trailing newline.
 pub enum Line {
-    /// On standard output.
+    /// A line from standard output.
     Out(String),
-    /// On standard error.
+    /// A line from standard error.
     Err(String),
 }
 
-/// How the process ended.
+/// The way in which a subprocess ended.
 pub enum End {
-    /// By itself.
+    /// The subprocess exited by itself with this status.
     Exited(ExitStatus),
-    /// A signal to us ended it.
+    /// The subprocess was terminated because `grader` received a signal.
     Interrupted,
-    /// It took too long.
+    /// The subprocess was killed because it exceeded its time limit.
     TimedOut,
-    /// The reader of its output had enough.
+    /// The subprocess was killed because the callback that reads its output returned `Break`.
     Stopped,
 }
 
-/// A longer line is cut into several: whoever prints it may never end it.
+/// Maximum length of an output line in bytes. Longer lines are split, because a subprocess might
+/// never print a newline.
 const MAX_LINE_BYTES: u64 = 16 << 20;
 
-/// Lines that wait to be read. Each may be as long as a line can be.
-const WAITING: usize = 2;
+/// Maximum number of output lines that are buffered for the reader. The number is small, because
+/// each line can have `MAX_LINE_BYTES` bytes.
+const MAX_BUFFERED_LINES: usize = 2;
 
-/// How often to look whether a process that has closed its pipes has exited.
-const EXIT_INTERVAL: Duration = Duration::from_micros(500);
+/// Interval for polling the exit status of a subprocess that has closed its output pipes.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_micros(500);
 
-const STARVED: &str = "it was stopped or had no processor for most of its time; try again when the \
-                       machine is less busy, or lower --jobs";
+const STARVED_MESSAGE: &str = "it was stopped or had no processor for most of its time; try again \
+                       when the machine is less busy, or lower --jobs";
 
-/// Runs `command`, with its standard input empty, hands each line that it prints to `on_line`, and
-/// kills its whole process group when we are interrupted or it takes longer than `limit`. Time in
-/// which the machine holds it up does not count.
+/// Runs `command` with an empty standard input, and passes each line of its output to `on_line`.
+///
+/// Kills the command's whole process group if `grader` is interrupted or the command takes longer
+/// than `limit`. Time during which the machine does not let the command run is not counted.
 ///
 /// # Errors
-/// When the machine cannot start it, or hardly lets it run.
+/// Returns an error if the command cannot be started, or if it gets almost no CPU time.
 pub fn run(
     command: &mut Command,
     interrupt: &Interrupt,
@@ -63,7 +67,8 @@ pub fn run(
     })
 }
 
-/// The same with a standard input, until `on_line` has had enough.
+/// Like `run`, but passes `stdin` to the command, and kills the command when `on_line` returns
+/// `Break`.
 pub fn run_with(
     command: &mut Command,
     stdin: Stdio,
@@ -75,8 +80,8 @@ pub fn run_with(
     end.map_err(io::Error::other)
 }
 
-/// Like [`run_with`], within a `budget`. The inner error says that the process took too much memory
-/// or disk space.
+/// Like [`run_with`], but enforces a resource `budget`. The inner error is the message for a
+/// process that used too much memory or disk space.
 #[doc(hidden)]
 pub fn run_within(
     command: &mut Command,
@@ -88,16 +93,17 @@ pub fn run_within(
     let command =
         command.process_group(0).stdin(stdin).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = children::spawn(command)?;
-    let (sender, mut lines) = bounded(WAITING);
-    let reading = read_lines(child.stdout.take(), Line::Out, sender.clone())
-        .and_then(|()| read_lines(child.stderr.take(), Line::Err, sender));
-    if let Err(error) = reading {
+    let (sender, mut lines) = bounded(MAX_BUFFERED_LINES);
+    let spawn_result = spawn_line_reader(child.stdout.take(), Line::Out, sender.clone())
+        .and_then(|()| spawn_line_reader(child.stderr.take(), Line::Err, sender));
+    if let Err(error) = spawn_result {
         kill(child)?;
         return Err(error);
     }
     let leader = Pid::from_child(&child);
-    let checks = if budget.is_some() { tick(Budget::INTERVAL) } else { never() };
-    // A process may close its pipes and go on, so its limits hold until it has exited.
+    let budget_checks = if budget.is_some() { tick(Budget::INTERVAL) } else { never() };
+    // A process may close its pipes and keep running, so keep enforcing the limits until it has
+    // exited.
     let mut exit_check = never();
     let end = loop {
         select! {
@@ -114,14 +120,14 @@ pub fn run_within(
                     return Ok(Ok(End::Interrupted));
                 }
                 Some(status) => return Ok(Ok(End::Exited(status))),
-                None => exit_check = after(EXIT_INTERVAL),
+                None => exit_check = after(EXIT_POLL_INTERVAL),
             },
             recv(interrupt.receiver()) -> _ => break Ok(Ok(End::Interrupted)),
-            recv(checks) -> _ => {
+            recv(budget_checks) -> _ => {
                 match budget.as_mut().and_then(|budget| budget.check(leader, interrupt.cancel())) {
                     None => {}
-                    Some(Overrun::Starved) => break Err(io::Error::other(STARVED)),
-                    Some(Overrun::Space(why)) => break Ok(Err(why)),
+                    Some(Overrun::Starved) => break Err(io::Error::other(STARVED_MESSAGE)),
+                    Some(Overrun::Space(message)) => break Ok(Err(message)),
                     Some(_) => break Ok(Ok(End::TimedOut)),
                 }
             },
@@ -130,11 +136,11 @@ pub fn run_within(
     kill(child).and(end)
 }
 
-/// Reads `pipe` on a thread of its own until it ends.
-fn read_lines(
+/// Spawns a thread that reads `pipe` until end of file and sends each line to `sender`.
+fn spawn_line_reader(
     pipe: Option<impl Read + Send + 'static>,
-    line: fn(String) -> Line,
-    to: Sender<Line>,
+    wrap_line: fn(String) -> Line,
+    sender: Sender<Line>,
 ) -> io::Result<()> {
     let Some(pipe) = pipe else { return Ok(()) };
     let read = move || {
@@ -143,7 +149,7 @@ fn read_lines(
         while matches!(pipe.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes), Ok(1..)) {
             let text = String::from_utf8_lossy(&bytes);
             let text = text.strip_suffix('\n').unwrap_or(&text).to_owned();
-            if to.send(line(text)).is_err() {
+            if sender.send(wrap_line(text)).is_err() {
                 break;
             }
             bytes.clear();
@@ -152,7 +158,7 @@ fn read_lines(
     std::thread::Builder::new().spawn(read).map(drop)
 }
 
-/// Kills the child's process group.
+/// Kills the child's process group and waits for the child to exit.
 fn kill(mut child: Registered) -> io::Result<()> {
     let _ = kill_process_group(Pid::from_child(&child), Signal::KILL);
     child.wait().map(drop)
@@ -175,7 +181,7 @@ mod tests {
         assert_eq!(lines, 1000);
     }
 
-    /// As after Ctrl-C on a terminal while the process was being started.
+    /// Simulates a Ctrl-C that reaches both `grader` and a subprocess that is just being started.
     #[test]
     fn who_is_interrupted_together_with_us_has_not_failed() {
         let run = |interrupt: &Interrupt| {
@@ -187,7 +193,7 @@ mod tests {
         assert!(matches!(run(&interrupt), Ok(End::Interrupted)));
     }
 
-    fn shell(script: &str, limit_ms: u64) -> io::Result<End> {
+    fn run_shell(script: &str, limit_ms: u64) -> io::Result<End> {
         let interrupt = Interrupt::listen().expect("signals");
         let limit = Some(Duration::from_millis(limit_ms));
         run(Command::new("sh").args(["-c", script]), &interrupt, limit, |_| {})
@@ -195,19 +201,19 @@ mod tests {
 
     #[test]
     fn a_process_that_is_held_up_keeps_its_time() {
-        let end = shell("(sleep 3; kill -CONT $$) & kill -STOP $$", 2500);
+        let end = run_shell("(sleep 3; kill -CONT $$) & kill -STOP $$", 2500);
         assert!(matches!(end, Ok(End::Exited(status)) if status.success()));
     }
 
     #[test]
     fn a_child_that_never_gets_to_run_is_the_machines_fault() {
-        let error = shell("sh -c 'kill -STOP $$'; true", 700).err().expect("an error");
-        assert_eq!(error.to_string(), STARVED);
+        let error = run_shell("sh -c 'kill -STOP $$'; true", 700).err().expect("an error");
+        assert_eq!(error.to_string(), STARVED_MESSAGE);
     }
 
     #[test]
     fn sleeping_uses_up_the_time_even_without_pipes() {
-        assert!(matches!(shell("exec sleep 600 >&- 2>&-", 700), Ok(End::TimedOut)));
+        assert!(matches!(run_shell("exec sleep 600 >&- 2>&-", 700), Ok(End::TimedOut)));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What a submission may not have in it.
+//! Builds the error for a submission that is rejected because it has forbidden content.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -8,51 +8,56 @@ use reports::github::Mistake;
 
 use crate::exit::Stop;
 
-/// Something that is refused, and why.
+/// A forbidden item in a submission, with its location and the reason for rejecting it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The file, relative to the package.
+    /// Path of the file with the forbidden item, relative to the package.
     pub file: PathBuf,
-    /// The line, from 1; none where the file as a whole is meant.
+    /// The 1-based line number of the forbidden item, or `None` if the whole file is rejected.
     pub line: Option<usize>,
-    /// The reason: what is wrong and what would be right.
+    /// The reason for the rejection, which describes the problem and how to fix it.
     pub why: String,
 }
 
 impl std::fmt::Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // Names may have been chosen to spoil what is shown.
+        // Sanitize and truncate the text, because a malicious submission could use names that
+        // corrupt the terminal output.
         let file = self.file.display();
         let line = self.line.map_or_else(String::new, |line| format!(":{line}"));
         f.write_str(&cut(&harmless::line(&cut(&format!("{file}{line}: {}", self.why)))))
     }
 }
 
-/// Most refusals that are listed; a manifest may have a million.
-const REFUSALS_SHOWN: usize = 50;
+/// Maximum number of rejected items that an error lists. A manifest could contain a million of
+/// them.
+const MAX_LISTED_REFUSALS: usize = 50;
 
-/// Characters of a name that are shown; it may be refused for its length.
-const NAME_CHARS: usize = 100;
+/// Maximum number of characters of a submission's name that an error shows. The name may have been
+/// rejected for being too long.
+const MAX_NAME_CHARS: usize = 100;
 
-/// The end of a command whose submission `name` in `path` asks for what it may not have.
+/// Creates the build error for the submission `name` in `path`, which has the forbidden items
+/// listed in `refusals`.
 pub fn refused(name: &str, path: &Path, refusals: &[Refusal]) -> Stop {
-    let (why, details) = match refusals {
-        [one] => (one.to_string(), String::new()),
-        many => {
-            let mut all = String::new();
-            for refusal in many.iter().take(REFUSALS_SHOWN) {
-                let _ = writeln!(all, "{refusal}");
+    let (reason, details) = match refusals {
+        [refusal] => (refusal.to_string(), String::new()),
+        refusals => {
+            let mut listing = String::new();
+            for refusal in refusals.iter().take(MAX_LISTED_REFUSALS) {
+                let _ = writeln!(listing, "{refusal}");
             }
-            if many.len() > REFUSALS_SHOWN {
-                let _ = writeln!(all, "… and {} more", many.len() - REFUSALS_SHOWN);
+            if refusals.len() > MAX_LISTED_REFUSALS {
+                let _ = writeln!(listing, "… and {} more", refusals.len() - MAX_LISTED_REFUSALS);
             }
-            (format!("{} problems were found", many.len()), all)
+            (format!("{} problems were found", refusals.len()), listing)
         }
     };
-    let name = harmless::line(&name.chars().take(NAME_CHARS).collect::<String>());
-    let stop = Stop::unbuilt(format_args!("`{name}` in {}", path.display()), &why);
-    let mistakes = refusals.iter().take(REFUSALS_SHOWN).map(|Refusal { file, line, why }| {
-        Mistake { file: path.join(file), line: *line, what: why.clone() }
-    });
+    let name = harmless::line(&name.chars().take(MAX_NAME_CHARS).collect::<String>());
+    let stop = Stop::unbuilt(format_args!("`{name}` in {}", path.display()), &reason);
+    let mistakes =
+        refusals.iter().take(MAX_LISTED_REFUSALS).map(|Refusal { file, line, why: reason }| {
+            Mistake { file: path.join(file), line: *line, what: reason.clone() }
+        });
     stop.with_details(details).with_mistakes(mistakes.collect())
 }

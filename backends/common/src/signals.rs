@@ -1,4 +1,5 @@
-//! Ctrl-C, SIGTERM and SIGHUP: the first one ends the work cleanly, the second one at once.
+//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal starts a clean shutdown, and a second
+//! signal exits immediately.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
@@ -12,85 +13,94 @@ use crate::exit::{self, Result, Stop};
 use crate::machine;
 use crate::terminal;
 
-/// Whether, and by which signal, this process was asked to end.
+/// Tracks whether this process has received a termination signal, and which signal it was.
 #[derive(Clone, Debug)]
 pub struct Interrupt {
-    /// The first signal's number; 0 before it.
+    /// Number of the first signal received, or 0 if there has been no signal.
     signal: Arc<AtomicI32>,
-    /// Whether Ctrl-C is meant for another program on our terminal.
-    is_deaf: Arc<AtomicBool>,
-    /// Cancelled by the first signal, or by whoever has seen enough.
+    /// Whether Ctrl-C is currently ignored, because it is meant for another program on the same
+    /// terminal.
+    ignores_ctrl_c: Arc<AtomicBool>,
+    /// Token that cancels the test runs. It is triggered by the first signal, or by a caller that
+    /// needs no more runs.
     cancel: CancelToken,
-    /// Cancelled by the first signal alone.
-    aftermath: CancelToken,
-    /// Disconnected by the first signal.
+    /// Token that cancels the work that follows the test runs. Only the first signal triggers it.
+    post_run_cancel: CancelToken,
+    /// Receiver of a channel that is disconnected when the first signal arrives.
     receiver: Receiver<()>,
 }
 
 impl Interrupt {
-    /// Starts to listen for signals, on a thread of its own.
+    /// Spawns a thread that listens for termination signals.
     pub fn listen() -> Result<Self> {
-        let failed = |error| machine::fault("cannot listen for signals", error);
-        let signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(failed)?;
+        let to_machine_error = |error| machine::fault("cannot listen for signals", error);
+        let signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(to_machine_error)?;
         let (sender, receiver) = bounded(0);
-        let cancel = CancelToken::new().map_err(failed)?;
-        let aftermath = CancelToken::new().map_err(failed)?;
-        let (signal, is_deaf) = Default::default();
-        let interrupt = Self { signal, is_deaf, cancel, aftermath, receiver };
-        let heard = interrupt.clone();
+        let cancel = CancelToken::new().map_err(to_machine_error)?;
+        let post_run_cancel = CancelToken::new().map_err(to_machine_error)?;
+        let (signal, ignores_ctrl_c) = Default::default();
+        let interrupt = Self { signal, ignores_ctrl_c, cancel, post_run_cancel, receiver };
+        let listener_state = interrupt.clone();
         let listener = std::thread::Builder::new();
-        listener.spawn(move || heard.wait(signals, sender)).map_err(failed)?;
+        listener
+            .spawn(move || listener_state.handle_signals(signals, sender))
+            .map_err(to_machine_error)?;
         Ok(interrupt)
     }
 
-    fn wait(self, mut signals: Signals, sender: Sender<()>) {
+    fn handle_signals(self, mut signals: Signals, sender: Sender<()>) {
         let mut sender = Some(sender);
         for signal in signals.forever() {
-            if signal == SIGINT && self.is_deaf.load(Ordering::Acquire) {
+            if signal == SIGINT && self.ignores_ctrl_c.load(Ordering::Acquire) {
                 continue;
             }
             if sender.is_none() {
                 terminal::keys::give_back();
                 std::process::exit(i32::from(exit::interrupted(signal)));
             }
-            // Whoever is woken asks which signal it was.
+            // Store the signal number before waking other threads, because they read it when they
+            // wake up.
             self.signal.store(signal, Ordering::Release);
             sender = None;
             self.cancel.cancel();
-            self.aftermath.cancel();
+            self.post_run_cancel.cancel();
         }
     }
 
-    /// Ignores Ctrl-C while `work` lasts, which lets a debugger have the terminal.
+    /// Calls `work` and ignores Ctrl-C until it returns, so that a debugger can use the terminal.
     #[doc(hidden)]
     pub fn without_ctrl_c<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.is_deaf.store(true, Ordering::Release);
+        self.ignores_ctrl_c.store(true, Ordering::Release);
         let result = work();
-        self.is_deaf.store(false, Ordering::Release);
+        self.ignores_ctrl_c.store(false, Ordering::Release);
         result
     }
 
-    /// Stops every run that was given it; the first signal cancels it.
+    /// Returns the token that cancels the test runs that were started with it. The first signal
+    /// triggers the token.
     pub fn cancel(&self) -> &CancelToken {
         &self.cancel
     }
 
-    /// The same for what is done when the runs are over, even where a failure has ended them.
+    /// Returns the token that cancels the work that follows the test runs. The first signal
+    /// triggers this token, but a test failure that stops the runs does not.
     pub fn cancel_aftermath(&self) -> &CancelToken {
-        &self.aftermath
+        &self.post_run_cancel
     }
 
-    /// Becomes ready (disconnected) with the first signal; never carries anything.
+    /// Returns a receiver that is disconnected when the first signal arrives, for use in `select!`.
+    /// The channel never carries a message.
     pub fn receiver(&self) -> &Receiver<()> {
         &self.receiver
     }
 
-    /// The first signal's number, if one came.
+    /// Returns the number of the first signal received, or `None` if there has been no signal.
     pub fn signal(&self) -> Option<i32> {
         Some(self.signal.load(Ordering::Acquire)).filter(|&number| number != 0)
     }
 
-    /// The end of a command that had nothing to report yet when the signal came.
+    /// Returns the "interrupted" error, for a command that received a signal before it had anything
+    /// to report.
     pub fn stop(&self) -> Stop {
         Stop::new(exit::interrupted(self.signal().unwrap_or(SIGINT)), "interrupted")
     }

@@ -1,6 +1,6 @@
-//! Output for people: colours, messages, and whether anything still happens.
+//! Prints messages, reports and progress for the user, and decides whether to use colours.
 
-mod commands;
+mod github_commands;
 pub mod keys;
 mod progress;
 
@@ -38,8 +38,8 @@ pub enum Color {
     Never,
 }
 
-/// Settles for the whole process when to use colours. `NO_COLOR` and `CLICOLOR_FORCE` count where
-/// `color` leaves it open.
+/// Sets the colour mode for the whole process. With `Color::Auto`, the environment variables
+/// `NO_COLOR` and `CLICOLOR_FORCE` apply.
 pub fn set_colors(color: Color) {
     match color {
         Color::Auto => {}
@@ -48,12 +48,12 @@ pub fn set_colors(color: Color) {
     }
 }
 
-/// Whether colours are wanted even where nobody looks: in a file.
+/// Returns whether colours are forced on, even for output to a file.
 pub fn always_colors() -> bool {
     ColorChoice::global() == ColorChoice::Always
 }
 
-/// Whether standard error shows colours.
+/// Returns whether colours are enabled for standard error.
 pub fn stderr_has_colors() -> bool {
     has_colors(&io::stderr())
 }
@@ -62,84 +62,87 @@ fn has_colors(stream: &impl anstream::stream::RawStream) -> bool {
     anstream::AutoStream::choice(stream) != ColorChoice::Never
 }
 
-/// Whether a person watches standard error.
+/// Returns whether standard error is a terminal.
 pub fn is_watched() -> bool {
     io::stderr().is_terminal()
 }
 
-/// Writes `text` to standard error. A closed one cannot be told that it is closed, so errors are
-/// ignored.
+/// Writes `text` to standard error. Write errors are ignored, because there is nowhere else to
+/// report them.
 pub fn tell(text: &str) {
     let _ = anstream::stderr().write_all(text.as_bytes());
 }
 
-/// Says why the command ends early.
+/// Prints `message` as an error to standard error.
 pub fn complain(message: &str) {
-    tell(&commands::stopped(&complaint(message)));
+    tell(&github_commands::disable_commands(&format_error(message)));
 }
 
-/// Says the same, after what a tool said in full.
+/// Prints the tool output that is attached to `stop`, followed by its error message, to standard
+/// error.
 pub fn complain_of(stop: &Stop) {
-    let text = format!("{}{}", stop.details, complaint(&stop.message));
-    tell(&commands::stopped(&text));
+    let text = format!("{}{}", stop.details, format_error(&stop.message));
+    tell(&github_commands::disable_commands(&text));
 }
 
-fn complaint(message: &str) -> String {
+fn format_error(message: &str) -> String {
     const STYLE: Style = AnsiColor::Red.on_default().bold();
     format!("{STYLE}error{STYLE:#}: {}\n", harmless::lines(message))
 }
 
-/// Warns of something that a person should know, although it stops nothing.
+/// Prints `message` as a warning to standard error.
 pub fn warn(message: &str) {
     const STYLE: Style = AnsiColor::Yellow.on_default().bold();
     tell(&format!("{STYLE}warning{STYLE:#}: {}\n", harmless::lines(message)));
 }
 
-/// How much of a report is shown.
+/// The level of detail with which a report is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
-    /// Failures, and the line that says it all.
+    /// Print only the failures and the final summary line.
     Failures,
-    /// The tests that did not pass, and a line for the others.
+    /// Print the tests that did not pass, and one line for all other tests.
     Summary,
-    /// All of it: each test, its costs, and which properties held.
+    /// Print every test, with its resource usage and the properties that held.
     All,
 }
 
-/// The stream for the result that people read.
+/// The output stream for human-readable results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Screen {
     /// Standard output.
     Stdout,
-    /// Standard error, because standard output holds a report for a machine.
+    /// Standard error, which is used if a machine-readable report is written to standard output.
     Stderr,
 }
 
-/// The size with which terminals open.
+/// Width of a standard 80x24 terminal window.
 const STANDARD_COLUMNS: usize = 80;
 const STANDARD_ROWS: usize = 24;
 
-/// Columns where there is no window to ask.
+/// Output width in columns if the stream is not a terminal.
 pub const WIDTH: usize = 120;
 
 impl Screen {
-    /// The one that is left beside a report.
+    /// Returns the stream for human-readable output. This is standard error if `report` is written
+    /// to standard output, and standard output otherwise.
     pub fn beside(report: Option<&Writer>) -> Self {
         if report.is_some_and(Writer::is_stdout) { Self::Stderr } else { Self::Stdout }
     }
 
-    /// Writes `text` for people. A reader that has seen enough closes the pipe: that is no failure.
+    /// Writes human-readable `text`. A broken pipe is not an error, because it only means that the
+    /// reader needs no more output.
     pub fn print(self, text: &str) -> Result<()> {
-        self.command(&commands::stopped(text))
+        self.command(&github_commands::disable_commands(text))
     }
 
-    /// Writes commands for a CI service.
+    /// Writes `text` unchanged, so that a CI service can execute the commands in it.
     pub fn command(self, text: &str) -> Result<()> {
-        let written = match self {
+        let write_result = match self {
             Self::Stdout => write_all(anstream::stdout().lock(), text),
             Self::Stderr => write_all(anstream::stderr().lock(), text),
         };
-        match written {
+        match write_result {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
                 Err(Stop::new(WRITE_FAILED, format!("cannot write the result: {error}")))
             }
@@ -147,22 +150,23 @@ impl Screen {
         }
     }
 
-    /// Columns of its window.
+    /// Returns the width of the terminal in columns, or `WIDTH` if the stream is not a terminal.
     pub fn width(self) -> usize {
         match self {
-            Self::Stdout => columns(&io::stdout()),
-            Self::Stderr => columns(&io::stderr()),
+            Self::Stdout => terminal_width(&io::stdout()),
+            Self::Stderr => terminal_width(&io::stderr()),
         }
     }
 
-    /// `report` as text that fits. In a window its failures take one screen, and a person can ask
-    /// for more; a file or the log of a CI service has them all.
+    /// Renders `report` as text that fits this stream. On a terminal, the failures are limited to
+    /// one screen, and the user can request more. A file or a CI log gets all failures.
     pub fn render(self, report: &Report, detail: Detail) -> String {
         self.render_in(report, detail, Layout::default(), 0)
     }
 
-    /// As [`render`](Self::render), for a report that shares the screen with `other_rows`. A
-    /// session that stops at its first failure takes one standard screen even without a window.
+    /// Like [`render`](Self::render), but uses `layout` and leaves `other_rows` rows of the screen
+    /// for other output. A session that stopped at its first failure is limited to an 80x24 screen
+    /// even if the stream is not a terminal.
     pub fn render_in(
         self,
         report: &Report,
@@ -177,13 +181,13 @@ impl Screen {
         if layout.fail_fast && rows.is_none() && report.totals.failed_runs > 0 {
             (options.width, rows) = (STANDARD_COLUMNS, Some(STANDARD_ROWS));
         }
-        // The shell's prompt takes a row, too.
+        // Leave one more row for the shell prompt.
         layout.rows = rows.map(|rows| rows.saturating_sub(other_rows + 1));
         layout.is_quiet = detail == Detail::Failures;
         summary::fitted(report, options, &layout)
     }
 
-    /// Lines of its window, where it has one.
+    /// Returns the height of the terminal in rows, or `None` if the stream is not a terminal.
     fn rows(self) -> Option<usize> {
         let size = match self {
             Self::Stdout => tcgetwinsize(io::stdout()),
@@ -192,7 +196,7 @@ impl Screen {
         size.ok().map(|size| usize::from(size.ws_row)).filter(|&rows| rows > 0)
     }
 
-    /// Whether it is a terminal.
+    /// Returns whether this stream is a terminal.
     pub fn is_terminal(self) -> bool {
         match self {
             Self::Stdout => io::stdout().is_terminal(),
@@ -200,24 +204,25 @@ impl Screen {
         }
     }
 
-    /// `text` with its lines broken where they do not fit.
+    /// Wraps the lines of `text` to the width of this stream.
     pub fn wrapped(self, text: &str) -> String {
         reports::terminal::wrapped(text, self.options())
     }
 
-    /// `exploration` as text that fits.
+    /// Renders `exploration` as text that fits the width of this stream.
     pub fn render_exploration(self, exploration: &Exploration) -> String {
         reports::terminal::exploration::render(exploration, self.options())
     }
 
-    /// `audit` as text that fits.
+    /// Renders `audit` as text that fits the width of this stream.
     pub fn render_audit(self, audit: &Audit) -> String {
         reports::terminal::audit::render(audit, self.options())
     }
 
-    /// How text for it is laid out.
+    /// Returns the rendering options for this stream.
     pub fn options(self) -> Options {
-        // Escapes that the stream does not want are taken out when they are printed.
+        // Always render with colours, because printing strips the escape sequences if the stream
+        // has colours disabled.
         Options { width: self.width(), color: true }
     }
 }
@@ -227,7 +232,7 @@ fn write_all(mut stream: impl Write, text: &str) -> io::Result<()> {
     stream.flush()
 }
 
-fn columns(stream: &impl AsFd) -> usize {
+fn terminal_width(stream: &impl AsFd) -> usize {
     tcgetwinsize(stream)
         .ok()
         .map(|size| usize::from(size.ws_col))
@@ -235,67 +240,72 @@ fn columns(stream: &impl AsFd) -> usize {
         .unwrap_or(WIDTH)
 }
 
-/// Whether nobody wants to see what is going on.
+/// Whether quiet mode is on, which hides every `Activity`.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
-/// Settles for the whole process that no [`Activity`] is shown.
+/// Turns on quiet mode for the whole process, so that no [`Activity`] is shown.
 pub fn be_quiet() {
     IS_QUIET.store(true, Ordering::Relaxed);
 }
 
-/// A shorter wait is not worth a line.
-const NOTABLE_WAIT: Duration = Duration::from_secs(2);
+/// Minimum duration of a wait before a line about it is printed, if the output is not a terminal.
+const MIN_REPORTED_WAIT: Duration = Duration::from_secs(2);
 
-/// Something that takes a while. A terminal shows a spinner, which ends without a trace; elsewhere
-/// one line tells when it really takes a while, and now and then another one how far it is.
+/// A progress indicator for a long-running task.
+///
+/// On a terminal, it shows a spinner that is erased when the task ends. Otherwise it prints one
+/// line when the task reports its first step, and then the current step from time to time.
 pub struct Activity {
-    what: String,
+    description: String,
     spinner: Progress,
-    told: bool,
-    /// As long as it is there, the activity waits.
-    wait: Option<Sender<Infallible>>,
-    /// Keeps what is typed meanwhile out of the spinner.
+    is_announced: bool,
+    /// `Some` while the task is waiting. Dropping the sender cancels the delayed message about the
+    /// wait.
+    wait_guard: Option<Sender<Infallible>>,
+    /// Guard that turns off terminal echo, so that typed characters do not disturb the spinner.
     _keys: Option<Keys>,
 }
 
 impl Activity {
-    /// Begins `what`: "building `raft`".
-    pub fn new(what: String) -> Self {
+    /// Starts a progress indicator with a `description` such as "building `raft`".
+    pub fn new(description: String) -> Self {
         if IS_QUIET.load(Ordering::Relaxed) {
             return Self::unseen();
         }
         let template = "{spinner} {elapsed} {wide_msg}";
         let spinner = Progress::new(ProgressMode::Auto, None, template).spinning();
-        spinner.message(what.clone());
+        spinner.message(description.clone());
         let keys = spinner.bar.as_ref().and_then(|_| Keys::take());
-        Self { what, spinner, told: false, wait: None, _keys: keys }
+        Self { description, spinner, is_announced: false, wait_guard: None, _keys: keys }
     }
 
-    /// One that nobody is told of.
+    /// Creates a progress indicator that prints nothing.
     pub fn unseen() -> Self {
         Self {
-            what: String::new(),
+            description: String::new(),
             spinner: Progress::quiet(),
-            told: true,
-            wait: None,
+            is_announced: true,
+            wait_guard: None,
             _keys: None,
         }
     }
 
-    /// Says why it waits: on a terminal at once, elsewhere only if that lasts.
-    pub fn waits(&mut self, why: &str) {
-        if self.spinner.bar.is_some() || self.told {
-            return self.at(why);
+    /// Reports the `reason` why the task is waiting. A terminal shows the reason immediately. Other
+    /// outputs show it only if the wait is long.
+    pub fn waits(&mut self, reason: &str) {
+        if self.spinner.bar.is_some() || self.is_announced {
+            return self.at(reason);
         }
-        let (wait, end) = bounded(0);
-        let line = format!("{}: {why} …\n", self.what);
-        // Without a thread, the wait is not told.
+        let (wait_guard, wait_ended) = bounded(0);
+        let line = format!("{}: {reason} …\n", self.description);
+        // Ignore a failure to spawn the thread, because the only effect is that the wait is not
+        // reported.
         let _ = std::thread::Builder::new().spawn(move || {
-            if end.recv_timeout(NOTABLE_WAIT) == Err(RecvTimeoutError::Timeout) {
+            if wait_ended.recv_timeout(MIN_REPORTED_WAIT) == Err(RecvTimeoutError::Timeout) {
                 tell(&line);
             }
         });
-        self.wait = Some(wait);
+        self.wait_guard = Some(wait_guard);
     }
 
     /// Prints a note that stays on the screen.
@@ -304,16 +314,16 @@ impl Activity {
         self.spinner.line(&format!("note: {text}"));
     }
 
-    /// Says at which step it is.
+    /// Reports that the task has reached `step`.
     pub fn at(&mut self, step: &str) {
-        self.wait = None;
+        self.wait_guard = None;
         if self.spinner.bar.is_some() {
-            self.spinner.message(format!("{}: {step}", self.what));
-        } else if !self.told {
-            self.told = true;
-            self.spinner.line(&format!("{} …", self.what));
+            self.spinner.message(format!("{}: {step}", self.description));
+        } else if !self.is_announced {
+            self.is_announced = true;
+            self.spinner.line(&format!("{} …", self.description));
         } else {
-            self.spinner.heartbeat(|| format!("{}: {step} …", self.what));
+            self.spinner.heartbeat(|| format!("{}: {step} …", self.description));
         }
     }
 }

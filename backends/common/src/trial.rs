@@ -1,12 +1,14 @@
-//! Tries the machine with a known-good submission.
+//! Checks the machine by building and running a known-good submission. This check is called a
+//! trial.
 //!
-//! A submission that does not build, does not start or runs out of time is to blame only if a
-//! known-good one in the same language builds and runs here, with the same tools and sandbox. The
-//! trial is made after each such failure and never remembered, because a machine can break in the
-//! middle of a class.
+//! A submission may fail to build, fail to start or run out of time. It is blamed only if a
+//! known-good submission in the same language builds and runs on this machine, with the same tools
+//! and sandbox. The trial is repeated after each such failure and is never cached, because a
+//! machine can break while a class is being graded.
 //!
-//! Where no points are given, the trial is made only if a build's error points at the machine. A
-//! class in Go also begins with a trial, on its clock and with its number of jobs.
+//! If no points are awarded, the trial runs only when a build error suggests a problem with the
+//! machine. Grading a class in Go also starts with a trial, which uses the clock and the number of
+//! jobs of that class.
 
 use std::{fs, io};
 
@@ -14,22 +16,26 @@ use crate::exit::{Defect, LISTING_FAILED, MACHINE, Result, Stop};
 use crate::machine;
 use crate::terminal::Activity;
 
-/// Returns `stop`, unless it blames a submission and the `trial` fails: then the machine's fault.
-/// The trial gets the output of the failure, which may name a missing tool.
+/// Decides whether the machine is to blame for the error `stop`. If a broken machine could have
+/// caused the error, runs `trial`, and returns the trial's error if it fails. Otherwise returns
+/// `stop`.
+///
+/// `trial` receives the tool output of the original failure, which may mention a missing tool.
 pub fn blame(stop: Stop, trial: impl FnOnce(&str) -> Result<()>) -> Stop {
-    if !may_be_the_machines(&stop) {
+    if !may_be_machine_fault(&stop) {
         return stop;
     }
     trial(&stop.details).err().unwrap_or(stop)
 }
 
-/// Whether a broken machine may have caused `stop`: a submission failed to build or to start, or
-/// the judge did.
-fn may_be_the_machines(stop: &Stop) -> bool {
+/// Returns whether a broken machine could have caused `stop`. This is the case if the submission or
+/// the judge failed to build or to start.
+fn may_be_machine_fault(stop: &Stop) -> bool {
     stop.defect().map_or(stop.code == LISTING_FAILED, Defect::is_of_build)
 }
 
-/// Writes the `files` of a sample, by name and text, to a temporary folder.
+/// Writes a sample submission to a new temporary folder. Each entry of `files` is a relative path
+/// and the file's text.
 pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
     let write = || -> io::Result<_> {
         let folder = tempfile::Builder::new().prefix("sample-").tempdir()?;
@@ -43,22 +49,26 @@ pub fn write(files: &[(&str, &str)]) -> Result<tempfile::TempDir> {
     write().map_err(|error| machine::fault("cannot write a sample submission", error))
 }
 
-/// Runs the `trial` of a known-good `what`, and turns its failure into a fault of the machine.
+/// Runs `trial`, which tries a known-good sample, and reports a failure of the sample as a machine
+/// error.
+///
+/// `sample_name` describes the sample in messages, and `advice` is appended to the error message.
 pub fn attempt(
-    what: &str,
+    sample_name: &str,
     advice: Option<String>,
-    shows: bool,
+    show_progress: bool,
     trial: impl FnOnce() -> Result<()>,
 ) -> Result<()> {
-    let _activity = shows.then(|| Activity::new(format!("trying a known-good {what}")));
+    let _activity =
+        show_progress.then(|| Activity::new(format!("trying a known-good {sample_name}")));
     machine::check()?;
     trial().map_err(|stop| {
-        let failed = format!("even a known-good {what} fails on this machine");
+        let prefix = format!("even a known-good {sample_name} fails on this machine");
         let fault = match advice {
-            _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{failed}: {}", stop.message)),
-            _ if stop.defect().is_none() && !may_be_the_machines(&stop) => return stop,
-            Some(advice) => Stop::new(MACHINE, format!("{failed}: {}; {advice}", stop.message)),
-            None => machine::fault(failed, &stop.message),
+            _ if stop.code == MACHINE => Stop::new(MACHINE, format!("{prefix}: {}", stop.message)),
+            _ if stop.defect().is_none() && !may_be_machine_fault(&stop) => return stop,
+            Some(advice) => Stop::new(MACHINE, format!("{prefix}: {}; {advice}", stop.message)),
+            None => machine::fault(prefix, &stop.message),
         };
         fault.with_details(stop.details)
     })

@@ -1,7 +1,9 @@
-//! The files of a submission, in any language: read once, within limits, and hashed.
+//! Reads the files of a submission in any language into memory, within size limits, and hashes
+//! them.
 //!
-//! A language says which entries it [takes](Rules::takes). A file that cannot be taken stops
-//! nothing here. It is [left out](Files::left_out), and matters only if the work needs it.
+//! Each language [selects](Rules::takes) the directory entries to read. A selected file that cannot
+//! be read is not an error in this module. It is recorded as [left out](Files::left_out), and
+//! causes a problem only if the submission needs it.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
@@ -17,28 +19,32 @@ use sha2::Sha256;
 use crate::files::{self, Links};
 use crate::interface::add;
 
-/// Entries that are looked at: so many for each file that may be taken, and at least so many.
+/// Number of directory entries that may be scanned for each file that `Rules::files` allows.
 const ENTRIES_PER_FILE: usize = 10;
-const ENTRIES: usize = 10_000;
+/// Minimum for the limit on the number of scanned directory entries.
+const MIN_ENTRY_LIMIT: usize = 10_000;
 
-/// A choice of files, and the limits for it.
+/// Rules that select the files to read from a submission, with limits on their number and size.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Rules<'a> {
-    /// Whether a file is taken, or a folder is looked into.
+    /// Predicate that returns whether to read a file or to descend into a folder.
     pub takes: &'a dyn Fn(&Entry) -> bool,
-    /// Whether a file comes first where there is no room for all. Then the small ones follow.
+    /// Predicate for the files that have priority if not all files fit within the limits. Among
+    /// files of equal priority, smaller files are read first.
     pub prefers: &'a dyn Fn(&Path) -> bool,
-    /// Whether links are followed. None is followed out of the folder.
+    /// Whether symlinks are followed. A symlink that points outside the submission's folder is
+    /// never followed.
     pub links: Links,
-    /// The most files.
+    /// Maximum number of files to read.
     pub files: usize,
-    /// The most bytes of all files.
+    /// Maximum total size of the files, in bytes.
     pub bytes: u64,
 }
 
 impl Default for Rules<'_> {
-    /// Takes all but clutter, and prefers source files.
+    /// Returns rules that select everything except clutter (see `is_clutter`), and give priority to
+    /// source files.
     fn default() -> Self {
         Self {
             takes: &|entry| !is_clutter(entry),
@@ -50,132 +56,145 @@ impl Default for Rules<'_> {
     }
 }
 
-/// A file that was taken.
+/// A file of a submission that has been read into memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct File {
     /// The file's content.
     pub bytes: Vec<u8>,
-    /// Whether it can be started. Archives and Windows lose the mode, so the content counts, too.
+    /// Whether the file is executable. Archives and Windows lose the executable bit, so scripts and
+    /// ELF binaries are also detected by their content.
     pub is_program: bool,
 }
 
 impl File {
-    /// The file with this content.
+    /// Creates a file with the content `bytes`. The file is marked as executable if it starts with
+    /// `#!` or an ELF header.
     pub fn new(bytes: impl Into<Vec<u8>>) -> Self {
         let bytes = bytes.into();
         Self { is_program: bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF"), bytes }
     }
 
-    /// Whether it is no text.
+    /// Returns whether the file looks like binary data instead of text.
     pub fn is_binary(&self) -> bool {
         let is_utf16 = matches!(self.bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
         !is_utf16 && self.bytes.iter().take(1024).any(|byte| *byte == 0)
     }
 
-    /// Returns the file's text with Linux's line ends, whatever its encoding.
+    /// Decodes the file as text in its detected encoding, and converts CRLF line endings to LF.
     pub fn text(&self) -> String {
         let text = files::decoded(&self.bytes).0;
         if self.bytes.contains(&b'\r') { text.replace("\r\n", "\n") } else { text }
     }
 }
 
-/// The reason why a file or a folder was not taken.
+/// The reason why a selected file or folder was not read.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum LeftOut {
-    /// The file cannot be read, or is longer than all files may be.
+    /// The file cannot be read, or it alone exceeds the limit on the total size.
     Unreadable(Unreadable),
-    /// The other files have left no room for it.
+    /// Other files have already used up the limit on the number of files or on their total size.
     NoRoom,
 }
 
 impl std::fmt::Display for LeftOut {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Unreadable(why) => why.fmt(f),
+            Self::Unreadable(reason) => reason.fmt(f),
             Self::NoRoom => f.write_str("is past the limit for all files"),
         }
     }
 }
 
-/// Files by their paths in a folder.
+/// The files that were read from a folder, keyed by their relative paths.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Files {
-    /// The files that were taken.
+    /// The files that were read successfully.
     pub taken: BTreeMap<PathBuf, File>,
-    /// The files and folders that the rules take, and that could not be.
+    /// The files and folders that the rules select but that were not read, each with the reason.
     pub left_out: BTreeMap<PathBuf, LeftOut>,
 }
 
 impl Files {
-    /// Reads the files in `folder` that `rules` take.
+    /// Reads the files in `folder` that `rules` select.
     pub fn read(folder: &Path, rules: Rules<'_>) -> Self {
-        let mut this = Self::default();
-        let mut found = this.list(folder, rules);
-        found.sort_by_cached_key(|(path, _, about)| (!(rules.prefers)(path), about.len()));
-        let mut room = rules.bytes;
-        for (path, real, about) in found {
-            let is_past = this.taken.len() == rules.files || about.len() > room;
-            if is_past && about.len() <= rules.bytes {
-                this.left_out.insert(path, LeftOut::NoRoom);
+        let mut result = Self::default();
+        let mut candidates = result.list_candidates(folder, rules);
+        candidates
+            .sort_by_cached_key(|(path, _, metadata)| (!(rules.prefers)(path), metadata.len()));
+        let mut remaining_bytes = rules.bytes;
+        for (path, real_path, metadata) in candidates {
+            let exceeds_limit =
+                result.taken.len() == rules.files || metadata.len() > remaining_bytes;
+            if exceeds_limit && metadata.len() <= rules.bytes {
+                result.left_out.insert(path, LeftOut::NoRoom);
                 continue;
             }
-            match files::bytes(&real, rules.bytes, Links::Refused) {
+            match files::bytes(&real_path, rules.bytes, Links::Refused) {
                 Ok(bytes) => {
-                    room = room.saturating_sub(bytes.len() as u64);
+                    remaining_bytes = remaining_bytes.saturating_sub(bytes.len() as u64);
                     let mut file = File::new(bytes);
-                    file.is_program |= about.permissions().mode() & 0o100 != 0;
-                    this.taken.insert(path, file);
+                    file.is_program |= metadata.permissions().mode() & 0o100 != 0;
+                    result.taken.insert(path, file);
                 }
-                Err(why) => drop(this.left_out.insert(path, LeftOut::Unreadable(why))),
+                Err(reason) => drop(result.left_out.insert(path, LeftOut::Unreadable(reason))),
             }
         }
-        this
+        result
     }
 
-    /// The path, the real path and the metadata of each file that `rules` take.
-    fn list(&mut self, folder: &Path, rules: Rules<'_>) -> Vec<(PathBuf, PathBuf, fs::Metadata)> {
-        let real = |entry: &Entry| {
+    /// Returns the relative path, the resolved path and the metadata of each file that `rules`
+    /// select. Adds the entries that cannot be listed to `left_out`.
+    fn list_candidates(
+        &mut self,
+        folder: &Path,
+        rules: Rules<'_>,
+    ) -> Vec<(PathBuf, PathBuf, fs::Metadata)> {
+        let resolve = |entry: &Entry| {
             match rules.links {
                 Links::Refused => return (!entry.kind.is_symlink()).then(|| entry.path.clone()),
                 Links::Followed if !entry.path.is_symlink() => return Some(entry.path.clone()),
                 Links::Followed => {}
             }
-            let (top, real) = (folder.canonicalize().ok()?, entry.path.canonicalize().ok()?);
-            let is_loop = entry.path.parent()?.canonicalize().ok()?.starts_with(&real);
-            (real.starts_with(top) && !is_loop).then_some(real)
+            let (root, real_path) = (folder.canonicalize().ok()?, entry.path.canonicalize().ok()?);
+            let is_loop = entry.path.parent()?.canonicalize().ok()?.starts_with(&real_path);
+            (real_path.starts_with(root) && !is_loop).then_some(real_path)
         };
-        let all = Walk::new(folder, rules.links).limit(ENTRIES.max(rules.files * ENTRIES_PER_FILE));
-        let mut found = Vec::new();
-        for entry in all.entering(|entry| (rules.takes)(entry) && real(entry).is_some()) {
-            let (path, why) = match entry {
+        let walk = Walk::new(folder, rules.links)
+            .limit(MIN_ENTRY_LIMIT.max(rules.files * ENTRIES_PER_FILE));
+        let mut candidates = Vec::new();
+        for entry in walk.entering(|entry| (rules.takes)(entry) && resolve(entry).is_some()) {
+            let (path, reason) = match entry {
                 Ok(entry) if !(rules.takes)(&entry) => continue,
-                Ok(entry) => match real(&entry).map(|real| (real.symlink_metadata(), real)) {
-                    Some((Ok(about), _)) if about.is_dir() => continue,
-                    Some((Ok(about), real)) => {
-                        found.push((entry.relative, real, about));
+                Ok(entry) => match resolve(&entry)
+                    .map(|real_path| (real_path.symlink_metadata(), real_path))
+                {
+                    Some((Ok(metadata), _)) if metadata.is_dir() => continue,
+                    Some((Ok(metadata), real_path)) => {
+                        candidates.push((entry.relative, real_path, metadata));
                         continue;
                     }
                     Some((Err(error), _)) => (entry.relative, LeftOut::Unreadable(error.into())),
                     None => (entry.relative, LeftOut::Unreadable(Unreadable::Link)),
                 },
-                Err(unlisted) => {
-                    let path = unlisted.folder.strip_prefix(folder).unwrap_or(Path::new(""));
-                    let why = match unlisted.error.kind() {
+                Err(list_error) => {
+                    let path = list_error.folder.strip_prefix(folder).unwrap_or(Path::new(""));
+                    let reason = match list_error.error.kind() {
                         io::ErrorKind::QuotaExceeded => LeftOut::NoRoom,
-                        _ => LeftOut::Unreadable(unlisted.error.into()),
+                        _ => LeftOut::Unreadable(list_error.error.into()),
                     };
-                    (path.to_owned(), why)
+                    (path.to_owned(), reason)
                 }
             };
-            self.left_out.insert(path, why);
+            self.left_out.insert(path, reason);
         }
-        found
+        candidates
     }
 
-    /// Adds the paths and the content to `hash`. Of a file that was left out, the path counts.
+    /// Adds the path and content of each file to `hash`. For a file that was left out, adds only
+    /// the path.
     pub fn add_to(&self, hash: &mut Sha256) {
         for (path, file) in &self.taken {
             add(hash, path.as_os_str().as_encoded_bytes());
@@ -184,22 +203,24 @@ impl Files {
         self.left_out.keys().for_each(|path| add(hash, path.as_os_str().as_encoded_bytes()));
     }
 
-    /// Writes the files into the folder `to`, where everybody can read them.
-    pub fn write(&self, to: &Path) -> io::Result<()> {
-        let mode = |place: &Path, mode| fs::set_permissions(place, Permissions::from_mode(mode));
-        fs::create_dir_all(to).and_then(|()| mode(to, 0o755))?;
+    /// Writes the files into the folder `target`, and makes them readable for all users.
+    pub fn write(&self, target: &Path) -> io::Result<()> {
+        let set_mode = |path: &Path, mode| fs::set_permissions(path, Permissions::from_mode(mode));
+        fs::create_dir_all(target).and_then(|()| set_mode(target, 0o755))?;
         for (path, file) in &self.taken {
-            let place = to.join(path);
-            fs::create_dir_all(place.parent().unwrap_or(to))?;
-            let mut folders = place.ancestors().skip(1).take_while(|folder| *folder != to);
-            folders.try_for_each(|folder| mode(folder, 0o755))?;
-            let open = fs::File::create(&place)?;
-            io::Write::write_all(&mut &open, &file.bytes)?;
-            // `make` and `javac` must not take what the student's machine built for up to date.
+            let target_path = target.join(path);
+            fs::create_dir_all(target_path.parent().unwrap_or(target))?;
+            let mut folders =
+                target_path.ancestors().skip(1).take_while(|folder| *folder != target);
+            folders.try_for_each(|folder| set_mode(folder, 0o755))?;
+            let output = fs::File::create(&target_path)?;
+            io::Write::write_all(&mut &output, &file.bytes)?;
+            // Give binary files a very old modification time, so that `make` and `javac` do not
+            // treat build output from the student's machine as up to date.
             if file.is_binary() {
-                open.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_hours(24))?;
+                output.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_hours(24))?;
             }
-            mode(&place, if file.is_program { 0o755 } else { 0o644 })?;
+            set_mode(&target_path, if file.is_program { 0o755 } else { 0o644 })?;
         }
         Ok(())
     }
@@ -211,7 +232,7 @@ mod tests {
 
     use super::*;
 
-    fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
+    fn folder_with(files: &[(&str, &str)]) -> tempfile::TempDir {
         let folder = tempfile::tempdir().expect("a folder");
         let taken = files.iter().map(|(path, text)| (path.into(), File::new(*text))).collect();
         Files { taken, ..Files::default() }.write(folder.path()).expect("written");
@@ -224,8 +245,10 @@ mod tests {
 
     #[test]
     fn no_link_leads_out_of_the_folder_or_in_a_circle() {
-        let (elsewhere, folder) = (folder(&[("secret", "")]), folder(&[("a/raft.py", "x")]));
-        let link = |to: &Path, name: &str| symlink(to, folder.path().join(name)).expect("linked");
+        let (elsewhere, folder) =
+            (folder_with(&[("secret", "")]), folder_with(&[("a/raft.py", "x")]));
+        let link =
+            |target: &Path, name: &str| symlink(target, folder.path().join(name)).expect("linked");
         link(elsewhere.path(), "out");
         link(&elsewhere.path().join("secret"), "a/secret");
         link("..".as_ref(), "a/up");
@@ -240,7 +263,7 @@ mod tests {
 
     #[test]
     fn sources_come_first_where_room_is_short() {
-        let folder = folder(&[("a.txt", "1234"), ("b.txt", "1"), ("raft.py", "12345678")]);
+        let folder = folder_with(&[("a.txt", "1234"), ("b.txt", "1"), ("raft.py", "12345678")]);
         let files = Files::read(folder.path(), Rules { bytes: 10, ..Rules::default() });
         assert_eq!(paths(&files.taken), ["b.txt", "raft.py"]);
         assert_eq!(paths(&files.left_out), ["a.txt"]);
@@ -249,7 +272,7 @@ mod tests {
     #[test]
     fn an_environment_is_clutter_under_any_name_unless_it_holds_the_work() {
         let files = ["my env/pyvenv.cfg", "my env/bin/x.py", "lab/pyvenv.cfg", "lab/raft.py"];
-        let folder = folder(&files.map(|file| (file, "")));
+        let folder = folder_with(&files.map(|file| (file, "")));
         let files = Files::read(folder.path(), Rules::default());
         assert_eq!(paths(&files.taken), ["lab/pyvenv.cfg", "lab/raft.py"]);
     }

@@ -1,4 +1,4 @@
-//! Labs in Go behind the interface of all backends.
+//! Implements the common backend traits for labs in Go.
 
 use std::ffi::OsString;
 use std::fs;
@@ -33,10 +33,12 @@ impl Buildable for GoPackage {
     }
 
     fn options(&self) -> Vec<OsString> {
-        let mut words = vec!["-S".into(), (&self.folder).into()];
-        words.extend(self.course.iter().flat_map(|it| ["--tests".into(), (&it.folder).into()]));
-        words.extend(self.race.then(|| "--race".into()));
-        words
+        let mut arguments = vec!["-S".into(), (&self.folder).into()];
+        arguments.extend(
+            self.course.iter().flat_map(|course| ["--tests".into(), (&course.folder).into()]),
+        );
+        arguments.extend(self.race.then(|| "--race".into()));
+        arguments
     }
 
     fn has_contracts(&self) -> bool {
@@ -53,12 +55,15 @@ impl Buildable for GoPackage {
         }
         let Some(course) = &self.course else { return false };
         let is_same = |name: &Path| {
-            let own = files::text(&self.folder.join(name), SETTINGS_CAP, Links::Refused);
-            let given = fs::read_to_string(course.folder.join(&course.package).join(name));
-            own.is_ok_and(|own| given.is_ok_and(|given| own.lines().eq(given.lines())))
+            let submitted_text = files::text(&self.folder.join(name), SETTINGS_CAP, Links::Refused);
+            let course_text = fs::read_to_string(course.folder.join(&course.package).join(name));
+            submitted_text.is_ok_and(|submitted| {
+                course_text.is_ok_and(|original| submitted.lines().eq(original.lines()))
+            })
         };
         let mut names = walk::entries(&self.folder).map(|entry| entry.relative);
-        names.all(|it| it.extension() != Some("go".as_ref()) || is_test(&it) || is_same(&it))
+        names
+            .all(|file| file.extension() != Some("go".as_ref()) || is_test(&file) || is_same(&file))
     }
 }
 
@@ -69,7 +74,7 @@ impl<S: From<GoPackage>> Find<S> for Course {
 
     fn all(&self, folder: &Path, root: &Path, depth: usize) -> Vec<Found<S>> {
         let found = handed_in::all(folder, root, self, depth + 1);
-        found.into_iter().map(|one| one.map(S::from)).collect()
+        found.into_iter().map(|entry| entry.map(S::from)).collect()
     }
 }
 
@@ -83,9 +88,9 @@ impl Build<GoPackage> for GoBuilder<'_> {
     }
 }
 
-/// The tests of a course, and the builder of its submissions.
+/// The tests of a Go course, together with the builder for the course's submissions.
 pub struct CourseTests<'a> {
-    /// The course's files.
+    /// The course's tests and the other files that it hands out.
     pub course: &'a Course,
     /// The builder that all submissions share.
     pub builder: GoBuilder<'a>,

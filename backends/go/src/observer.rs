@@ -1,4 +1,5 @@
-//! Adds the checkers' findings in a run's recording to the verdict of the course's test.
+//! Runs Raft's checkers on the recording of a run, and combines their findings with the verdict of
+//! the course's test.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufWriter, Write};
@@ -11,99 +12,111 @@ use runner::{Amendment, Ending, Observer, RunResult};
 use crate::scenarios;
 use crate::settings::Violations;
 
-/// Reads the recordings of a lab's runs.
+/// An `Observer` that checks the recording of each run of a lab, and updates the run's result.
 #[derive(Debug)]
-pub(crate) struct Recorder {
-    /// Why the lab lacks our runtime, which alone can record; none if it has it.
-    pub(crate) unseeded: Option<String>,
-    pub(crate) raft: RaftInLab,
+pub(crate) struct RecordingObserver {
+    /// The reason why runs are not recorded, or `None` if they are. Only a lab that is built with
+    /// the patched Go runtime can record its runs.
+    pub(crate) unrecorded_reason: Option<String>,
+    pub(crate) raft_detection: RaftDetection,
     pub(crate) violations: Violations,
-    /// Whether its scenarios may take snapshots.
+    /// Whether scenarios for this lab may take snapshots.
     pub(crate) has_snapshots: bool,
-    /// The dialect of all runs; none where each shows its own.
+    /// The meaning of the RPC fields, shared by all runs. If this is `None`, each run infers the
+    /// meaning from its own recording.
     pub(crate) dialect: Option<Dialect>,
 }
 
-/// Whether the sources of a lab have a Raft, so that people expect its checkers to run.
+/// Whether the sources of a lab contain a Raft. If they do, users expect Raft's checkers to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RaftInLab {
+pub(crate) enum RaftDetection {
+    /// The lab does not seem to contain a Raft.
     Absent,
-    /// No type has the shape of one.
+    /// The lab seems to contain a Raft, but no type has the RPC handlers of a Raft, so no recording
+    /// hooks are added for it.
     Unhooked,
+    /// The lab contains a Raft, and recording hooks are added to it.
     Hooked,
 }
 
-/// The most details of a later failure that are shown beside a violation.
-const LATER_DETAILS: usize = 3;
+/// Maximum number of detail lines to show for a test failure that follows a safety violation.
+const MAX_LATER_DETAILS: usize = 3;
 
-const PASSES: &str = "the course's test itself passes";
-const REAL_CLOCK: &str = "runs on the real clock are not recorded";
-const NO_HANDLER: &str =
+const TEST_PASSES_DETAIL: &str = "the course's test itself passes";
+const REAL_CLOCK_REASON: &str = "runs on the real clock are not recorded";
+const NO_HANDLER_REASON: &str =
     "grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none";
-const NO_PEERS: &str = "grader follows a Raft only if it is made with its number and a list of \
-                        ends, as in `Make(peers []*ClientEnd, me int, …)`, and not over `net/rpc`";
+const NO_PEERS_REASON: &str = "grader follows a Raft only if it is made with its number and a list \
+                        of ends, as in `Make(peers []*ClientEnd, me int, …)`, and not over \
+                        `net/rpc`";
 
-impl Observer for Recorder {
+impl Observer for RecordingObserver {
     fn translate(&self, request: &mut Request) -> io::Result<()> {
         scenarios::translate_request(request, self.has_snapshots)
     }
 
     fn wants(&self, request: &Request) -> bool {
-        let is_read = self.violations != Violations::Ignore || request.trace.is_some();
-        self.unseeded.is_none() && request.clock == Clock::Sim && is_read
+        let is_needed = self.violations != Violations::Ignore || request.trace.is_some();
+        self.unrecorded_reason.is_none() && request.clock == Clock::Sim && is_needed
     }
 
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment> {
         let mut trace = request.trace.as_ref().map(File::create).transpose()?.map(BufWriter::new);
         let inference = self.dialect.as_ref().map_or(Inference::OwnRun, Inference::Known);
-        let to = trace.as_mut().map(|file| file as &mut dyn Write);
-        let mut review = recording::review_with(recording, to, inference)?;
+        let trace_writer = trace.as_mut().map(|file| file as &mut dyn Write);
+        let mut review = recording::review_with(recording, trace_writer, inference)?;
         trace.as_mut().map_or(Ok(()), Write::flush)?;
-        // A scenario's run is not known by a test and a seed.
-        let stopped = review.findings.watched.iter_mut().filter(|_| request.scenario.is_none());
-        for why in stopped.filter_map(|watched| watched.not_observed.as_mut()) {
-            if let Some(place) = why.strip_suffix(" s)") {
-                *why = format!("{place} s in {}, seed {})", request.test, request.seed);
+        // Add the test and the seed to each "not observed" reason that ends with a time. Skip this
+        // for a scenario, because a test ID and a seed do not identify its run.
+        let properties = review.findings.watched.iter_mut().filter(|_| request.scenario.is_none());
+        for reason in properties.filter_map(|watched| watched.not_observed.as_mut()) {
+            if let Some(prefix) = reason.strip_suffix(" s)") {
+                *reason = format!("{prefix} s in {}, seed {})", request.test, request.seed);
             }
         }
-        // Only the checkers judge a scenario, so a course may withhold its points.
-        let unseen = |why| {
-            let mut findings = Findings::unobserved(why);
+        // In a scenario, mark unchecked properties as avoidable, so that a course may withhold the
+        // points. The checkers are the only source of a scenario's verdict.
+        let unobserved_findings = |reason| {
+            let mut findings = Findings::unobserved(reason);
             for watched in &mut findings.watched {
                 watched.avoidable = request.scenario.is_some();
             }
             findings
         };
-        let findings = match self.raft {
-            RaftInLab::Unhooked => unseen(NO_HANDLER),
-            RaftInLab::Hooked if review.has_only_strangers => unseen(NO_PEERS),
+        let findings = match self.raft_detection {
+            RaftDetection::Unhooked => unobserved_findings(NO_HANDLER_REASON),
+            RaftDetection::Hooked if review.has_only_strangers => {
+                unobserved_findings(NO_PEERS_REASON)
+            }
             _ => review.findings,
         };
         let Review { warnings, stalls, explanation, played, .. } = review;
         let violations = self.violations;
-        let played = request.scenario.is_some().then_some(played);
+        let scenario_report = request.scenario.is_some().then_some(played);
         Ok(Box::new(move |result| {
-            if let Some(played) = &played {
-                word_players_failure(result, played);
+            if let Some(scenario_report) = &scenario_report {
+                replace_player_failure(result, scenario_report);
             }
-            // Such runs are recorded only for a replay, which must fail in the same words.
+            // Skip the diagnosis if violations are ignored. In that mode only replays are recorded,
+            // and a replay must fail with the same text as the original run.
             if violations != Violations::Ignore {
-                diagnose(result, stalls, &explanation);
+                add_diagnosis(result, stalls, &explanation);
             }
-            violations.amend(result, findings, &warnings);
-            if let Some(played) = played {
-                add_scenario(result, played);
+            violations.apply_findings(result, findings, &warnings);
+            if let Some(scenario_report) = scenario_report {
+                add_scenario_report(result, scenario_report);
             }
         }))
     }
 
     fn unrecorded(&self, request: &Request) -> Option<Amendment> {
-        let why = self.unseeded.as_deref().filter(|_| request.clock == Clock::Sim);
+        let reason = self.unrecorded_reason.as_deref().filter(|_| request.clock == Clock::Sim);
         let (violations, findings) =
-            (self.violations, Findings::unobserved(why.unwrap_or(REAL_CLOCK)));
-        let amendment =
-            Box::new(move |result: &mut RunResult| violations.amend(result, findings, &[]));
-        (self.raft != RaftInLab::Absent).then_some(amendment)
+            (self.violations, Findings::unobserved(reason.unwrap_or(REAL_CLOCK_REASON)));
+        let amendment = Box::new(move |result: &mut RunResult| {
+            violations.apply_findings(result, findings, &[]);
+        });
+        (self.raft_detection != RaftDetection::Absent).then_some(amendment)
     }
 
     fn is_strict(&self) -> bool {
@@ -112,38 +125,48 @@ impl Observer for Recorder {
 }
 
 impl Violations {
-    fn amend(self, result: &mut RunResult, findings: Findings, warnings: &[String]) {
+    fn apply_findings(self, result: &mut RunResult, findings: Findings, warnings: &[String]) {
         let Findings { violation, watched } = findings;
         let kind = result.failure().map(|failure| failure.kind);
         let is_untested = matches!(kind, Some(FailureKind::Internal | FailureKind::NotImplemented));
-        // A violation is a verdict even on a run that the test could not judge.
-        let is_open = violation.is_none() && kind.is_some_and(FailureKind::says_nothing);
-        if self == Self::Ignore || is_untested || is_open {
+        // An inconclusive run stays inconclusive, unless the checkers found a violation.
+        let is_inconclusive = violation.is_none() && kind.is_some_and(FailureKind::says_nothing);
+        if self == Self::Ignore || is_untested || is_inconclusive {
             return;
         }
         if let Some(record) = &mut result.record {
             record.watched = watched;
-            record.warnings.extend(warnings.iter().map(|it| cut(&harmless::line(it))));
+            record.warnings.extend(warnings.iter().map(|warning| cut(&harmless::line(warning))));
         }
-        let Some(violation) = violation.map(|it| it.harmless().bounded()) else { return };
+        let Some(violation) = violation.map(|violation| violation.harmless().bounded()) else {
+            return;
+        };
         let failure = match (&result.ending, &mut result.record) {
             (Ending::Cancelled, _) => return,
             (Ending::Passed, Some(record)) if record.is_replacement => {
                 record.warnings.clear();
-                beneath(violation, "the course's test passes only without pacing".to_owned())
+                with_first_detail(
+                    violation,
+                    "the course's test passes only without pacing".to_owned(),
+                )
             }
             (Ending::Passed, Some(record)) if self == Self::Warn => {
                 record.warnings.push(format!("{}: {}", violation.title(), violation.message));
                 record.history = violation.details;
                 return;
             }
-            (Ending::Passed, _) => beneath(violation, PASSES.to_owned()),
-            (Ending::Failed(testers), record) => {
-                // A run that hangs stays one, so that its test is given up in time.
-                let hangs = testers.kind == FailureKind::EndlessLoop
-                    || (record.is_none() && !testers.kind.says_nothing());
-                let kind = if hangs { testers.kind } else { violation.kind };
-                Failure { kind, step: testers.step.clone(), ..beneath(violation, later(testers)) }
+            (Ending::Passed, _) => with_first_detail(violation, TEST_PASSES_DETAIL.to_owned()),
+            (Ending::Failed(test_failure), record) => {
+                // Keep the failure kind of a run that hangs, so that the session stops repeating
+                // the test early.
+                let hangs = test_failure.kind == FailureKind::EndlessLoop
+                    || (record.is_none() && !test_failure.kind.says_nothing());
+                let kind = if hangs { test_failure.kind } else { violation.kind };
+                Failure {
+                    kind,
+                    step: test_failure.step.clone(),
+                    ..with_first_detail(violation, describe_later_failure(test_failure))
+                }
             }
         };
         if let Some(record) = &mut result.record {
@@ -153,10 +176,13 @@ impl Violations {
     }
 }
 
-/// Adds the `explanation` of a history, or else why the Rafts made no progress, to the failure of a
-/// test that gave up or was late. These are details, since the kind and the message decide which
-/// failures are the same.
-fn diagnose(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
+/// Adds diagnostic lines to the failure of a run that failed a check, a liveness requirement or the
+/// time limit.
+///
+/// The lines are `explanation`, which says why a history is not linearizable. If `explanation` is
+/// empty, they say why the Raft servers made no progress. The lines go into the details, because
+/// failures are grouped by their kind and message.
+fn add_diagnosis(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
     use FailureKind::{Check, Liveness, TimeLimit};
     let (Ending::Failed(failure), Some(record)) = (&mut result.ending, &mut result.record) else {
         return;
@@ -171,22 +197,27 @@ fn diagnose(result: &mut RunResult, stalls: Stalls, explanation: &[String]) {
     }
 }
 
-/// If the player has failed its test, replaces that failure by the reason in its notes. A violation
-/// needs no second failure.
-fn word_players_failure(result: &mut RunResult, played: &Played) {
-    let is_players = result.failure().is_some_and(|failure| {
+/// Replaces the generic test failure of the scenario player (`judge/player`) with the reason that
+/// the player recorded.
+///
+/// If the run has a safety violation, the generic failure is just removed, because the violation is
+/// reported instead.
+fn replace_player_failure(result: &mut RunResult, played: &Played) {
+    let is_player_failure = result.failure().is_some_and(|failure| {
         failure.kind == FailureKind::Check
-            && failure.location.as_ref().is_some_and(|place| place.starts_with("player.go:"))
+            && failure.location.as_ref().is_some_and(|location| location.starts_with("player.go:"))
     });
-    if is_players && played.violated_s.is_some() {
+    if is_player_failure && played.violated_s.is_some() {
         result.ending = Ending::Passed;
-    } else if let Some(stuck) = played.stuck.as_ref().filter(|_| is_players) {
-        result.ending = Ending::Failed(Failure::new(FailureKind::Liveness, stuck).harmless());
+    } else if let Some(stuck_reason) = played.stuck.as_ref().filter(|_| is_player_failure) {
+        result.ending =
+            Ending::Failed(Failure::new(FailureKind::Liveness, stuck_reason).harmless());
     }
 }
 
-/// Adds the account of a scenario to its run. As in Rust, that ends with the first violation.
-fn add_scenario(result: &mut RunResult, played: Played) {
+/// Copies the history and the statistics of a scenario into the result of its run. The reported
+/// duration ends at the first violation, as it does for labs in Rust.
+fn add_scenario_report(result: &mut RunResult, played: Played) {
     let Some(record) = &mut result.record else { return };
     record.history = played.history.iter().map(|line| harmless::line(line)).collect();
     record.virtual_s = played.violated_s.unwrap_or(record.virtual_s);
@@ -196,28 +227,35 @@ fn add_scenario(result: &mut RunResult, played: Played) {
     record.rpcs = played.rpcs;
     record.commits = played.commits;
     if let Ending::Failed(failure) = &mut result.ending {
-        failure.details.retain(|line| line != PASSES);
+        failure.details.retain(|line| line != TEST_PASSES_DETAIL);
         failure.step = played.step.map(|step| harmless::line(&step));
         record.failure = Some(failure.clone());
     }
 }
 
-/// The line about the `failure` that has ended a run after a violation. The two may be unrelated,
-/// so it has the callers of a panic, or the goroutines of a deadlock.
-fn later(failure: &Failure) -> String {
+/// Returns one line that describes the `failure` that ended a run after a safety violation.
+///
+/// The failure may be unrelated to the violation, so the line includes the callers of a panic or
+/// the goroutines of a deadlock.
+fn describe_later_failure(failure: &Failure) -> String {
     let Failure { kind, message, location, details, .. } = failure;
-    let place = location.as_ref().map(|place| format!(" (at {place})")).unwrap_or_default();
-    let line = format!("later, {}: {message}{place}", failure.title());
-    let (skipped, joint) = match kind {
+    let location_suffix =
+        location.as_ref().map(|location| format!(" (at {location})")).unwrap_or_default();
+    let line = format!("later, {}: {message}{location_suffix}", failure.title());
+    let (skip_count, separator) = match kind {
         FailureKind::Check if !message.contains("linearizable") => return line,
         FailureKind::Panic | FailureKind::Crash => (1, ", called by "),
         _ => (0, "; "),
     };
-    details.iter().skip(skipped).take(LATER_DETAILS).fold(line, |line, more| line + joint + more)
+    details
+        .iter()
+        .skip(skip_count)
+        .take(MAX_LATER_DETAILS)
+        .fold(line, |line, detail| line + separator + detail)
 }
 
-/// `violation` with `line` before the events that led to it.
-fn beneath(mut violation: Failure, line: String) -> Failure {
+/// Returns `violation` with `line` inserted at the start of its details.
+fn with_first_detail(mut violation: Failure, line: String) -> Failure {
     violation.details.insert(0, line);
     violation
 }

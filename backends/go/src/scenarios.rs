@@ -1,4 +1,5 @@
-//! Scenarios in the form of `judge/player/scenario.go`, and the parts that Go cannot play.
+//! Converts scenarios to the JSON format that `judge/player/scenario.go` reads, and rejects the
+//! actions that labs in Go do not support.
 
 use std::io;
 use std::time::Duration;
@@ -11,32 +12,37 @@ use scenario::{
 };
 use serde_json::{Value, json};
 
-/// The kind of Raft's contract.
+/// Name of the contract kind for a Raft.
 pub const RAFT: &str = "raft";
-/// The kind of the contract of a Raft with snapshots.
+/// Name of the contract kind for a Raft that supports snapshots.
 pub const SNAPSHOTS: &str = "raft-snapshots";
 
-/// The optional faults that the player has. All servers share one runtime, and so one clock, and a
-/// paused goroutine could hold a lock of Go's library.
+/// The optional faults that scenarios for labs in Go support.
+///
+/// Clock drift is not supported, because all servers share one runtime and one clock. Pauses are
+/// not supported, because a paused goroutine could hold a lock in Go's standard library.
 pub const FAULTS: [OptionalFault; 3] =
     [OptionalFault::Hold, OptionalFault::Duplicate, OptionalFault::Link];
 
-/// The sizes of drawn clusters. The courses' tests have none below three, and many of their Rafts
-/// never elect a lone server.
+/// Cluster sizes for randomly generated scenarios. Course tests use at least three servers, and
+/// many student Rafts never elect a leader in a one-server cluster.
 pub const SERVERS: [usize; 2] = [3, 5];
 
-/// The time to agree after the faults, and the extra time if calls may hang, as in Rust.
-const RECOVERY: Duration = Duration::from_secs(10);
-const HANGING: Duration = Duration::from_secs(7);
-/// The most time that one event waits for calls of `Start` and `GetState`, about.
-const WAIT_PER_EVENT: Duration = Duration::from_millis(500);
+/// Time that a cluster has to reach agreement after the faults end. Labs in Rust use the same
+/// value.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
+/// Additional recovery time if the scenario lets RPCs hang. Labs in Rust use the same value.
+const HANGING_RPC_TIME: Duration = Duration::from_secs(7);
+/// Approximate maximum time that one scenario event waits for calls of `Start` and `GetState`.
+const MAX_WAIT_PER_EVENT: Duration = Duration::from_millis(500);
 
-/// Returns `scenario` for the player, or names the part that cannot be played.
+/// Converts `scenario` to the JSON that the Go code in `judge/player` reads. Returns an error
+/// message if the scenario uses a feature that this lab does not support.
 pub fn translate(scenario: &Scenario, has_snapshots: bool) -> Result<Value, String> {
     let refusal = |part: &str| format!("a lab in Go cannot play `{part}`; leave it out");
     let event = |Event { at, action }: &Event| {
         let mut event = translate_action(action).ok_or_else(|| refusal(&action.to_string()))?;
-        event["at"] = ns(at.0).into();
+        event["at"] = ms_to_ns(at.0).into();
         event["text"] = action.to_string().into();
         Ok(event)
     };
@@ -57,25 +63,26 @@ pub fn translate(scenario: &Scenario, has_snapshots: bool) -> Result<Value, Stri
     Ok(json!({
         "servers": scenario.servers,
         "network": {
-            "latency": ns(network.latency_ms),
-            "delay": ns(network.delay_ms),
+            "latency": ms_to_ns(network.latency_ms),
+            "delay": ms_to_ns(network.delay_ms),
             "loss": network.loss,
             "replyLoss": network.reply_loss,
             "late": network.late,
             "duplicate": network.duplicate,
             "hangs": network.hangs,
         },
-        "apply": ns(scenario.apply_ms),
+        "apply": ms_to_ns(scenario.apply_ms),
         "snapshots": (0..scenario.servers).map(interval).collect::<Vec<_>>(),
-        "until": ns(scenario.until.0),
+        "until": ms_to_ns(scenario.until.0),
         "events": events,
-        "recovery": recovery(scenario).as_nanos() as u64,
-        "longestWait": ns(TRIGGER_TIMEOUT.0),
-        "totalWait": ns(TRIGGER_TIMEOUT_IN_ALL.0),
+        "recovery": recovery_time(scenario).as_nanos() as u64,
+        "longestWait": ms_to_ns(TRIGGER_TIMEOUT.0),
+        "totalWait": ms_to_ns(TRIGGER_TIMEOUT_IN_ALL.0),
     }))
 }
 
-/// Puts the scenario of `request`, if it has one, into the player's form.
+/// Replaces the scenario text in `request` with the JSON that `judge/player` reads, and sets a time
+/// limit if the request has none. Does nothing if the request has no scenario.
 pub(crate) fn translate_request(request: &mut Request, has_snapshots: bool) -> io::Result<()> {
     let Some(text) = &mut request.scenario else { return Ok(()) };
     let scenario = text.parse().map_err(io::Error::other)?;
@@ -84,92 +91,98 @@ pub(crate) fn translate_request(request: &mut Request, has_snapshots: bool) -> i
     Ok(())
 }
 
-/// The resources of a scenario's run. The judge ends one that computes for too long, before these
-/// run out.
+/// Returns the resource limits for one run of a scenario. The judge stops a run that computes for
+/// too long before the run reaches these limits.
 pub fn allowance() -> Allowance {
     Allowance { processes: true, ..Allowance::for_test(Clock::Real, 600.0) }
 }
 
-/// The time limit of a run. Only a call that never returns reaches it. The judge calls that a
-/// deadlock if it lasts through the second half.
+/// Returns the time limit for a run of `scenario`.
+///
+/// A run reaches this limit only if a call never returns. The judge reports a deadlock if the call
+/// is blocked for the whole second half of the limit.
 fn time_limit(scenario: &Scenario) -> Duration {
-    let faults = Duration::from_nanos(ns(scenario.until.0) + ns(TRIGGER_TIMEOUT_IN_ALL.0));
-    let calls = WAIT_PER_EVENT * scenario.events.len() as u32;
-    Duration::from_secs((faults.max(calls) + 4 * recovery(scenario)).as_secs())
+    let fault_time =
+        Duration::from_nanos(ms_to_ns(scenario.until.0) + ms_to_ns(TRIGGER_TIMEOUT_IN_ALL.0));
+    let call_time = MAX_WAIT_PER_EVENT * scenario.events.len() as u32;
+    Duration::from_secs((fault_time.max(call_time) + 4 * recovery_time(scenario)).as_secs())
 }
 
-fn recovery(scenario: &Scenario) -> Duration {
-    RECOVERY + HANGING * u32::from(scenario.network.hangs) + scenario.catch_up_time()
+fn recovery_time(scenario: &Scenario) -> Duration {
+    RECOVERY_TIME + HANGING_RPC_TIME * u32::from(scenario.network.hangs) + scenario.catch_up_time()
 }
 
-fn ns(ms: u32) -> u64 {
+fn ms_to_ns(ms: u32) -> u64 {
     u64::from(ms) * 1_000_000
 }
 
-/// The fields of an event besides its time and text; none if Go cannot play it.
+/// Converts `action` to the JSON fields of an event, without the time and the description. Returns
+/// `None` if labs in Go do not support the action.
 fn translate_action(action: &Action) -> Option<Value> {
     let event = |verb: &str, who: Value| json!({ "verb": verb, "who": who });
     let cut = |verb: &str, from, to, replies: bool| {
-        Some(json!({ "verb": verb, "who": target(from)?, "to": target(to)?, "replies": replies }))
+        let (from, to) = (translate_victim(from)?, translate_victim(to)?);
+        Some(json!({ "verb": verb, "who": from, "to": to, "replies": replies }))
     };
-    let holds = |which| word(if which == Holds::All { "all" } else { "oldest" });
+    let hold_selector = |which| selector(if which == Holds::All { "all" } else { "oldest" });
     Some(match *action {
         Action::Submit { to, count } => {
-            json!({ "verb": "submit", "who": target(to)?, "count": count })
+            json!({ "verb": "submit", "who": translate_victim(to)?, "count": count })
         }
-        Action::Crash(victim) => event("crash", target(victim)?),
-        Action::Restart(victim) => event("restart", target(victim)?),
+        Action::Crash(victim) => event("crash", translate_victim(victim)?),
+        Action::Restart(victim) => event("restart", translate_victim(victim)?),
         Action::CrashAfterSave { nth, restarts } => {
             let verb = if restarts { "restart" } else { "crash" };
-            json!({ "verb": verb, "who": word("saver"), "count": nth })
+            json!({ "verb": verb, "who": selector("saver"), "count": nth })
         }
-        Action::Start(back) => event("start", returning(back)?),
-        Action::Disconnect(victim) => event("disconnect", target(victim)?),
-        Action::Connect(back) => event("connect", returning(back)?),
+        Action::Start(back) => event("start", translate_returning_server(back)?),
+        Action::Disconnect(victim) => event("disconnect", translate_victim(victim)?),
+        Action::Connect(back) => event("connect", translate_returning_server(back)?),
         Action::Partition(ref groups) => {
-            let group = |members: &Vec<Victim>| members.iter().copied().map(target).collect();
+            let group =
+                |members: &Vec<Victim>| members.iter().copied().map(translate_victim).collect();
             let groups: Option<Vec<Value>> = groups.iter().map(group).collect();
             json!({ "verb": "partition", "groups": groups? })
         }
         Action::Cut { from, to } => cut("cut", from, to, false)?,
         Action::CutWithReplies { from, to } => cut("cut", from, to, true)?,
-        Action::CutBothWays(one, other) => cut("cut both ways", one, other, false)?,
+        Action::CutBothWays(first, second) => cut("cut both ways", first, second, false)?,
         Action::Heal => event("heal", Value::Null),
         Action::Hold(Messages { are_replies, ref method, from, to, during }) => json!({
             "verb": "hold",
-            "who": from.map_or(Some(Value::Null), target)?,
-            "to": to.map_or(Some(Value::Null), target)?,
+            "who": from.map_or(Some(Value::Null), translate_victim)?,
+            "to": to.map_or(Some(Value::Null), translate_victim)?,
             "replies": are_replies,
             "method": method,
-            "during": during.map(|time| ns(time.0)),
+            "during": during.map(|time| ms_to_ns(time.0)),
         }),
-        Action::Release(which) => event("release", holds(which)),
-        Action::Discard(which) => event("discard", holds(which)),
+        Action::Release(which) => event("release", hold_selector(which)),
+        Action::Discard(which) => event("discard", hold_selector(which)),
         Action::Call { .. } | Action::Pause(_) | Action::Resume(_) | Action::Drift(..) => {
             return None;
         }
     })
 }
 
-fn target(victim: Victim) -> Option<Value> {
+fn translate_victim(victim: Victim) -> Option<Value> {
     Some(match victim {
         Victim::Server(server) => json!({ "word": "server", "server": server }),
-        Victim::Leader => word("leader"),
-        Victim::Others => word("others"),
-        Victim::All => word("all"),
-        Victim::Next(trigger) => word(trigger.who()),
+        Victim::Leader => selector("leader"),
+        Victim::Others => selector("others"),
+        Victim::All => selector("all"),
+        Victim::Next(trigger) => selector(trigger.who()),
         Victim::Client(_) | Victim::Clients | Victim::Role(_) => return None,
     })
 }
 
-fn returning(back: Back) -> Option<Value> {
+fn translate_returning_server(back: Back) -> Option<Value> {
     match back {
-        Back::Longest => Some(word("longest")),
-        Back::Server(server) => target(Victim::Server(server)),
-        Back::All => target(Victim::All),
+        Back::Longest => Some(selector("longest")),
+        Back::Server(server) => translate_victim(Victim::Server(server)),
+        Back::All => translate_victim(Victim::All),
     }
 }
 
-fn word(word: &str) -> Value {
+fn selector(word: &str) -> Value {
     json!({ "word": word })
 }

@@ -1,4 +1,5 @@
-//! The table `[go]` of the settings file, and what else the command tells this backend.
+//! Defines the `[go]` table of the settings file, and the other options that `grader` passes to the
+//! Go backend.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,78 +10,79 @@ use serde::{Deserialize, Deserializer, de};
 
 use crate::date::StartDate;
 
-/// The settings that every build needs.
+/// The options that every build of a lab in Go needs.
 #[derive(Debug)]
 pub struct Base {
-    /// The table `[go]`.
+    /// The `[go]` table of the settings file.
     pub settings: GoSettings,
-    /// Whether submissions may have code that could forge a verdict.
+    /// Whether submissions may contain code that could forge a verdict.
     pub allow_unsafe: bool,
     /// The sandbox for the compiler and the submission's processes.
     pub sandbox: Sandbox,
-    /// The folder for all that is made.
+    /// The folder for all build output and caches.
     pub target: PathBuf,
-    /// The day on which the simulated clock begins.
+    /// The date on which the simulated clock starts.
     pub date: StartDate,
 }
 
-/// Labs in Go.
+/// Settings for labs written in Go.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct GoSettings {
-    /// The command `go`, or its folder (`GOROOT`). `GRADER_GO` wins over it. Default: the `go` in
-    /// `PATH`.
+    /// Path of the `go` command, or of its `GOROOT` folder. `GRADER_GO` overrides this setting.
+    /// Default: the `go` in `PATH`.
     pub toolchain: Option<PathBuf>,
     /// See `--tests`; `grader class` needs it for Go.
     pub tests: Option<PathBuf>,
-    /// Grade only this package in `tests`: `raft`. Default: all labs.
+    /// The only package in the `tests` folder to grade, such as `raft`. Default: all labs.
     pub package: Option<PathBuf>,
-    /// Other packages in `tests` that students write: `["raft"]`. `grader` finds those that lack
-    /// something your files use.
+    /// Other packages in the `tests` folder that students write, such as `["raft"]`. `grader`
+    /// detects such a package by itself if it lacks a name that your files use.
     pub written: Vec<PathBuf>,
-    /// Your own suites, as regular expressions for test names: `{ vote = "Election" }`. Other tests
-    /// are grouped by the end of their names.
+    /// Custom suites, each with a regular expression for test names, such as
+    /// `{ vote = "Election" }`. Other tests are grouped by the suffix of their names.
     pub suites: BTreeMap<String, String>,
-    /// The simulated clock: `seeded` or `synctest`. The default depends on the version of Go.
+    /// The kind of simulated clock: `seeded` or `synctest`. The default depends on the Go version.
     #[serde(deserialize_with = "word")]
     pub clock: Option<GoClock>,
     /// See `--race`.
     pub race: bool,
-    /// Flags for the tests: `["-debug"]`. Of `go test`'s own, only `-test.v` and `-test.short` are
-    /// allowed.
-    #[serde(deserialize_with = "test_flags")]
+    /// Flags to pass to the tests, such as `["-debug"]`. The only allowed `-test.*` flags are
+    /// `-test.v` and `-test.short`.
+    #[serde(deserialize_with = "deserialize_test_flags")]
     pub flags: Vec<String>,
     /// The result if a test passes but a checker finds a violation: `warn` (default) or `fail`.
     /// `ignore` turns the checkers off.
     pub violations: Violations,
-    /// Which result counts if a test fails in simulation but passes on the real clock: `real`
-    /// (default; the test is marked as disputed) or `simulated`.
+    /// Which result is graded if a test fails in simulation but passes on the real clock: `real`
+    /// (default) or `simulated`. With `real`, the test is marked as disputed.
     pub disputes: Disputes,
-    /// More functions that send an RPC: `["call"]`. They are recorded like a network's `Call`.
+    /// Additional functions that send an RPC, such as `["call"]`. Their calls are recorded in the
+    /// same way as the network's `Call` method.
     pub calls: Vec<String>,
 }
 
-/// The effect of a violated property on a run that the course's test passes.
+/// The action to take if a run passes the course's test but violates a safety property.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Violations {
     /// The run passes with a warning.
     #[default]
     Warn,
-    /// The run fails.
+    /// A run that violates a safety property fails.
     Fail,
-    /// No run is checked.
+    /// Runs are not checked for violations.
     Ignore,
 }
 
-/// The clock that counts where a test fails in simulation and passes on the real clock.
+/// Selects the result to grade if a test fails in simulation but passes on the real clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Disputes {
-    /// The real clock counts, and the test is marked as disputed.
+    /// The real-clock result is graded, and the test is marked as disputed.
     #[default]
     Real,
-    /// The simulation stands.
+    /// The simulated result is graded.
     Simulated,
 }
 
@@ -93,17 +95,21 @@ pub enum GoClock {
     Synctest,
 }
 
-/// Reads options for the tests of a lab in Go. Most of those of `go test` are the grader's own.
-fn test_flags<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
-    let flags = Vec::<String>::deserialize(from)?;
-    let is_ours = |flag: &&String| {
+/// Deserializes the `flags` setting. Rejects all `-test.*` flags except `-test.v` and
+/// `-test.short`, because the grader sets them itself.
+fn deserialize_test_flags<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<String>, D::Error> {
+    let flags = Vec::<String>::deserialize(deserializer)?;
+    let is_reserved = |flag: &&String| {
         let name = flag.trim_start_matches('-').split('=').next().unwrap_or_default();
         name.starts_with("test.") && !matches!(name, "test.v" | "test.short")
     };
-    match flags.iter().find(is_ours) {
+    match flags.iter().find(is_reserved) {
         Some(flag) => {
-            let why = format!("{flag} is set by the grader; only -test.v and -test.short are free");
-            Err(de::Error::custom(why))
+            let message =
+                format!("{flag} is set by the grader; only -test.v and -test.short are free");
+            Err(de::Error::custom(message))
         }
         None => Ok(flags),
     }

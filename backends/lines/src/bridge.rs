@@ -1,4 +1,5 @@
-//! Connects one process to the run's clock, network and storage, whatever its lab is.
+//! Connects a server process to the run's clock, network and storage. This code is the same for all
+//! labs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,35 +13,39 @@ use protocol::{Failure, FailureKind, NodeCommand};
 use rand::RngExt;
 use serde_json::Value;
 
-use crate::crash::{Crash, Silence};
-use crate::lives::{Lives, shown};
+use crate::crash::{Crash, FailureMode};
 use crate::message::{self, Action, Direction, Event, EventKind, ProtocolError};
-use crate::program::{NoAnswer, Program};
-use crate::short_timers::SHORT_MS;
+use crate::program::{ResponseError, ServerProcess};
+use crate::short_timers::SHORT_TIMER_MS;
 use crate::storage::Storage;
+use crate::transcript::{Lives, display_line};
 
-/// The shortest time of a timer. One that fires at once, again and again, would stop the clock.
-const SHORTEST: Duration = Duration::from_micros(100);
-/// The longest: a hundred years.
-const LONGEST: Duration = Duration::from_hours(24 * 365 * 100);
+/// Minimum duration of a timer. A timer that repeatedly fired with no delay would keep simulated
+/// time from advancing.
+const MIN_TIMER_DURATION: Duration = Duration::from_micros(100);
+/// Maximum duration of a timer (100 years).
+const MAX_TIMER_DURATION: Duration = Duration::from_hours(24 * 365 * 100);
 
-/// Points of choice that a server in Rust passes, roughly, while it handles an event.
-const POINTS: u32 = 10;
-/// The shortest delay of an event, and how often the longest is twice as long, as for threads.
-const DELAY: Duration = Duration::from_micros(10);
-const DOUBLINGS: f64 = 10.0;
+/// Approximate number of scheduling points that a server written in Rust passes while it handles
+/// one event.
+const SCHEDULING_POINTS_PER_EVENT: u32 = 10;
+/// Minimum duration of a random event delay. Events use the same range of delays as the scheduler
+/// uses for threads.
+const MIN_EVENT_DELAY: Duration = Duration::from_micros(10);
+/// The maximum event delay is `MIN_EVENT_DELAY` doubled this many times.
+const MAX_DELAY_DOUBLINGS: f64 = 10.0;
 
-/// White space before the JSON of a one-way message. A handler cannot otherwise tell that nobody
-/// waits for its answer.
-const ONE_WAY: &str = "\t";
+/// Whitespace prefix that marks the JSON body of a one-way message. The receiving handler has no
+/// other way to detect that the sender expects no response.
+const ONE_WAY_PREFIX: &str = "\t";
 
 pub(super) type Result<T = ()> = std::result::Result<T, ProtocolError>;
 
-/// Starts the processes of a run.
+/// Starts the server processes of a run.
 pub struct Launcher {
-    /// The command that starts one.
+    /// The command that starts a server process.
     pub command: NodeCommand,
-    /// Where they and their lines are kept.
+    /// The record of the run's server processes and of all lines exchanged with them.
     pub lives: Arc<Lives>,
     /// The purpose of the run.
     pub mode: Mode,
@@ -49,248 +54,288 @@ pub struct Launcher {
 /// The purpose of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// The test's verdict. Events are delayed as often as threads that are delayed at one
-    /// scheduling point in so many; never for 0.
+    /// A normal test run, which produces a verdict. The number `n` controls random event delays.
+    /// Events are delayed as often as a thread that is delayed at one in `n` scheduling points. A
+    /// value of 0 disables the delays.
     Test(u32),
-    /// A check of the protocol. It also refuses doubtful lines that a test lets pass.
+    /// A check that the server follows the protocol. This mode also rejects questionable lines that
+    /// a normal test accepts.
     Check,
-    /// Finding out whether there is a server at all. The run ends after the first `init`.
+    /// A check that the command starts a server at all. The run ends after the first `init` event.
     Greeting,
 }
 
-/// The settings that a lab's mapping gives one process.
-pub(super) struct Setup {
-    /// The process's name for people: `server 2`.
+/// The lab-specific configuration of one server process.
+pub(super) struct ProcessConfig {
+    /// The name of the process in messages, such as `server 2`.
     pub(super) name: String,
     pub(super) me: usize,
-    /// The lab's own fields of `init`.
-    pub(super) init: Value,
+    /// The lab-specific fields of the `init` event.
+    pub(super) init_fields: Value,
     pub(super) peers: Vec<ClientEnd>,
     pub(super) storage: Storage,
-    pub(super) rpcs: Rpcs,
+    pub(super) rpc_codec: RpcCodec,
 }
 
-/// How a lab's RPCs travel. Each function takes the full name of the method first.
+/// Defines how a lab's RPCs are encoded, decoded and validated. The first argument of each function
+/// is the full name of the RPC method.
 #[derive(Clone, Copy)]
-pub(super) struct Rpcs {
-    /// Methods that are served without a `serve`.
-    pub(super) served: &'static [&'static str],
-    /// Whether a `message` has `from`.
-    pub(super) names_sender: bool,
+pub(super) struct RpcCodec {
+    /// The RPC methods that a server handles by default, without registering them with a `serve`
+    /// action.
+    pub(super) default_methods: &'static [&'static str],
+    /// Whether `message` events include the `from` field.
+    pub(super) includes_sender: bool,
     pub(super) encode: fn(&str, Direction, Value) -> Vec<u8>,
     pub(super) decode: fn(&str, Direction, &[u8]) -> Option<Value>,
-    /// Refuses a body that the lab's checkers could not read.
-    pub(super) check: fn(&str, Direction, &Value) -> Result,
+    /// Returns an error for an RPC body that the lab's checkers could not parse.
+    pub(super) validate: fn(&str, Direction, &Value) -> Result,
 }
 
-/// One process, as a part of the run.
+/// Connects one server process to the run. It sends events to the process and executes the actions
+/// in the responses.
 pub(super) struct Bridge {
-    setup: Setup,
+    config: ProcessConfig,
     mode: Mode,
     lives: Arc<Lives>,
-    /// None once the process was killed.
-    state: Mutex<Option<State>>,
-    /// A timer was set or stopped, or the process killed.
-    changed: Condvar,
+    /// The process and its mutable state, or `None` after the process has been killed.
+    state: Mutex<Option<BridgeState>>,
+    /// Notified when a timer is set or cancelled, or when the process is killed.
+    timers_changed: Condvar,
 }
 
-/// Takes the `result` of a `reply`.
-type Waiter = Box<dyn FnOnce(Value) -> Result + Send>;
+/// A callback that receives the `result` field of a `reply` action.
+type ReplyCallback = Box<dyn FnOnce(Value) -> Result + Send>;
 
 struct Timer {
     due: Instant,
-    /// The milliseconds that the server has asked for.
+    /// The timer duration that the server requested, in milliseconds.
     after_ms: f64,
 }
 
-struct State {
-    program: Program,
-    /// Takes the actions that are meant for the test: `emit`, `apply` and `restore`.
-    report: Box<dyn Fn(Action) -> Result + Send>,
+struct BridgeState {
+    program: ServerProcess,
+    /// Callback for the actions that are addressed to the test, which are `emit`, `apply` and
+    /// `restore`.
+    on_test_action: Box<dyn Fn(Action) -> Result + Send>,
     timers: BTreeMap<String, Timer>,
-    /// Events that wait for their `reply`, by their ids.
-    waiting: BTreeMap<u64, Waiter>,
+    /// Callbacks for the events that have not yet received a `reply`, keyed by event ID.
+    reply_callbacks: BTreeMap<u64, ReplyCallback>,
     next_id: u64,
-    /// Ids of the `send`s that wait for their answer.
-    sent: BTreeSet<u64>,
-    methods: BTreeSet<String>,
-    /// Whether the process has a seed that was drawn after the run branched.
-    has_branched: bool,
+    /// IDs of the `send` actions that have not yet received a response. They are tracked only in
+    /// `Mode::Check`.
+    pending_sends: BTreeSet<u64>,
+    served_methods: BTreeSet<String>,
+    /// Whether the process has received a new random seed since `grader replay --why` branched the
+    /// run.
+    is_reseeded: bool,
 }
 
 impl Launcher {
-    /// Starts a process and its timers. `report` gets each `emit`, `apply` and `restore`.
+    /// Starts a server process, sends it the `init` event, and spawns its timer thread.
+    /// `on_test_action` is called for each `emit`, `apply` and `restore` action.
     pub(super) fn launch(
         &self,
-        setup: Setup,
-        report: impl Fn(Action) -> Result + Send + 'static,
+        config: ProcessConfig,
+        on_test_action: impl Fn(Action) -> Result + Send + 'static,
     ) -> Arc<Bridge> {
-        let started = host::stand_still(|| Program::start(&self.command, &self.lives));
-        let program = started.unwrap_or_else(|error| {
+        let start_result = host::stand_still(|| ServerProcess::start(&self.command, &self.lives));
+        let program = start_result.unwrap_or_else(|error| {
             let program = self.command.program.display();
             world::end(Failure::new(FailureKind::Crash, format!("cannot start {program}: {error}")))
         });
-        let saved = setup.storage.values();
-        let state = Mutex::new(Some(State {
+        let saved = config.storage.values();
+        let state = Mutex::new(Some(BridgeState {
             program,
-            report: Box::new(report),
+            on_test_action: Box::new(on_test_action),
             timers: BTreeMap::new(),
-            waiting: BTreeMap::new(),
+            reply_callbacks: BTreeMap::new(),
             next_id: 0,
-            has_branched: false,
-            sent: BTreeSet::new(),
-            methods: setup.rpcs.served.iter().map(|&method| method.to_owned()).collect(),
+            is_reseeded: false,
+            pending_sends: BTreeSet::new(),
+            served_methods: config
+                .rpc_codec
+                .default_methods
+                .iter()
+                .map(|&method| method.to_owned())
+                .collect(),
         }));
-        let (servers, seed) = (setup.peers.len(), labrt::rand::rng().random());
-        let init = EventKind::Init { me: setup.me, servers, seed, saved, lab: setup.init.clone() };
+        let (servers, seed) = (config.peers.len(), labrt::rand::rng().random());
+        let init = EventKind::Init {
+            me: config.me,
+            servers,
+            seed,
+            saved,
+            lab: config.init_fields.clone(),
+        };
         let (mode, lives) = (self.mode, Arc::clone(&self.lives));
-        let bridge = Arc::new(Bridge { setup, mode, lives, state, changed: Condvar::new() });
-        bridge.tell(init);
+        let bridge =
+            Arc::new(Bridge { config, mode, lives, state, timers_changed: Condvar::new() });
+        bridge.notify(init);
         if self.mode == Mode::Greeting {
             world::end(());
         }
         let timers = Arc::clone(&bridge);
-        Builder::new().name("timers").spawn(move || timers.keep_time());
+        Builder::new().name("timers").spawn(move || timers.run_timers());
         bridge
     }
 }
 
 impl Bridge {
-    /// Tells the process of an event that needs no `reply`.
-    pub(super) fn tell(self: &Arc<Self>, event: EventKind) {
+    /// Sends the process an event that needs no `reply`. Does nothing if the process has been
+    /// killed.
+    pub(super) fn notify(self: &Arc<Self>, event: EventKind) {
         if let Some(state) = &mut *self.state.lock() {
-            self.handle(state, event);
+            self.deliver_event(state, event);
         }
     }
 
-    /// Tells the process of the `event` that is made for a new id, and waits for its `reply`.
-    /// Returns what `read` makes of the result; none if the process was killed.
-    pub(super) fn ask<T: Send + 'static>(
+    /// Sends the process an event and waits for the `reply`. `make_event` builds the event from a
+    /// new ID, and `parse_result` converts the result in the reply. Returns `None` if the process
+    /// was killed.
+    pub(super) fn request<T: Send + 'static>(
         self: &Arc<Self>,
-        event: impl FnOnce(u64) -> EventKind,
-        read: impl FnOnce(Value) -> Result<T> + Send + 'static,
+        make_event: impl FnOnce(u64) -> EventKind,
+        parse_result: impl FnOnce(Value) -> Result<T> + Send + 'static,
     ) -> Option<T> {
-        let (sender, answer) = channel::bounded(1);
+        let (sender, receiver) = channel::bounded(1);
         {
             let mut state = self.state.lock();
             let state = state.as_mut()?;
             let id = state.next_id;
             state.next_id += 1;
-            let waiter = move |result| read(result).map(|it| drop(sender.send(it)));
-            state.waiting.insert(id, Box::new(waiter));
-            self.handle(state, event(id));
+            let callback = move |result| parse_result(result).map(|value| drop(sender.send(value)));
+            state.reply_callbacks.insert(id, Box::new(callback));
+            self.deliver_event(state, make_event(id));
         }
-        answer.recv().ok()
+        receiver.recv().ok()
     }
 
-    /// Returns the methods that the process serves.
+    /// Returns an RPC service for each method that the process handles.
     pub(super) fn services(self: &Arc<Self>) -> Vec<Service> {
-        let service = |full: &String| {
-            let (name, method) = full.split_once('.').unwrap_or(("", full));
-            let (bridge, full) = (Arc::clone(self), full.clone());
-            Service::new(name)
-                .relayed_with_sender(method, move |from, body| bridge.serve(from, &full, body))
+        let to_service = |full_name: &String| {
+            let (name, method) = full_name.split_once('.').unwrap_or(("", full_name));
+            let (bridge, full_name) = (Arc::clone(self), full_name.clone());
+            Service::new(name).relayed_with_sender(method, move |from, body| {
+                bridge.handle_rpc(from, &full_name, body)
+            })
         };
-        self.state.lock().iter().flat_map(|state| &state.methods).map(service).collect()
+        self.state.lock().iter().flat_map(|state| &state.served_methods).map(to_service).collect()
     }
 
-    /// Ends the process, and the waits for its answers.
+    /// Kills the process, and wakes all callers that are waiting for a reply from it.
     pub(super) fn kill(&self) {
         let Some(state) = self.state.lock().take() else { return };
         host::stand_still(|| drop(state.program));
-        self.changed.notify_all();
+        self.timers_changed.notify_all();
     }
 
-    /// Holds an event up now and then, so that others overtake it. A server in Rust is delayed in
-    /// the middle of its own code instead, which cannot be done to another program.
-    pub(super) fn delay(&self) {
+    /// Occasionally sleeps before an event is delivered, so that other events can overtake it. This
+    /// replaces the delays that the scheduler inserts into the code of a Rust server, which are not
+    /// possible in an external program.
+    pub(super) fn maybe_delay(&self) {
         let mut rng = labrt::rand::rng();
         if let Mode::Test(one_in @ 1..) = self.mode
-            && rng.random_range(0..one_in) < POINTS
+            && rng.random_range(0..one_in) < SCHEDULING_POINTS_PER_EVENT
         {
-            thread::sleep(DELAY.mul_f64(rng.random_range(0.0..DOUBLINGS).exp2()));
+            thread::sleep(
+                MIN_EVENT_DELAY.mul_f64(rng.random_range(0.0..MAX_DELAY_DOUBLINGS).exp2()),
+            );
         }
     }
 
-    /// Tells the process of an event and does what it says. Returns whether it sends a message.
-    fn handle(self: &Arc<Self>, state: &mut State, what: EventKind) -> bool {
-        let is_init = matches!(what, EventKind::Init { .. });
-        if let EventKind::Reply { id, .. } = &what {
-            state.sent.remove(id);
+    /// Sends an event to the process and executes the actions in its response. Returns whether the
+    /// actions include a `send`.
+    fn deliver_event(self: &Arc<Self>, state: &mut BridgeState, kind: EventKind) -> bool {
+        let is_init = matches!(kind, EventKind::Init { .. });
+        if let EventKind::Reply { id, .. } = &kind {
+            state.pending_sends.remove(id);
         }
-        let branches = !is_init && !state.has_branched && labrt::diagnosis::has_branched();
-        state.has_branched |= branches;
-        let reseed = branches.then(|| labrt::rand::rng().random());
-        let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, reseed, what };
-        let answer = host::stand_still(|| state.program.tell(&event));
-        if let Err(NoAnswer::Silent(silence)) = answer {
-            self.crash(&mut state.program, silence);
+        let needs_reseed = !is_init && !state.is_reseeded && labrt::diagnosis::has_branched();
+        state.is_reseeded |= needs_reseed;
+        let reseed = needs_reseed.then(|| labrt::rand::rng().random());
+        let event = Event { now: machine::elapsed().as_secs_f64() * 1e3, reseed, kind };
+        let response = host::stand_still(|| state.program.send_event(&event));
+        if let Err(ResponseError::Unresponsive(failure_mode)) = response {
+            self.fail_with_crash(&mut state.program, failure_mode);
         }
         if state.program.has_output() && trace::is_full() {
             self.trace_printed(state.program.take_output().lines());
         }
-        let mut actions = answer.unwrap_or_else(|why| {
-            let any = r#"actions, each as JSON on a line of its own, the last one {"type":"done"}"#;
-            self.fail(&state.program, None, ProtocolError::new(why.to_string(), any))
+        let mut actions = response.unwrap_or_else(|error| {
+            let expected =
+                r#"actions, each as JSON on a line of its own, the last one {"type":"done"}"#;
+            self.fail_protocol(
+                &state.program,
+                None,
+                ProtocolError::new(error.to_string(), expected),
+            )
         });
-        let sends = actions.iter().any(|action| matches!(action, Action::Send { .. }));
-        // A crash may follow the write, before any other action.
-        self.setup.storage.save(&mut actions);
+        let has_send = actions.iter().any(|action| matches!(action, Action::Send { .. }));
+        // Persist all `save` actions first, because the test may crash the server right after the
+        // write, before any other action takes effect.
+        self.config.storage.save(&mut actions);
         for (line, action) in actions.into_iter().enumerate() {
-            if let Err(error) = self.act(state, action, is_init) {
-                self.fail(&state.program, Some(line), error);
+            if let Err(error) = self.execute_action(state, action, is_init) {
+                self.fail_protocol(&state.program, Some(line), error);
             }
         }
-        sends
+        has_send
     }
 
-    fn act(self: &Arc<Self>, state: &mut State, action: Action, is_init: bool) -> Result {
+    fn execute_action(
+        self: &Arc<Self>,
+        state: &mut BridgeState,
+        action: Action,
+        is_init: bool,
+    ) -> Result {
         let is_strict = self.mode == Mode::Check;
-        let wrong = |why: String, expected| Err(ProtocolError::new(why, expected));
+        let protocol_error = |reason: String, expected| Err(ProtocolError::new(reason, expected));
         match action {
             Action::Reply { id, result } => {
-                let Some(waiter) = state.waiting.remove(&id) else {
-                    let why = format!("it answers event {id}, which expects no answer");
-                    return wrong(why, "one `reply` to each event that has an `id`");
+                let Some(callback) = state.reply_callbacks.remove(&id) else {
+                    let reason = format!("it answers event {id}, which expects no answer");
+                    return protocol_error(reason, "one `reply` to each event that has an `id`");
                 };
-                waiter(result)?;
+                callback(result)?;
             }
             Action::Send { id, to, method, args } => {
-                if let Some(id) = id.filter(|id| is_strict && !state.sent.insert(*id)) {
-                    let why = format!("two of its messages have the `id` {id}");
-                    return wrong(why, "a new `id` for each `send`");
+                if let Some(id) = id.filter(|id| is_strict && !state.pending_sends.insert(*id)) {
+                    let reason = format!("two of its messages have the `id` {id}");
+                    return protocol_error(reason, "a new `id` for each `send`");
                 }
-                self.send(id, to, method, args)?;
+                self.send_rpc(id, to, method, args)?;
             }
             Action::Timer { name, after: None } => {
                 state.timers.remove(&name);
-                self.changed.notify_all();
+                self.timers_changed.notify_all();
             }
             Action::Timer { name, after: Some(after_ms) } => {
                 let Ok(after) = Duration::try_from_secs_f64(after_ms / 1e3) else {
-                    let why = format!("it sets the timer `{name}` to {after_ms} ms");
-                    return wrong(why, "`after` in milliseconds, 0 or more");
+                    let reason = format!("it sets the timer `{name}` to {after_ms} ms");
+                    return protocol_error(reason, "`after` in milliseconds, 0 or more");
                 };
-                let due = Instant::now() + after.clamp(SHORTEST, LONGEST);
+                let due = Instant::now() + after.clamp(MIN_TIMER_DURATION, MAX_TIMER_DURATION);
                 state.timers.insert(name, Timer { due, after_ms });
-                self.changed.notify_all();
+                self.timers_changed.notify_all();
             }
             Action::Serve { method } if is_strict && !is_init => {
-                let why = format!("it begins to serve {method} too late");
-                return wrong(why, "`serve` in answer to `init` only");
+                let reason = format!("it begins to serve {method} too late");
+                return protocol_error(reason, "`serve` in answer to `init` only");
             }
             Action::Serve { method } if is_strict && !method.contains('.') => {
-                let why = format!("it serves `{method}`, which no message can reach");
-                return wrong(why, "a name with a dot, such as `Store.Put`");
+                let reason = format!("it serves `{method}`, which no message can reach");
+                return protocol_error(reason, "a name with a dot, such as `Store.Put`");
             }
             Action::Serve { method } => {
-                state.methods.insert(method);
+                state.served_methods.insert(method);
             }
             Action::Emit { .. } | Action::Apply { .. } | Action::Restore { .. } => {
-                (state.report)(action)?;
+                (state.on_test_action)(action)?;
             }
             Action::Log { text } => tracing::info!("{text}"),
-            // A greeting only asks whether there is a server, and a starter package is one.
+            // Ignore `todo` in `Mode::Greeting`. That mode only checks that a server starts, and an
+            // unfinished starter package must pass the check.
             Action::Todo { text, location } if self.mode != Mode::Greeting => {
                 let message = format!("`todo` was reached: {text}");
                 let failure = Failure::new(FailureKind::NotImplemented, message);
@@ -301,112 +346,136 @@ impl Bridge {
         Ok(())
     }
 
-    /// Calls a method of a peer, or without an `id` sends it a one-way message.
-    fn send(self: &Arc<Self>, id: Option<u64>, to: usize, method: String, args: Value) -> Result {
-        let Setup { ref peers, rpcs, .. } = self.setup;
+    /// Sends an RPC to a peer on a new thread. If `id` is `None`, sends a one-way message, which
+    /// gets no response.
+    fn send_rpc(
+        self: &Arc<Self>,
+        id: Option<u64>,
+        to: usize,
+        method: String,
+        args: Value,
+    ) -> Result {
+        let ProcessConfig { ref peers, rpc_codec, .. } = self.config;
         let peer = peers.get(to).cloned().ok_or_else(|| {
             let servers = peers.len();
-            let why = format!("it sends to server {to}, but the number of servers is {servers}");
-            ProtocolError::new(why, "a `to` below that number")
+            let reason = format!("it sends to server {to}, but the number of servers is {servers}");
+            ProtocolError::new(reason, "a `to` below that number")
         })?;
-        (rpcs.check)(&method, Direction::Arguments, &args)?;
+        (rpc_codec.validate)(&method, Direction::Request, &args)?;
         let Some(id) = id else {
-            // A thread that sends after its server's crash stops for good; this one holds the lock.
-            let body = message::body(format!("{ONE_WAY}{args}"));
+            // Send from a new thread. A thread that sends after its server has crashed blocks
+            // forever, and the current thread holds the state lock.
+            let body = message::json_body(format!("{ONE_WAY_PREFIX}{args}"));
             Builder::new().name("send").spawn(move || peer.post(&method, body));
             return Ok(());
         };
-        let (bridge, args) = (Arc::clone(self), (rpcs.encode)(&method, Direction::Arguments, args));
+        let (bridge, args) =
+            (Arc::clone(self), (rpc_codec.encode)(&method, Direction::Request, args));
         Builder::new().name("call").spawn(move || {
             let result =
                 peer.exchange(&method, args).inspect_err(|error| error.keep_as_clue(None)).ok();
-            let result = result.and_then(|body| (rpcs.decode)(&method, Direction::Result, &body));
-            bridge.delay();
-            bridge.tell(EventKind::Reply { id, result });
+            let result =
+                result.and_then(|body| (rpc_codec.decode)(&method, Direction::Reply, &body));
+            bridge.maybe_delay();
+            bridge.notify(EventKind::Reply { id, result });
         });
         Ok(())
     }
 
-    /// Hands the process a peer's message, and waits for the answer if the peer does.
-    fn serve(self: &Arc<Self>, from: Option<usize>, method: &str, body: &[u8]) -> labrpc::Answer {
-        let rpcs = self.setup.rpcs;
-        let from = from.filter(|_| rpcs.names_sender);
-        let message = |id, args| EventKind::Message { id, from, method: method.to_owned(), args };
-        self.delay();
-        if let Some(Ok(args)) = body.strip_prefix(ONE_WAY.as_bytes()).map(serde_json::from_slice) {
-            self.tell(message(None, args));
-            return Ok(message::body(Value::Null.to_string()));
+    /// Delivers a peer's RPC to the process. Waits for the response, unless the RPC is a one-way
+    /// message.
+    fn handle_rpc(
+        self: &Arc<Self>,
+        from: Option<usize>,
+        method: &str,
+        body: &[u8],
+    ) -> labrpc::Answer {
+        let rpc_codec = self.config.rpc_codec;
+        let from = from.filter(|_| rpc_codec.includes_sender);
+        let make_event =
+            |id, args| EventKind::Message { id, from, method: method.to_owned(), args };
+        self.maybe_delay();
+        if let Some(Ok(args)) =
+            body.strip_prefix(ONE_WAY_PREFIX.as_bytes()).map(serde_json::from_slice)
+        {
+            self.notify(make_event(None, args));
+            return Ok(message::json_body(Value::Null.to_string()));
         }
-        let args = (rpcs.decode)(method, Direction::Arguments, body).ok_or_else(|| {
+        let args = (rpc_codec.decode)(method, Direction::Request, body).ok_or_else(|| {
             RpcError::Codec(format!("the arguments of {method} are of another type"))
         })?;
         let method = method.to_owned();
-        let read = move |result| {
-            (rpcs.check)(&method, Direction::Result, &result)?;
-            Ok((rpcs.encode)(&method, Direction::Result, result))
+        let encode_result = move |result| {
+            (rpc_codec.validate)(&method, Direction::Reply, &result)?;
+            Ok((rpc_codec.encode)(&method, Direction::Reply, result))
         };
-        self.ask(|id| message(Some(id), args), read).ok_or(RpcError::Failed)
+        self.request(|id| make_event(Some(id), args), encode_result).ok_or(RpcError::Failed)
     }
 
-    /// Lets timers run out, until the process is killed.
-    fn keep_time(self: &Arc<Self>) {
+    /// Delivers a `timer` event whenever a timer expires. Returns when the process is killed.
+    fn run_timers(self: &Arc<Self>) {
         let mut guard = self.state.lock();
         while let Some(state) = &mut *guard {
-            let first = state.timers.iter().min_by_key(|(_, timer)| timer.due);
-            let Some((name, &Timer { due, after_ms })) = first else {
-                guard = self.changed.wait(guard);
+            let next_timer = state.timers.iter().min_by_key(|(_, timer)| timer.due);
+            let Some((name, &Timer { due, after_ms })) = next_timer else {
+                guard = self.timers_changed.wait(guard);
                 continue;
             };
-            let (name, left) = (name.clone(), due.duration_since(Instant::now()));
-            if left.is_zero() {
+            let (name, remaining) = (name.clone(), due.duration_since(Instant::now()));
+            if remaining.is_zero() {
                 state.timers.remove(&name);
-                let short = (after_ms < SHORT_MS).then(|| name.clone());
-                let sends = self.handle(state, EventKind::Timer { name });
-                if let Some(name) = short {
-                    self.lives.count_short_timer(&name, after_ms, sends);
+                let short_timer_name = (after_ms < SHORT_TIMER_MS).then(|| name.clone());
+                let has_send = self.deliver_event(state, EventKind::Timer { name });
+                if let Some(name) = short_timer_name {
+                    self.lives.count_short_timer(&name, after_ms, has_send);
                 }
             } else {
-                guard = self.changed.wait_timeout(guard, left).0;
+                guard = self.timers_changed.wait_timeout(guard, remaining).0;
             }
         }
     }
 
-    /// Adds lines that the process has printed to the trace, if the run has one.
+    /// Adds lines that the process has printed to the run's trace, if tracing is enabled.
     fn trace_printed<'a>(&self, lines: impl IntoIterator<Item = &'a str>) {
-        let (now, label) = (machine::elapsed(), format!("{}/print", self.setup.name));
+        let (now, label) = (machine::elapsed(), format!("{}/print", self.config.name));
         lines.into_iter().for_each(|line| node::prints::record(now, &label, line.as_bytes()));
     }
 
-    /// Ends the run, since the process has ended or hangs.
-    fn crash(&self, program: &mut Program, silence: Silence) -> ! {
+    /// Ends the run with a failure, because the process has exited or hangs.
+    fn fail_with_crash(&self, program: &mut ServerProcess, failure_mode: FailureMode) -> ! {
         let text = program.take_output();
         let printed: Vec<&str> = text.lines().collect();
-        let (failure, before_report) = host::stand_still(|| {
+        let (failure, traceback_start) = host::stand_still(|| {
             let crash = Crash {
-                name: &self.setup.name,
-                silence,
-                event: shown(&program.event),
-                printed: &printed,
+                name: &self.config.name,
+                failure_mode,
+                event: display_line(&program.event),
+                printed_lines: &printed,
                 is_confined: !program.command.seal.is_empty(),
                 sources: program.sources(),
             };
-            crash.explain()
+            crash.to_failure()
         });
-        self.trace_printed(printed[..before_report].iter().copied());
+        self.trace_printed(printed[..traceback_start].iter().copied());
         world::end(failure)
     }
 
-    /// Ends the run, since the process has broken the protocol. `line` is the index of the wrong
-    /// line in its latest answer, if that is known.
-    fn fail(&self, program: &Program, line: Option<usize>, error: ProtocolError) -> ! {
-        let ProtocolError { why, expected } = error;
-        let line = line.and_then(|at| program.answer.split(|byte| *byte == b'\n').nth(at));
-        let mut details = vec![format!("event: {}", shown(&program.event))];
-        details.extend(line.map(|line| format!("wrong line: {}", shown(line))));
+    /// Ends the run with a failure, because the process has violated the protocol. `line` is the
+    /// index of the invalid line in the latest response of the process, if known.
+    fn fail_protocol(
+        &self,
+        program: &ServerProcess,
+        line: Option<usize>,
+        error: ProtocolError,
+    ) -> ! {
+        let ProtocolError { reason, expected } = error;
+        let line = line.and_then(|index| program.response.split(|byte| *byte == b'\n').nth(index));
+        let mut details = vec![format!("event: {}", display_line(&program.event))];
+        details.extend(line.map(|line| format!("wrong line: {}", display_line(line))));
         details.push(format!("expected: {expected}"));
         let message = match self.mode {
-            Mode::Test(_) => format!("the program of {} failed: {why}", self.setup.name),
-            Mode::Check | Mode::Greeting => why,
+            Mode::Test(_) => format!("the program of {} failed: {reason}", self.config.name),
+            Mode::Check | Mode::Greeting => reason,
         };
         world::end(Failure { details, ..Failure::new(FailureKind::Crash, message) })
     }

@@ -1,8 +1,10 @@
-//! Words the failure of a server whose process has ended or hangs, from what it has printed.
+//! Builds the failure message for a server process that has exited or hangs, based on the output of
+//! the process.
 //!
-//! The failure names the error and the student's innermost line. For `sys.exit` in Python, it names
-//! the line of that call. `System.exit`, `os.Exit` and `log.Fatal` print no stack, so the failure
-//! names the exit status and up to three source lines that have such a call.
+//! The message contains the error and the innermost line of the student's code. For `sys.exit` in
+//! Python, it contains the line of that call. `System.exit`, `os.Exit` and `log.Fatal` print no
+//! stack trace. In that case the message contains the exit status and up to three source lines with
+//! such a call.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
@@ -10,78 +12,90 @@ use std::time::Duration;
 
 use protocol::{Failure, FailureKind};
 
-use crate::refusal::{self, is_refusal};
+use crate::refusal::{self, is_sandbox_denial};
 use crate::sources::Sources;
 use crate::traceback::{Frame, Traceback};
 
-/// The most calls that a stack is shortened to, and the most guesses at a place.
-const MOST_FRAMES: usize = 6;
-const MOST_GUESSES: usize = 3;
-/// Characters of an exception in a headline, beyond which it is cut.
-const HEADLINE_CHARS: usize = 160;
+/// Maximum number of stack frames that a failure lists.
+const MAX_FRAMES: usize = 6;
+/// Maximum number of source lines that a failure lists as possible causes of an exit.
+const MAX_EXIT_CANDIDATES: usize = 3;
+/// Maximum number of characters of an exception message in the first line of a failure.
+const MAX_HEADLINE_CHARS: usize = 160;
 
-/// Calls that end a process without a report.
-const EXITS: [&str; 5] = ["exit(", "Exit(", "SystemExit", "quit(", "log.Fatal"];
+/// Source code patterns for calls that exit a process without printing a stack trace.
+const EXIT_CALL_PATTERNS: [&str; 5] = ["exit(", "Exit(", "SystemExit", "quit(", "log.Fatal"];
 
-/// How a process has failed to answer.
+/// The way in which a server process failed to respond to an event.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Silence {
-    Ended(ExitStatus),
-    /// It was interrupted after this wall time.
-    Hangs(Duration),
+pub(super) enum FailureMode {
+    Exited(ExitStatus),
+    /// The process did not respond within this wall-clock time.
+    TimedOut(Duration),
 }
 
-/// All that is known of such a process.
+/// The available information about a server process that has exited or hangs.
 pub(super) struct Crash<'a> {
-    /// The process's name for people: `server 2`.
+    /// The name of the process in messages, such as `server 2`.
     pub(super) name: &'a str,
-    pub(super) silence: Silence,
-    /// The event that it did not answer.
+    pub(super) failure_mode: FailureMode,
+    /// The JSON line of the event that the process did not respond to.
     pub(super) event: String,
-    /// The lines that it has printed since that event.
-    pub(super) printed: &'a [&'a str],
+    /// The lines that the process has printed since it received the last event.
+    pub(super) printed_lines: &'a [&'a str],
     pub(super) sources: &'a Sources,
     pub(super) is_confined: bool,
 }
 
 impl Crash<'_> {
-    /// Returns the failure, and how many of the printed lines stand before the runtime's report.
-    pub(super) fn explain(&self) -> (Failure, usize) {
-        // After a signal or a clean exit, a report is of an error that the server has survived.
-        let may_report = match self.silence {
-            Silence::Ended(status) => status.code().is_some_and(|code| code != 0),
-            Silence::Hangs(_) => true,
+    /// Returns the failure to report, and the number of printed lines that precede the stack trace.
+    pub(super) fn to_failure(&self) -> (Failure, usize) {
+        // If the process was killed by a signal or exited with status 0, a printed stack trace
+        // belongs to an earlier error that the server survived.
+        let may_have_traceback = match self.failure_mode {
+            FailureMode::Exited(status) => status.code().is_some_and(|code| code != 0),
+            FailureMode::TimedOut(_) => true,
         };
-        let traceback = Traceback::read(self.printed, self.sources)
-            .filter(|found| may_report || found.cause().0.what.starts_with("raised SystemExit"));
-        let cause = traceback.as_ref().map(Traceback::cause);
+        let traceback = Traceback::parse(self.printed_lines, self.sources).filter(|traceback| {
+            may_have_traceback
+                || traceback.root_cause().0.description.starts_with("raised SystemExit")
+        });
+        let cause = traceback.as_ref().map(Traceback::root_cause);
         let frames = cause.map_or(&[][..], |(exception, _)| &exception.frames);
-        let location = frames.first().map(|frame| frame.place.clone());
+        let location = frames.first().map(|frame| frame.location.clone());
         let (name, mut details) = (self.name, Vec::new());
-        let is_refused = match &traceback {
-            Some(traceback) => traceback.chain.iter().any(|error| is_refusal(&error.what)),
-            None => self.printed.last().is_some_and(|line| is_refusal(line)),
+        let is_denied = match &traceback {
+            Some(traceback) => {
+                traceback.chain.iter().any(|error| is_sandbox_denial(&error.description))
+            }
+            None => self.printed_lines.last().is_some_and(|line| is_sandbox_denial(line)),
         };
-        if self.is_confined && is_refused {
-            details.extend(refusal::explain(location.as_deref(), self.sources));
+        if self.is_confined && is_denied {
+            details.extend(refusal::explain_denial(location.as_deref(), self.sources));
         }
-        details.extend(stack(frames));
-        let message = match (self.silence, cause) {
-            // The place differs from run to run, so it is no part of the message.
-            (Silence::Hangs(waited), _) => format!(
+        details.extend(format_stack(frames));
+        let message = match (self.failure_mode, cause) {
+            // Leave the source location out of the message, because the location at which a hanging
+            // process is stopped differs between runs.
+            (FailureMode::TimedOut(waited), _) => format!(
                 "{name} is in an endless loop, or waits outside the simulation: it did not say \
                  `done` within {} s",
                 waited.as_secs()
             ),
-            (Silence::Ended(_), Some((exception, wrapper))) => {
-                let what = shortened(&exception.what);
-                details.extend((what != exception.what).then(|| format!("it {}", exception.what)));
-                details.extend(wrapper.map(|outer| format!("because of that, it {}", outer.what)));
-                let place = location.as_ref().map(|place| format!(", at {place}"));
-                format!("{name} {what}{}", place.unwrap_or_default())
+            (FailureMode::Exited(_), Some((exception, wrapper))) => {
+                let headline = truncate_headline(&exception.description);
+                details.extend(
+                    (headline != exception.description)
+                        .then(|| format!("it {}", exception.description)),
+                );
+                details.extend(
+                    wrapper.map(|outer| format!("because of that, it {}", outer.description)),
+                );
+                let suffix = location.as_ref().map(|location| format!(", at {location}"));
+                format!("{name} {headline}{}", suffix.unwrap_or_default())
             }
-            (Silence::Ended(status), None) => {
-                details.extend(self.exits(status));
+            (FailureMode::Exited(status), None) => {
+                details.extend(self.exit_candidates(status));
                 match status.code() {
                     Some(code) => format!("{name} exited by itself, with status {code}"),
                     None => format!("{name} was ended by {status}"),
@@ -92,33 +106,35 @@ impl Crash<'_> {
             details.push(format!("event: {}", self.event));
         }
         let failure = Failure { location, details, ..Failure::new(FailureKind::Crash, message) };
-        (failure, traceback.map_or(self.printed.len(), |found| found.start))
+        (failure, traceback.map_or(self.printed_lines.len(), |traceback| traceback.start_line))
     }
 
-    /// Names the lines of the sources that can end a process with `status`.
-    fn exits(&self, status: ExitStatus) -> impl Iterator<Item = String> {
-        let is_exit = |code: &str| EXITS.iter().any(|exit| code.contains(exit));
+    /// Returns a detail line for each source line that may have exited the process. Returns nothing
+    /// if `status` shows that a signal killed the process.
+    fn exit_candidates(&self, status: ExitStatus) -> impl Iterator<Item = String> {
+        let is_exit = |code: &str| EXIT_CALL_PATTERNS.iter().any(|exit| code.contains(exit));
         let lines = self.sources.search(|code| status.signal().is_none() && is_exit(code));
-        let lines = lines.into_iter().take(MOST_GUESSES);
-        lines.map(|line| format!("{}: `{}` can end the process", line.place, line.code.trim()))
+        let lines = lines.into_iter().take(MAX_EXIT_CANDIDATES);
+        lines.map(|line| format!("{}: `{}` can end the process", line.location, line.code.trim()))
     }
 }
 
-fn shortened(text: &str) -> String {
-    let end = text.char_indices().nth(HEADLINE_CHARS);
+fn truncate_headline(text: &str) -> String {
+    let end = text.char_indices().nth(MAX_HEADLINE_CHARS);
     end.map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
 }
 
-/// Lists `frames` as a panic in Rust does. A call that recursion repeats is listed once.
-fn stack(frames: &[Frame]) -> Vec<String> {
+/// Formats `frames` in the same way as the stack trace of a Rust panic. A frame that repeats
+/// because of recursion is listed only once.
+fn format_stack(frames: &[Frame]) -> Vec<String> {
     let mut lines = Vec::new();
-    for Frame { place, function } in frames {
+    for Frame { location, function } in frames {
         let line = match function {
-            Some(function) => format!("in {function}, {place}"),
+            Some(function) => format!("in {function}, {location}"),
             None if lines.is_empty() => continue,
-            None => format!("at {place}"),
+            None => format!("at {location}"),
         };
-        if lines.len() < MOST_FRAMES && !lines.contains(&line) {
+        if lines.len() < MAX_FRAMES && !lines.contains(&line) {
             lines.push(line);
         }
     }

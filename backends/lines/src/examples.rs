@@ -1,7 +1,8 @@
-//! Example lines of the contracts that a test uses.
+//! Generates example JSON lines for the contracts that a test uses.
 //!
-//! A suite names a contract only by its kind. Its types show when a test starts an object, so the
-//! test is run on stand-ins that note them.
+//! A suite refers to a contract only by name (its kind). The contract's types become available only
+//! when a test starts an object. The test is therefore run against stub objects, which record the
+//! types.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,59 +15,66 @@ use protocol::node::{Call, Value as Returned};
 use protocol::{Failure, FailureKind};
 use serde_json::json;
 
-use crate::object::expect_event_loop;
+use crate::object::require_event_loop_support;
 
-/// The contracts that a test has started, by their kinds.
+/// The JSON codecs of the contracts that a test has started objects for, keyed by contract kind.
 #[derive(Clone, Default)]
 pub struct Contracts(Arc<Mutex<BTreeMap<String, Codec>>>);
 
 impl Contracts {
-    /// Returns a submission of stand-ins, which adds their contracts to these.
+    /// Returns a submission of stub objects. Each stub that a test starts records its contract in
+    /// this collection.
     pub fn submission(self) -> Submission {
         let launcher = move |launch, codec: Codec, _| -> Arc<dyn Process> {
-            expect_event_loop(&launch);
+            require_event_loop_support(&launch);
             self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(launch.kind, codec);
             let mut answers = codec.answer.examples().into_iter().flatten();
-            Arc::new(StandIn(answers.find_map(|answer| (codec.read_answer)(answer).ok())))
+            Arc::new(StubObject(answers.find_map(|answer| (codec.read_answer)(answer).ok())))
         };
         Submission::new("stand-ins").bridged(|_| true, Arc::new(launcher))
     }
 
-    /// Returns the example lines of each kind, each after its speaker.
+    /// Returns the example lines for each contract kind. Each line starts with its sender, which is
+    /// `grader` or `program`.
     ///
     /// # Errors
-    /// When JSON cannot express one of a contract's types.
+    /// Returns an error if one of a contract's types cannot be represented in JSON.
     pub fn lines(&self) -> Result<BTreeMap<String, Vec<String>>, Box<Failure>> {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let all = all.iter().map(|(kind, codec)| Ok((kind.clone(), lines(kind, codec)?)));
-        let all: serde_json::Result<_> = all.collect();
-        all.map_err(|why| Failure::new(FailureKind::Crash, why.to_string()).into())
+        let codecs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries =
+            codecs.iter().map(|(kind, codec)| Ok((kind.clone(), example_lines(kind, codec)?)));
+        let result: serde_json::Result<_> = entries.collect();
+        result.map_err(|error| Failure::new(FailureKind::Crash, error.to_string()).into())
     }
 }
 
-fn lines(kind: &str, codec: &Codec) -> serde_json::Result<Vec<String>> {
+fn example_lines(kind: &str, codec: &Codec) -> serde_json::Result<Vec<String>> {
     let init = format!(r#"grader   {{"type":"init", …, "kind":{}, "init""#, json!(kind));
-    // A process is killed instead.
+    // Leave out the contract's final call. The harness kills the process instead of sending it this
+    // call.
     let last_call = (codec.last_call)().map(|call| codec.call.to_json(&call)).transpose()?;
     let mut lines = Vec::new();
-    for (start, of, except) in [
+    for (prefix, json_type, excluded) in [
         (&*init, codec.init, None),
         (r#"grader   {"type":"call", "id":0, "call""#, codec.call, last_call),
         (r#"program  {"type":"reply", "id":0, "result""#, codec.answer, None),
         (r#"program  {"type":"emit", "event""#, codec.event, None),
     ] {
-        let values = of.examples()?.into_iter().filter(|value| Some(value) != except.as_ref());
-        lines.extend(values.map(|value| format!("{start}:{value}}}")));
+        let values =
+            json_type.examples()?.into_iter().filter(|value| Some(value) != excluded.as_ref());
+        lines.extend(values.map(|value| format!("{prefix}:{value}}}")));
     }
     Ok(lines)
 }
 
-/// An object that gives this answer to each call, so that the test may go on to start others.
-struct StandIn(Option<Vec<u8>>);
+/// A stub object that returns the same encoded answer to every call, so that the test can continue
+/// and start other objects.
+struct StubObject(Option<Vec<u8>>);
 
-impl Process for StandIn {
+impl Process for StubObject {
     fn call(&self, _: Call, _: Option<Duration>) -> Option<Returned> {
-        // A test that asks until it is satisfied must come to its time limit.
+        // Let simulated time pass, so that a test that retries calls in a loop reaches its time
+        // limit.
         thread::sleep(Duration::from_millis(10));
         Some(self.0.clone().map_or(Returned::Done, |answer| Returned::Answer(answer.into())))
     }

@@ -1,5 +1,7 @@
-//! The bodies of Raft's RPCs. Those with exactly the fields of Figure 2 are encoded as in Rust, so
-//! that limits on bytes mean the same in every language.
+//! Converts the bodies of Raft's RPCs between JSON and the network encoding.
+//!
+//! A body with exactly the fields of Figure 2 of the Raft paper is encoded in the same way as for a
+//! Rust server. Limits on the number of bytes sent therefore mean the same in every language.
 
 use std::borrow::Cow;
 
@@ -13,144 +15,159 @@ use serde_json::{Value, json};
 
 use crate::message::{self, Direction, ProtocolError};
 
-/// The encoded `body` as JSON, as its sender wrote it.
-pub(super) fn shown(method: &str, direction: Direction, body: &[u8]) -> Option<Value> {
-    fn of<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
+/// Decodes an RPC `body` to the JSON value that its sender wrote. Returns `None` if the body cannot
+/// be decoded.
+pub(super) fn decode_body(method: &str, direction: Direction, body: &[u8]) -> Option<Value> {
+    fn encode_as<T: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
         serde_json::to_value(labrpc::tap::decode::<T>(body)?).ok()
     }
-    // No body in a type of the contract is JSON: its second field encodes as a control character.
+    // Trying JSON first is safe. A binary-encoded contract type is never valid JSON, because its
+    // second field is encoded as a control character.
     if let Ok(value) = serde_json::from_slice(body) {
         return Some(value);
     }
     match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(body),
-        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(body),
-        (APPEND_ENTRIES, Direction::Arguments) => {
-            let mut args = of::<AppendEntriesArgs>(body)?;
+        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => encode_as::<RequestVoteArgs>(body),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => encode_as::<RequestVoteReply>(body),
+        (APPEND_ENTRIES, Direction::Request) => {
+            let mut args = encode_as::<AppendEntriesArgs>(body)?;
             for entry in args["entries"].as_array_mut()? {
                 let command = serde_json::from_value(entry["command"].take()).ok()?;
-                entry["command"] = from_command(&command);
+                entry["command"] = command_to_json(&command);
             }
             Some(args)
         }
-        (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(body),
+        (APPEND_ENTRIES, Direction::Reply) => encode_as::<AppendEntriesReply>(body),
         _ => None,
     }
 }
 
-/// The body that `value` stands for. One with exactly the contract's fields is encoded as in Rust;
-/// any other travels as JSON, which describes itself to the checkers.
-pub(super) fn encoded(method: &str, direction: Direction, mut value: Value) -> Vec<u8> {
-    let wanted = fields(method, direction).len();
-    if let Some(entries @ Value::Null) = value.get_mut("entries").filter(|_| wanted > 0) {
-        // An empty list, as Go writes one that nothing was put into.
+/// Encodes `value` as an RPC body. A value with exactly the contract's fields uses the same binary
+/// encoding as a Rust server. Any other value is sent as JSON, which the checkers can read without
+/// knowing its type.
+pub(super) fn encode_body(method: &str, direction: Direction, mut value: Value) -> Vec<u8> {
+    let field_count = contract_fields(method, direction).len();
+    if let Some(entries @ Value::Null) = value.get_mut("entries").filter(|_| field_count > 0) {
+        // Treat `null` as an empty list, because Go serializes a nil slice as `null`.
         *entries = json!([]);
     }
-    let has = |value: &Value, fields| value.as_object().is_some_and(|all| all.len() == fields);
+    let has_field_count =
+        |value: &Value, count| value.as_object().is_some_and(|object| object.len() == count);
     let mut entries = value["entries"].as_array().into_iter().flatten();
-    if wanted > 0
-        && has(&value, wanted)
-        && entries.all(|entry| has(entry, 2))
-        && let Ok(body) = in_contract(method, direction, &value)
+    if field_count > 0
+        && has_field_count(&value, field_count)
+        && entries.all(|entry| has_field_count(entry, 2))
+        && let Ok(body) = encode_as_contract(method, direction, &value)
     {
         return body;
     }
-    message::body(value.to_string())
+    message::json_body(value.to_string())
 }
 
-/// The contract's fields of a body; none for a method of the submission's own.
-fn fields(method: &str, direction: Direction) -> &'static [&'static str] {
+/// Returns the field names that the Raft contract defines for a request or reply of `method`. The
+/// list is empty for any other method.
+fn contract_fields(method: &str, direction: Direction) -> &'static [&'static str] {
     match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => {
             &["term", "candidate_id", "last_log_index", "last_log_term"]
         }
-        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => &["term", "vote_granted"],
-        (APPEND_ENTRIES, Direction::Arguments) => {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => &["term", "vote_granted"],
+        (APPEND_ENTRIES, Direction::Request) => {
             &["term", "leader_id", "prev_log_index", "prev_log_term", "entries", "leader_commit"]
         }
-        (APPEND_ENTRIES, Direction::Result) => &["term", "success", HINT],
+        (APPEND_ENTRIES, Direction::Reply) => &["term", "success", HINT_FIELD],
         _ => &[],
     }
 }
 
-/// The field of a reply that hints of the submission's own may replace.
-const HINT: &str = "next_index";
+/// Name of the log backtracking hint in an `AppendEntries` reply. A submission may replace this
+/// field with its own hint fields.
+const HINT_FIELD: &str = "next_index";
 
-/// Checks that `value` has the fields of Figure 2.
+/// Checks that `value` has the fields that Figure 2 of the Raft paper requires for this RPC.
 ///
 /// # Errors
-/// When one is missing or wrong.
-pub(super) fn check(
+/// Returns an error if a field is missing or has an invalid value.
+pub(super) fn validate_body(
     method: &str,
     direction: Direction,
     value: &Value,
 ) -> Result<(), ProtocolError> {
-    let (what, expected) = match direction {
-        Direction::Arguments => ("request", "`args` with"),
-        Direction::Result if method == PRE_VOTE => return Ok(()),
-        Direction::Result => ("answer", "a `reply` whose `result` has"),
+    let (body_kind, expected) = match direction {
+        Direction::Request => ("request", "`args` with"),
+        Direction::Reply if method == PRE_VOTE => return Ok(()),
+        Direction::Reply => ("answer", "a `reply` whose `result` has"),
     };
-    if in_contract(method, direction, value).is_ok() {
+    if encode_as_contract(method, direction, value).is_ok() {
         return Ok(());
     }
     let mut value = value.clone();
     if let Some(body) = value.as_object_mut() {
-        body.insert(HINT.to_owned(), json!(0));
+        body.insert(HINT_FIELD.to_owned(), json!(0));
         if let Some(entries @ Value::Null) = body.get_mut("entries") {
             *entries = json!([]);
         }
     }
-    in_contract(method, direction, &value).map(drop).map_err(|why| {
-        let names: Vec<_> =
-            fields(method, direction).iter().copied().filter(|it| *it != HINT).collect();
+    encode_as_contract(method, direction, &value).map(drop).map_err(|error| {
+        let names: Vec<_> = contract_fields(method, direction)
+            .iter()
+            .copied()
+            .filter(|field| *field != HINT_FIELD)
+            .collect();
         let expected = format!("{expected} `{}`", names.join("`, `"));
-        ProtocolError::new(format!("its {what} is wrong: {why}"), expected)
+        ProtocolError::new(format!("its {body_kind} is wrong: {error}"), expected)
     })
 }
 
-/// Encodes the contract's fields of `value` in the contract's type; nothing for other methods.
-fn in_contract(method: &str, direction: Direction, value: &Value) -> serde_json::Result<Vec<u8>> {
-    fn of<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
+/// Converts `value` to the contract's Rust type for `method`, and returns its binary encoding.
+/// Returns an empty buffer if `method` is not one of the Figure 2 RPCs or `PreVote`.
+fn encode_as_contract(
+    method: &str,
+    direction: Direction,
+    value: &Value,
+) -> serde_json::Result<Vec<u8>> {
+    fn encode_as<T: DeserializeOwned + Serialize>(value: &Value) -> serde_json::Result<Vec<u8>> {
         let body = T::deserialize(value)?;
         postcard::to_extend(&body, Vec::new()).map_err(serde_json::Error::custom)
     }
     match (method, direction) {
-        (REQUEST_VOTE | PRE_VOTE, Direction::Arguments) => of::<RequestVoteArgs>(value),
-        (REQUEST_VOTE | PRE_VOTE, Direction::Result) => of::<RequestVoteReply>(value),
-        (APPEND_ENTRIES, Direction::Arguments) => {
-            // A heartbeat needs no copy.
-            let mut plain = Cow::Borrowed(value);
-            for (at, entry) in value["entries"].as_array().into_iter().flatten().enumerate() {
+        (REQUEST_VOTE | PRE_VOTE, Direction::Request) => encode_as::<RequestVoteArgs>(value),
+        (REQUEST_VOTE | PRE_VOTE, Direction::Reply) => encode_as::<RequestVoteReply>(value),
+        (APPEND_ENTRIES, Direction::Request) => {
+            // Use `Cow`, so that a heartbeat, which has no commands to convert, is not cloned.
+            let mut converted = Cow::Borrowed(value);
+            for (index, entry) in value["entries"].as_array().into_iter().flatten().enumerate() {
                 if let Some(command) = entry.get("command") {
-                    plain.to_mut()["entries"][at]["command"] = json!(to_command(command)?);
+                    converted.to_mut()["entries"][index]["command"] =
+                        json!(command_from_json(command)?);
                 }
             }
-            of::<AppendEntriesArgs>(&plain)
+            encode_as::<AppendEntriesArgs>(&converted)
         }
-        (APPEND_ENTRIES, Direction::Result) => of::<AppendEntriesReply>(value),
+        (APPEND_ENTRIES, Direction::Reply) => encode_as::<AppendEntriesReply>(value),
         _ => Ok(Vec::new()),
     }
 }
 
-/// A command as a number or a string.
-pub(super) fn from_command(command: &Command) -> Value {
+/// Converts a command to a JSON number or string.
+pub(super) fn command_to_json(command: &Command) -> Value {
     match command {
         Command::Int(number) => json!(number),
         Command::Text(text) => json!(&**text),
     }
 }
 
-/// The command that `value` stands for.
+/// Converts a JSON value to a command.
 ///
 /// # Errors
-/// When it is neither a whole number of 64 bits nor a string.
-pub(super) fn to_command(value: &Value) -> Result<Command, serde_json::Error> {
+/// Returns an error if `value` is neither a 64-bit integer nor a string.
+pub(super) fn command_from_json(value: &Value) -> Result<Command, serde_json::Error> {
     match value {
         Value::String(text) => Ok(Command::from(text.as_str())),
         value => value.as_i64().map(Command::Int).ok_or_else(|| {
             let hint = if value.is_null() { "; give a blank entry the command \"\"" } else { "" };
-            let why = format!("a command is a whole number or a string, not {value}{hint}");
-            serde_json::Error::custom(why)
+            let message = format!("a command is a whole number or a string, not {value}{hint}");
+            serde_json::Error::custom(message)
         }),
     }
 }
@@ -173,14 +190,14 @@ mod tests {
             leader_commit: 3,
         };
         let body = postcard::to_extend(&args, Vec::new()).expect("encoded");
-        let value = shown(APPEND_ENTRIES, Direction::Arguments, &body).expect("shown");
+        let value = decode_body(APPEND_ENTRIES, Direction::Request, &body).expect("shown");
         let expected = json!({
             "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
             "entries": [{ "term": 1, "command": 7 }, { "term": 2, "command": "x" }],
             "leader_commit": 3,
         });
         assert_eq!(value, expected);
-        assert_eq!(encoded(APPEND_ENTRIES, Direction::Arguments, value), body);
+        assert_eq!(encode_body(APPEND_ENTRIES, Direction::Request, value), body);
     }
 
     #[test]
@@ -190,7 +207,7 @@ mod tests {
                 "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
                 "entries": entries, "leader_commit": 3,
             });
-            encoded(APPEND_ENTRIES, Direction::Arguments, args)
+            encode_body(APPEND_ENTRIES, Direction::Request, args)
         };
         assert_eq!(heartbeat(Value::Null), heartbeat(json!([])));
     }
@@ -198,38 +215,38 @@ mod tests {
     #[test]
     fn other_bodies_are_json_as_they_are() {
         let value = json!({ "anything": [1, null] });
-        let body = encoded("Raft.Mine", Direction::Result, value.clone());
+        let body = encode_body("Raft.Mine", Direction::Reply, value.clone());
         let (delivered, _) = labrpc::describe::split(&body);
-        assert_eq!(shown("Raft.Mine", Direction::Result, delivered), Some(value));
+        assert_eq!(decode_body("Raft.Mine", Direction::Reply, delivered), Some(value));
     }
 
     #[test]
     fn a_body_with_other_fields_arrives_unchanged() {
         let entries = json!([{ "term": 1, "command": 7, "index": 4 }]);
         for (direction, value) in [
-            (Direction::Result, json!({ "term": 1, "success": true, "next_index": 2, "x_len": 9 })),
-            (Direction::Result, json!({ "term": 1, "success": false, "x_term": null })),
-            (Direction::Result, json!([1, true])),
+            (Direction::Reply, json!({ "term": 1, "success": true, "next_index": 2, "x_len": 9 })),
+            (Direction::Reply, json!({ "term": 1, "success": false, "x_term": null })),
+            (Direction::Reply, json!([1, true])),
             (
-                Direction::Arguments,
+                Direction::Request,
                 json!({
                     "term": 2, "leader_id": 1, "prev_log_index": 3, "prev_log_term": 1,
                     "entries": entries, "leader_commit": 3,
                 }),
             ),
         ] {
-            let body = encoded(APPEND_ENTRIES, direction, value.clone());
+            let body = encode_body(APPEND_ENTRIES, direction, value.clone());
             let (delivered, _) = labrpc::describe::split(&body);
-            assert_eq!(shown(APPEND_ENTRIES, direction, delivered), Some(value));
+            assert_eq!(decode_body(APPEND_ENTRIES, direction, delivered), Some(value));
         }
     }
 
     #[test]
     fn a_wrong_body_is_told_by_its_field() {
-        let wrong = check(REQUEST_VOTE, Direction::Result, &json!({ "term": 1 }));
-        assert!(wrong.expect_err("wrong").why.ends_with("missing field `vote_granted`"));
-        let command = to_command(&json!(1.5));
-        let why = "a command is a whole number or a string, not 1.5";
-        assert_eq!(command.expect_err("wrong").to_string(), why);
+        let result = validate_body(REQUEST_VOTE, Direction::Reply, &json!({ "term": 1 }));
+        assert!(result.expect_err("wrong").reason.ends_with("missing field `vote_granted`"));
+        let command = command_from_json(&json!(1.5));
+        let expected = "a command is a whole number or a string, not 1.5";
+        assert_eq!(command.expect_err("wrong").to_string(), expected);
     }
 }

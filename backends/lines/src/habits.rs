@@ -1,6 +1,8 @@
-//! Ordinary habits that cannot work in a simulation, and their replacements in our libraries.
+//! Finds common coding patterns that cannot work in a simulation, such as reading the system clock,
+//! and suggests replacements from the toolkit's server libraries.
 //!
-//! The search is by text, so its findings only explain a failure. They never cause one.
+//! The search is a plain text search and may be wrong. Its results are therefore only used to
+//! explain a failure, and never cause a failure.
 
 use std::path::Path;
 
@@ -8,104 +10,128 @@ use protocol::{cut, harmless};
 
 use crate::sources::{Language, SourceLine, Sources};
 
-/// The most places that are named.
-const MOST_PLACES: usize = 3;
+/// Maximum number of source locations that the advice lists.
+const MAX_LOCATIONS: usize = 3;
 
-/// The remedy for a server that uses none of our libraries.
-const ANY_LANGUAGE: &str = "an answer may depend on nothing but events: use `now` and timers in \
+/// Advice on nondeterminism for a server that uses none of the toolkit's server libraries.
+const GENERIC_ADVICE: &str = "an answer may depend on nothing but events: use `now` and timers in \
                             place of the machine's clock, and draw random numbers from `seed`";
 
-/// Texts in a source, and what to write instead.
-type Habits = &'static [(&'static [&'static str], &'static str)];
+/// A table of problematic code. Each entry has the strings to search for, and the suggested
+/// replacement.
+type PatternTable = &'static [(&'static [&'static str], &'static str)];
 
-/// One of our libraries.
-struct Library {
+/// The problematic code patterns and the advice for one of the toolkit's server libraries.
+struct LibraryPatterns {
     language: Language,
-    /// Habits whose results differ from one process to the next.
-    varying: Habits,
-    /// Habits that wait for the machine's clock, or work between two events.
-    waiting: Habits,
-    /// Habits that write a file. A server may catch the error, and fail only later.
-    writing: &'static [&'static str],
-    /// The remedy for all that a search cannot find.
-    remedy: &'static str,
+    /// Patterns for code whose result differs from one process to the next.
+    nondeterministic: PatternTable,
+    /// Patterns for code that waits for the system clock, or that runs in the background between
+    /// two events.
+    unsimulated: PatternTable,
+    /// Patterns for code that writes a file, which the sandbox denies. A server may catch that
+    /// error and fail only later.
+    file_writes: &'static [&'static str],
+    /// General advice on nondeterminism, which covers the causes that a text search cannot find.
+    general_advice: &'static str,
 }
 
-const LIBRARIES: [Library; 3] = [
-    Library {
+const LIBRARY_PATTERNS: [LibraryPatterns; 3] = [
+    LibraryPatterns {
         language: Language::Python,
-        varying: &[
+        nondeterministic: &[
             (&["SystemRandom", "secrets.", "uuid1(", "numpy.random", "np.random"], "`self.random`"),
             (&["getpid("], "`self.me`"),
         ],
-        waiting: &[
+        unsimulated: &[
             (&["time.sleep(", "asyncio.sleep("], "`await self.sleep`"),
             (&["threading.Timer(", "import Timer"], "`self.set_timer`"),
             (&["Thread(", "asyncio.create_task("], "`self.go`"),
             (&["pdb.set_trace("], "`breakpoint()` and `grader replay --debug`"),
         ],
-        writing: &[", \"w\"", ", 'w'", ", \"wb\"", ", 'wb'", ".write_text(", ".write_bytes("],
-        remedy: "an answer may depend on nothing but events: use `self.random` and `self.now`. \
-                 The modules `random` and `time` work only with the latest lab_server.py",
+        file_writes: &[", \"w\"", ", 'w'", ", \"wb\"", ", 'wb'", ".write_text(", ".write_bytes("],
+        general_advice: "an answer may depend on nothing but events: use `self.random` and \
+                 `self.now`. The modules `random` and `time` work only with the latest \
+                 lab_server.py",
     },
-    Library {
+    LibraryPatterns {
         language: Language::Go,
-        varying: &[
+        nondeterministic: &[
             (&["math/rand/v2", "crypto/rand", "rand.Seed(time", "NewSource(time"], "`node.Random`"),
             (&["time.Now(", "time.Since("], "`node.Now`"),
             (&["os.Getpid("], "`node.Me`"),
         ],
-        waiting: &[
+        unsimulated: &[
             (&["time.Sleep("], "`node.Sleep`"),
             (&["time.After", "time.NewTimer(", "time.NewTicker(", "time.Tick("], "`node.SetTimer`"),
             (&["\tgo "], "`node.Go`"),
             (&["make(chan ", "sync.NewCond(", "sync.WaitGroup"], "`node.Until`"),
         ],
-        writing: &["os.Create(", ".WriteFile("],
-        remedy: "an answer may depend on nothing but events: use `node.Random` and `node.Now`, \
-                 and sort the keys of a map before you `range` over it",
+        file_writes: &["os.Create(", ".WriteFile("],
+        general_advice: "an answer may depend on nothing but events: use `node.Random` and \
+                 `node.Now`, and sort the keys of a map before you `range` over it",
     },
-    Library {
+    LibraryPatterns {
         language: Language::Java,
-        varying: &[
+        nondeterministic: &[
             (&["Random()", "Math.random(", "ThreadLocalRandom.current("], "`random()`"),
             (&["UUID.randomUUID("], "`random().nextLong()`"),
             (&["currentTimeMillis(", "nanoTime(", "Instant.now(", "DateTime.now("], "`now()`"),
         ],
-        waiting: &[(&["Thread.sleep(", "new Thread(", "new Timer(", "Executors."], "`setTimer`")],
-        writing: &["Files.write", "newBufferedWriter(", "FileWriter(", "FileOutputStream("],
-        remedy: "an answer may depend on nothing but events: use `random()` and `now()`, and loop \
-                 over a `TreeMap` or a list, not over `Map.of`, `Set.of` or hashed enums",
+        unsimulated: &[(
+            &["Thread.sleep(", "new Thread(", "new Timer(", "Executors."],
+            "`setTimer`",
+        )],
+        file_writes: &["Files.write", "newBufferedWriter(", "FileWriter(", "FileOutputStream("],
+        general_advice: "an answer may depend on nothing but events: use `random()` and `now()`, \
+                 and loop over a `TreeMap` or a list, not over `Map.of`, `Set.of` or hashed enums",
     },
 ];
 
-/// Returns lines for a failure of the servers in `folder`: the places where they wait outside the
-/// simulation or write a file. If they `vary`, also the places that may cause that, and a remedy.
-pub fn advice(folder: &Path, vary: bool) -> Vec<String> {
+/// Returns advice lines for a failure of the server code in `folder`. The lines list source
+/// locations that wait outside the simulation or write a file.
+///
+/// If `is_nondeterministic` is true, they also list possible sources of nondeterminism, followed by
+/// general advice.
+pub fn advice(folder: &Path, is_nondeterministic: bool) -> Vec<String> {
     let sources = Sources::read(folder);
-    let library = LIBRARIES.iter().find(|library| Some(library.language) == sources.language);
-    let habit = |code: &str| library?.habit(code, vary);
-    let places = sources.search(|code| habit(code).is_some()).into_iter().take(MOST_PLACES);
-    let places = places.filter_map(|SourceLine { place, code }| {
-        let (why, instead) = habit(&code)?;
-        Some(format!("{place}: `{}` {why}; use {instead}", harmless::line(&cut(code.trim()))))
+    let library =
+        LIBRARY_PATTERNS.iter().find(|library| Some(library.language) == sources.language);
+    let find_problem = |code: &str| library?.find_problem(code, is_nondeterministic);
+    let locations =
+        sources.search(|code| find_problem(code).is_some()).into_iter().take(MAX_LOCATIONS);
+    let locations = locations.filter_map(|SourceLine { location, code }| {
+        let (problem, replacement) = find_problem(&code)?;
+        Some(format!(
+            "{location}: `{}` {problem}; use {replacement}",
+            harmless::line(&cut(code.trim()))
+        ))
     });
-    let remedy = library.map_or(ANY_LANGUAGE, |library| library.remedy);
-    places.chain(vary.then(|| remedy.to_owned())).collect()
+    let general_advice = library.map_or(GENERIC_ADVICE, |library| library.general_advice);
+    locations.chain(is_nondeterministic.then(|| general_advice.to_owned())).collect()
 }
 
-impl Library {
-    /// Returns what is wrong with a line of `code` that has a habit, and the replacement.
-    fn habit(&self, code: &str, vary: bool) -> Option<(&'static str, &'static str)> {
-        let writing = [(self.writing, "`save` for state, and print in place of a log")];
+impl LibraryPatterns {
+    /// Returns a description of the problem and the suggested replacement, if the line `code`
+    /// matches one of the patterns.
+    fn find_problem(
+        &self,
+        code: &str,
+        is_nondeterministic: bool,
+    ) -> Option<(&'static str, &'static str)> {
+        let file_writes = [(self.file_writes, "`save` for state, and print in place of a log")];
         let kinds = [
-            (if vary { self.varying } else { &[] }, "differs from run to run"),
-            (self.waiting, "is not simulated"),
-            (&writing, "writes a file, which the sandbox refuses"),
+            (
+                if is_nondeterministic { self.nondeterministic } else { &[] },
+                "differs from run to run",
+            ),
+            (self.unsimulated, "is not simulated"),
+            (&file_writes, "writes a file, which the sandbox refuses"),
         ];
-        kinds.iter().find_map(|(habits, why)| {
-            let has = |texts: &[&str]| texts.iter().any(|text| code.contains(text));
-            Some((*why, habits.iter().find(|(texts, _)| has(texts))?.1))
+        kinds.iter().find_map(|(table, problem)| {
+            let matches_any =
+                |patterns: &[&str]| patterns.iter().any(|pattern| code.contains(pattern));
+            Some((*problem, table.iter().find(|(patterns, _)| matches_any(patterns))?.1))
         })
     }
 }

@@ -1,4 +1,5 @@
-//! Maps the key/value service onto the bridge. A server is a Raft with its own state machine.
+//! Implements the key/value lab's contract with JSON-lines processes. Each server process contains
+//! both a Raft and its state machine.
 
 use std::sync::Arc;
 
@@ -8,25 +9,32 @@ use labrpc::Service;
 use raft_api::Raft;
 use serde_json::json;
 
-use crate::bridge::{Launcher, Setup};
+use crate::bridge::{Launcher, ProcessConfig};
 use crate::message::EventKind;
-use crate::raft::{RPCS, Server, read, update};
+use crate::raft::{RAFT_RPC_CODEC, Server, action_to_update, parse_reply};
 use crate::storage::{Disks, Storage};
 
-/// Adds the service's servers and clients to `submission`.
+/// Adds the key/value servers and clients to `submission`.
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
     let disks = Disks::default();
     submission.implement::<Kv, _>(move |init, Env { peers, storage, .. }| {
         let (role, me, init) = match init {
-            Init::Server(me, every) | Init::ReportingServer(me, every) => {
-                ("server", me, json!({ "role": "kv-server", "snapshot_every": every }))
+            Init::Server(me, interval) | Init::ReportingServer(me, interval) => {
+                ("server", me, json!({ "role": "kv-server", "snapshot_every": interval }))
             }
             Init::Client(id) => ("client", id as usize, json!({ "role": "kv-client" })),
         };
-        let is_measured = !init["snapshot_every"].is_null();
-        let storage = Storage::open(storage, (!is_measured).then_some(&disks));
-        let setup = Setup { name: format!("{role} {me}"), me, init, peers, storage, rpcs: RPCS };
-        Arc::new(Server(launcher.launch(setup, |action| update(action, true).map(drop))))
+        let is_size_checked = !init["snapshot_every"].is_null();
+        let storage = Storage::open(storage, (!is_size_checked).then_some(&disks));
+        let config = ProcessConfig {
+            name: format!("{role} {me}"),
+            me,
+            init_fields: init,
+            peers,
+            storage,
+            rpc_codec: RAFT_RPC_CODEC,
+        };
+        Arc::new(Server(launcher.launch(config, |action| action_to_update(action, true).map(drop))))
     })
 }
 
@@ -45,9 +53,10 @@ impl Object<Kv> for Server {
                 return Answer::Value(String::new());
             }
         };
-        let lab = json!({ "op": op, "key": key, "value": value });
-        let value = move |result| if op == "get" { read(result, "a string") } else { Ok(None) };
-        let value = self.0.ask(|id| EventKind::Call { id, lab }, value);
+        let lab_fields = json!({ "op": op, "key": key, "value": value });
+        let parse_result =
+            move |result| if op == "get" { parse_reply(result, "a string") } else { Ok(None) };
+        let value = self.0.request(|id| EventKind::Call { id, lab: lab_fields }, parse_result);
         Answer::Value(value.flatten().unwrap_or_default())
     }
 

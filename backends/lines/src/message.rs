@@ -1,4 +1,4 @@
-//! Events for a server, and its actions.
+//! Defines the events that are sent to a server, and the actions that the server responds with.
 
 use std::collections::BTreeMap;
 
@@ -8,35 +8,37 @@ use serde_json::Value;
 /// An event for a server, with the time at which it happens.
 #[derive(Debug, Serialize)]
 pub(super) struct Event {
-    /// Virtual milliseconds since the run began.
+    /// Simulated time since the start of the run, in milliseconds.
     pub(super) now: f64,
-    /// A new seed for the server's random numbers, in a continuation of `grader replay --why`.
+    /// A new seed for the server's random number generator. It is sent once, after
+    /// `grader replay --why` has branched the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reseed: Option<u64>,
     #[serde(flatten)]
-    pub(super) what: EventKind,
+    pub(super) kind: EventKind,
 }
 
-/// What has happened.
+/// The type and the payload of an event for a server.
 #[derive(Debug, Serialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
 pub(super) enum EventKind {
-    /// The server begins: the first event of each process. `lab` has the fields that its lab adds.
+    /// The first event that each server process receives. `lab` contains the lab-specific fields.
     Init {
         me: usize,
         servers: usize,
         seed: u64,
-        saved: Saved,
+        saved: SavedValues,
         #[serde(flatten)]
         lab: Value,
     },
-    /// The test calls the server. `lab` has the fields that say what it asks.
+    /// A call from the test to the server. `lab` contains the lab-specific fields that describe the
+    /// request.
     Call {
         id: u64,
         #[serde(flatten)]
         lab: Value,
     },
-    /// Another server calls a method. A one-way message has no `id`.
+    /// An RPC from another server. A one-way message has no `id`.
     Message {
         #[serde(skip_serializing_if = "Option::is_none")]
         id: Option<u64>,
@@ -45,79 +47,82 @@ pub(super) enum EventKind {
         method: String,
         args: Value,
     },
-    /// A message of this server was answered; none if the answer did not come.
+    /// The response to an RPC that this server sent. `result` is `None` if no response arrived.
     Reply { id: u64, result: Option<Value> },
-    /// A timer has run out.
+    /// A timer has expired.
     Timer { name: String },
-    /// A client asks for agreement on a command.
+    /// A client asks Raft to start agreement on a command.
     Start { id: u64, command: Value },
-    /// The test asks for the term, and whether this server leads it.
+    /// The test requests the server's current term, and whether the server is the leader.
     State { id: u64 },
     /// The state machine has taken a snapshot.
     Snapshot { index: u64, data: String },
 }
 
-/// An action of a server.
+/// An action that a server requests in response to an event.
 #[derive(Debug, PartialEq, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase", deny_unknown_fields)]
 pub(super) enum Action {
-    /// Answers the event of that number.
+    /// Replies to the event with the given `id`.
     Reply { id: u64, result: Value },
-    /// Calls a method of another server. The answer has the same `id`; without one, none comes.
+    /// Sends an RPC to another server. The response arrives as a `reply` event with the same `id`.
+    /// Without an `id`, the message is one-way and gets no response.
     Send { id: Option<u64>, to: usize, method: String, args: Value },
-    /// Sets the timer of that name anew, to so many milliseconds from now; without them, stops it.
+    /// Sets or resets the timer `name` to expire in `after` milliseconds. Cancels the timer if
+    /// `after` is absent.
     Timer { name: String, after: Option<f64> },
-    /// Stores a value under a key for the next life; null removes it.
+    /// Persists `value` under `key`, so that it survives a restart. A null value removes the key.
     Save { key: String, value: Value },
-    /// Tells the test of one of the contract's events.
+    /// Reports an event that the lab's contract defines to the test.
     Emit { event: Value },
-    /// Hands a committed command to the state machine.
+    /// Passes a committed command to the state machine.
     Apply { index: u64, command: Value },
     /// Replaces the state of the state machine with a snapshot.
     Restore { index: u64, data: String },
     /// Writes a line to the log.
     Log { text: String },
-    /// Says that code is not written yet, as `todo!()` does. `location` is `FILE:LINE`.
+    /// Reports that the server has reached unimplemented code, like `todo!()` in Rust. `location`
+    /// has the form `FILE:LINE`.
     Todo { text: String, location: Option<String> },
-    /// Serves a method.
+    /// Registers an RPC method that the server handles.
     Serve { method: String },
-    /// Nothing more is to be done about the event.
+    /// Marks the end of the server's response to the current event.
     Done,
 }
 
 impl Action {
-    /// The `type` of each variant.
+    /// The value of the JSON `type` field for each `Action` variant.
     pub(super) const TYPES: [&str; 11] = [
         "reply", "send", "timer", "save", "emit", "apply", "restore", "log", "todo", "serve",
         "done",
     ];
 }
 
-/// The values that a server has stored, by their keys.
-pub(super) type Saved = BTreeMap<String, Value>;
+/// The values that a server has persisted, by key.
+pub(super) type SavedValues = BTreeMap<String, Value>;
 
-/// A program's violation of the protocol, and what would have been right.
+/// A protocol violation by a server process, with a description of the expected behaviour.
 #[derive(Debug)]
 pub(super) struct ProtocolError {
-    pub(super) why: String,
+    pub(super) reason: String,
     pub(super) expected: String,
 }
 
 impl ProtocolError {
-    pub(super) fn new(why: impl Into<String>, expected: impl Into<String>) -> Self {
-        Self { why: why.into(), expected: expected.into() }
+    pub(super) fn new(reason: impl Into<String>, expected: impl Into<String>) -> Self {
+        Self { reason: reason.into(), expected: expected.into() }
     }
 }
 
-/// Whether a body belongs to a request or to a reply.
+/// Specifies whether an RPC body belongs to a request or to a reply.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Direction {
-    Arguments,
-    Result,
+    Request,
+    Reply,
 }
 
-/// Returns `json` as the body of an RPC, which logs and checkers can read.
-pub(super) fn body(json: String) -> Vec<u8> {
+/// Builds an RPC body from `json`, with an attached description that logs and checkers can read.
+pub(super) fn json_body(json: String) -> Vec<u8> {
     labrpc::describe::attach(json.clone().into_bytes(), json.trim_start().as_bytes())
 }
 
@@ -127,12 +132,12 @@ mod tests {
 
     #[test]
     fn a_misspelt_action_is_refused() {
-        let read = serde_json::from_str::<Action>;
+        let parse = serde_json::from_str::<Action>;
         assert_eq!(
-            read(r#"{"type":"timer","name":"election","after":150}"#).expect("an action"),
+            parse(r#"{"type":"timer","name":"election","after":150}"#).expect("an action"),
             Action::Timer { name: "election".into(), after: Some(150.0) }
         );
-        assert!(read(r#"{"type":"timer","name":"election","delay":150}"#).is_err());
-        assert!(read(r#"{"type":"finished"}"#).is_err());
+        assert!(parse(r#"{"type":"timer","name":"election","delay":150}"#).is_err());
+        assert!(parse(r#"{"type":"finished"}"#).is_err());
     }
 }

@@ -1,4 +1,5 @@
-//! Maps any contract onto the bridge: its values travel as the JSON that serde makes of them.
+//! Implements any contract with JSON-lines processes. The contract's values are sent in their serde
+//! JSON representation.
 
 use std::sync::Arc;
 
@@ -14,21 +15,21 @@ use protocol::node::{Call, Value as Returned};
 use protocol::{Failure, FailureKind};
 use serde_json::{Value, json};
 
-use crate::bridge::{Bridge, Launcher, Rpcs, Setup};
+use crate::bridge::{Bridge, Launcher, ProcessConfig, RpcCodec};
 use crate::message::{self, Action, EventKind, ProtocolError};
 use crate::storage::Storage;
 
-/// Solutions choose their own RPCs, so any JSON will do.
-pub(super) const RPCS: Rpcs = Rpcs {
-    served: &[],
-    names_sender: true,
-    encode: |_, _, value| message::body(value.to_string()),
+/// The RPC codec for labs in which solutions define their own RPCs. It accepts any JSON body.
+pub(super) const JSON_RPC_CODEC: RpcCodec = RpcCodec {
+    default_methods: &[],
+    includes_sender: true,
+    encode: |_, _, value| message::json_body(value.to_string()),
     decode: |_, _, body| serde_json::from_slice(body).ok(),
-    check: |_, _, _| Ok(()),
+    validate: |_, _, _| Ok(()),
 };
 
-/// A process as an object of a contract.
-struct Object {
+/// A server process that acts as an object of a lab's contract.
+struct ProcessObject {
     name: Arc<str>,
     bridge: Arc<Bridge>,
     codec: Codec,
@@ -38,71 +39,92 @@ struct Object {
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
     let kinds = launcher.command.implements.clone();
     submission.bridged(
-        move |kind| kinds.iter().any(|it| it == kind),
-        Arc::new(move |launch, codec, me| Arc::new(Object::start(&launcher, launch, codec, me))),
+        move |kind| kinds.iter().any(|implemented| implemented == kind),
+        Arc::new(move |launch, codec, me| {
+            Arc::new(ProcessObject::start(&launcher, launch, codec, me))
+        }),
     )
 }
 
-/// Ends the run if the contract of `launch` cannot be implemented by an event loop.
-pub(super) fn expect_event_loop(Launch { kind, gathers_calls, .. }: &Launch) {
+/// Ends the run with a failure if the contract of `launch` tests threads and locks, which an event
+/// loop cannot implement.
+pub(super) fn require_event_loop_support(Launch { kind, gathers_calls, .. }: &Launch) {
     if *gathers_calls {
-        let why = format!("`{kind}` tests threads and locks, which an event loop lacks; use Rust");
-        world::end(Failure::new(FailureKind::Crash, why));
+        let message =
+            format!("`{kind}` tests threads and locks, which an event loop lacks; use Rust");
+        world::end(Failure::new(FailureKind::Crash, message));
     }
 }
 
-impl Object {
+impl ProcessObject {
     fn start(launcher: &Launcher, launch: Launch, codec: Codec, me: usize) -> Self {
-        expect_event_loop(&launch);
+        require_event_loop_support(&launch);
         let Launch { name, kind, init, peers, storage, events, .. } = launch;
-        let init = json!({ "kind": kind, "init": of_test(codec.init, &init) });
+        let init = json!({ "kind": kind, "init": test_value_to_json(codec.init, &init) });
         let storage = Storage::open(storage, None);
-        let setup = Setup { name: name.to_string(), me, init, peers, storage, rpcs: RPCS };
-        let report = move |action| {
-            let wrong = |why: &str| mismatch(why, "an `emit` whose `event`", codec.event);
+        let config = ProcessConfig {
+            name: name.to_string(),
+            me,
+            init_fields: init,
+            peers,
+            storage,
+            rpc_codec: JSON_RPC_CODEC,
+        };
+        let on_test_action = move |action| {
+            let emit_error =
+                |reason: &str| type_mismatch(reason, "an `emit` whose `event`", codec.event);
             let Action::Emit { event } = action else {
-                return Err(wrong("only the lab `raft` has that action"));
+                return Err(emit_error("only the lab `raft` has that action"));
             };
             let event = (codec.read_event)(event);
-            let event = event.map_err(|why| wrong(&format!("its event is wrong: {why}")))?;
-            events(event).then_some(()).ok_or_else(|| wrong("its event does not decode"))
+            let event =
+                event.map_err(|error| emit_error(&format!("its event is wrong: {error}")))?;
+            events(event).then_some(()).ok_or_else(|| emit_error("its event does not decode"))
         };
-        let bridge = thread::with_server(Arc::clone(&name), || launcher.launch(setup, report));
+        let bridge =
+            thread::with_server(Arc::clone(&name), || launcher.launch(config, on_test_action));
         Self { name, bridge, codec }
     }
 
-    /// Runs `work` on a thread of the object's machine, where its pauses and its clock apply.
+    /// Runs `work` on a new thread that belongs to this object's simulated machine, so that the
+    /// machine's pauses and clock apply to the thread.
     fn spawn(&self, name: &str, work: impl FnOnce(Arc<Bridge>) + Send + 'static) {
         let bridge = Arc::clone(&self.bridge);
         Builder::new().server(Arc::clone(&self.name)).name(name).spawn(move || work(bridge));
     }
 
-    /// Begins a call, and returns the place of its answer. That stays empty after a crash.
-    fn begin(&self, call: &[u8]) -> Slot<Vec<u8>> {
+    /// Starts a call, and returns the slot that will receive the answer. The slot stays empty if
+    /// the server crashes first.
+    fn start_call(&self, call: &[u8]) -> Slot<Vec<u8>> {
         let (codec, answer) = (self.codec, Slot::new());
-        let (lab, place) = (json!({ "call": of_test(codec.call, call) }), answer.clone());
-        let read = move |result| {
-            (codec.read_answer)(result).map_err(|why| {
-                let why = format!("its answer is wrong: {why}");
-                mismatch(&why, "a `reply` whose `result`", codec.answer)
+        let (lab_fields, answer_slot) =
+            (json!({ "call": test_value_to_json(codec.call, call) }), answer.clone());
+        let parse_result = move |result| {
+            (codec.read_answer)(result).map_err(|error| {
+                let reason = format!("its answer is wrong: {error}");
+                type_mismatch(&reason, "a `reply` whose `result`", codec.answer)
             })
         };
         self.spawn("call", move |bridge| {
-            bridge.delay();
-            if let Some(answer) = bridge.ask(|id| EventKind::Call { id, lab }, read) {
-                place.set(answer);
+            bridge.maybe_delay();
+            if let Some(answer) =
+                bridge.request(|id| EventKind::Call { id, lab: lab_fields }, parse_result)
+            {
+                answer_slot.set(answer);
             }
         });
         answer
     }
 }
 
-impl Process for Object {
+impl Process for ProcessObject {
     fn call(&self, call: Call, timeout: Option<Duration>) -> Option<Returned> {
-        // A program declines all questions about its threads.
+        // Answer all other calls with `Done`, because an external program cannot report on its
+        // threads.
         let Call::Object(call) = call else { return Some(Returned::Done) };
-        let answer = self.begin(&call);
-        let answer = timeout.map_or_else(|| Some(answer.wait()), |it| answer.wait_timeout(it))?;
+        let answer = self.start_call(&call);
+        let answer =
+            timeout.map_or_else(|| Some(answer.wait()), |timeout| answer.wait_timeout(timeout))?;
         Some(Returned::Answer(answer.into()))
     }
 
@@ -111,7 +133,7 @@ impl Process for Object {
         if (self.codec.last_call)().is_some_and(|last| *last == *call) {
             self.end();
         } else {
-            self.begin(&call);
+            self.start_call(&call);
         }
     }
 
@@ -119,25 +141,31 @@ impl Process for Object {
         self.bridge.services()
     }
 
-    fn broke(&self, why: &str) -> ! {
-        world::end(Failure::check(format!("{} broke its contract: {why}", self.name)))
+    fn broke(&self, reason: &str) -> ! {
+        world::end(Failure::check(format!("{} broke its contract: {reason}", self.name)))
     }
 
     fn end(&self) {
-        // The caller must not wait for the bridge's lock, which a paused thread may hold.
+        // Kill the process from a new thread. The caller must not wait for the bridge's lock,
+        // because a paused thread may hold it.
         self.spawn("kill", |bridge| bridge.kill());
     }
 }
 
-/// Returns a value of the test as JSON. If it has none, that is the course's mistake.
-fn of_test(of: Type, encoded: &[u8]) -> Value {
-    of.to_json(encoded).unwrap_or_else(|why| world::end(Failure::of_suite(&why.to_string(), None)))
+/// Converts an encoded value from the test to JSON. If that is impossible, ends the run with a
+/// failure that blames the course's suite.
+fn test_value_to_json(json_type: Type, encoded: &[u8]) -> Value {
+    json_type
+        .to_json(encoded)
+        .unwrap_or_else(|error| world::end(Failure::of_suite(&error.to_string(), None)))
 }
 
-/// Returns the error for a `field` that is not of the type `of`.
-fn mismatch(why: &str, field: &str, of: Type) -> ProtocolError {
-    let examples =
-        of.examples().unwrap_or_else(|why| world::end(Failure::of_suite(&why.to_string(), None)));
+/// Returns the protocol error for a `field` whose value does not match `json_type`. The error lists
+/// examples of valid values.
+fn type_mismatch(reason: &str, field: &str, json_type: Type) -> ProtocolError {
+    let examples = json_type
+        .examples()
+        .unwrap_or_else(|error| world::end(Failure::of_suite(&error.to_string(), None)));
     let examples: Vec<String> = examples.iter().map(Value::to_string).collect();
-    ProtocolError::new(why, format!("{field} is like {}", examples.join(" or ")))
+    ProtocolError::new(reason, format!("{field} is like {}", examples.join(" or ")))
 }

@@ -1,21 +1,24 @@
-//! The text that one process prints while it works on one event.
+//! Buffers the text that a server process prints while it handles one event.
 
 use std::path::Path;
 
-/// Bytes that are kept of the beginning, and at least as many of the end. A report of endless
-/// recursion fits into them.
-const KEPT: usize = 1 << 20;
-const GAP: &[u8] = "\n… too much was printed, and a part is left out\n".as_bytes();
+/// Number of bytes that are retained at the start, and at least at the end, of overlong output.
+/// This is enough for the stack trace of an infinite recursion.
+const RETAINED_BYTES: usize = 1 << 20;
+const TRUNCATION_MARKER: &[u8] = "\n… too much was printed, and a part is left out\n".as_bytes();
 
-/// Printed bytes, without the middle if there are too many.
+/// A buffer for printed output. If the output grows too large, its middle part is dropped.
 #[derive(Default)]
-pub(super) struct Output(Vec<u8>);
+pub(super) struct OutputBuffer(Vec<u8>);
 
-impl Output {
+impl OutputBuffer {
     pub(super) fn push(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
-        if self.0.len() > 3 * KEPT {
-            self.0.splice(KEPT..self.0.len() - KEPT, GAP.iter().copied());
+        if self.0.len() > 3 * RETAINED_BYTES {
+            self.0.splice(
+                RETAINED_BYTES..self.0.len() - RETAINED_BYTES,
+                TRUNCATION_MARKER.iter().copied(),
+            );
         }
     }
 
@@ -27,7 +30,8 @@ impl Output {
         self.0.is_empty()
     }
 
-    /// Takes the text. Paths in `folder` become relative, since that copy is gone after the run.
+    /// Returns the buffered text and clears the buffer. Paths inside `folder` are made relative,
+    /// because `folder` is a temporary copy that is deleted after the run.
     pub(super) fn take(&mut self, folder: &Path) -> String {
         let text = String::from_utf8_lossy(&std::mem::take(&mut self.0)).into_owned();
         let folders = [folder.canonicalize().ok(), Some(folder.to_owned())];
@@ -42,12 +46,12 @@ mod tests {
 
     #[test]
     fn the_beginning_and_the_end_of_a_flood_are_kept() {
-        let mut output = Output::default();
+        let mut output = OutputBuffer::default();
         output.push(b"first\n");
         (0..1000).for_each(|_| output.push(&[b'x'; 10_000]));
         output.push(b"\n/mine/last.py\n");
         let text = output.take(Path::new("/mine"));
         assert!(text.starts_with("first\n") && text.ends_with("\nlast.py\n"));
-        assert!(text.len() <= 3 * KEPT && text.matches("left out").count() == 1);
+        assert!(text.len() <= 3 * RETAINED_BYTES && text.matches("left out").count() == 1);
     }
 }

@@ -1,4 +1,4 @@
-//! One process of the submission's command, and the conversation with it.
+//! Starts one process of the submission's command, sends it events and reads its actions.
 
 use std::cell::OnceCell;
 use std::fmt;
@@ -18,263 +18,285 @@ use protocol::{Cause, NodeCommand};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde::de::IgnoredAny;
 
-use super::crash::Silence;
-use super::lives::{LifeId, Lives, shown};
+use super::crash::FailureMode;
 use super::message::{Action, Event};
-use super::output::Output;
+use super::output::OutputBuffer;
 use super::sources::{Language, Sources};
+use super::transcript::{IncarnationId, Lives, display_line};
 
-/// The longest line that is read, in bytes.
-const MOST_BYTES: u64 = 64 << 20;
-/// A line that comes in pieces is parsed before its end only up to this many bytes.
-const SHORT_LINE: usize = 4096;
-/// The most common line, as our libraries write it.
-const DONE: &[u8] = b"{\"type\":\"done\"}\n";
-/// The most actions that answer one event.
-const MOST_ACTIONS: usize = 100_000;
-/// Wall time for the answer to one event.
-const TIMEOUT: Duration = Duration::from_secs(20);
-/// The most of it that one look takes, however long that was: if we woke late, the machine stood
-/// still, as a laptop does that is closed, and the program with it.
-const LOOK: Duration = Duration::from_millis(100);
+/// Maximum length of a line from a server, in bytes.
+const MAX_LINE_BYTES: u64 = 64 << 20;
+/// Maximum length, in bytes, of an incomplete line that is checked for a missing newline between
+/// two JSON objects.
+const MAX_PARTIAL_LINE_BYTES: usize = 4096;
+/// The `done` action exactly as the toolkit's server libraries write it. It is the most common
+/// line, so it is recognised without parsing.
+const DONE_LINE: &[u8] = b"{\"type\":\"done\"}\n";
+/// Maximum number of actions in the response to one event.
+const MAX_ACTIONS: usize = 100_000;
+/// Wall-clock time limit for the response to one event.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// Timeout of a single poll of a server's pipes. At most this much time per poll is counted against
+/// the response timeout. If a poll takes longer, the whole machine was suspended (like a closed
+/// laptop), and the server could not run either.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Wall time in which a process that is ending, or was interrupted, can print its last words.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+/// Wall-clock time that a hanging process gets to print its stack trace after it has been
+/// interrupted.
+const STACK_DUMP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Why a process has not answered an event.
+/// The reason why a server process gave no valid response to an event.
 #[derive(Debug)]
-pub(super) enum NoAnswer {
-    Silent(Silence),
-    /// It has broken the protocol, or cannot be reached; in words.
+pub(super) enum ResponseError {
+    Unresponsive(FailureMode),
+    /// The process violated the protocol or cannot be reached. The string is the error message.
     Other(String),
 }
 
-impl fmt::Display for NoAnswer {
+impl fmt::Display for ResponseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Silent(Silence::Ended(status)) => write!(f, "it ended with {status}"),
-            Self::Silent(Silence::Hangs(waited)) => {
+            Self::Unresponsive(FailureMode::Exited(status)) => write!(f, "it ended with {status}"),
+            Self::Unresponsive(FailureMode::TimedOut(waited)) => {
                 write!(f, "it did not say `done` within {} s", waited.as_secs())
             }
-            Self::Other(why) => f.write_str(why),
+            Self::Other(message) => f.write_str(message),
         }
     }
 }
 
-impl<E: std::error::Error> From<E> for NoAnswer {
+impl<E: std::error::Error> From<E> for ResponseError {
     fn from(error: E) -> Self {
         Self::Other(error.to_string())
     }
 }
 
-/// A process that is ended when this is dropped.
-pub(super) struct Program {
+/// A running server process. Dropping this value terminates the process.
+pub(super) struct ServerProcess {
     process: spawner::Life,
-    template: Arc<Spawner>,
-    to: File,
-    from: BufReader<File>,
-    /// The program's standard error, and whether that is still open.
-    printed: Printed,
-    may_print: bool,
-    /// The text that it has printed since the latest event.
-    output: Output,
-    /// Whether that text is kept from the log of the run.
+    spawner: Arc<Spawner>,
+    stdin: File,
+    stdout: BufReader<File>,
+    /// The pipe from the standard error of the process.
+    stderr: Printed,
+    is_stderr_open: bool,
+    /// The text that the process has printed since the latest event.
+    output: OutputBuffer,
+    /// Whether the text that the process prints is left out of the run's log.
     is_muted: bool,
     pub(super) command: NodeCommand,
     sources: OnceCell<Sources>,
-    /// The run's processes, and which of them this is.
+    /// The shared record of all server processes in the run.
     lives: Arc<Lives>,
-    life: LifeId,
-    /// Wall time for the answer to one event.
-    patience: Duration,
-    /// The line of the latest event.
+    incarnation: IncarnationId,
+    /// Wall-clock time limit for the response to one event. There is no limit while debugging.
+    response_timeout: Duration,
+    /// The JSON line of the latest event that was sent to the process.
     pub(super) event: Vec<u8>,
-    /// The lines of its answer so far, one for each action.
-    pub(super) answer: Vec<u8>,
+    /// The response to the latest event as received so far, with one line for each action.
+    pub(super) response: Vec<u8>,
 }
 
-impl Program {
-    /// Starts the command. What it writes to standard error belongs to the log of the run; each has
-    /// a pipe of its own for that, since a shared one could be read by all.
+impl ServerProcess {
+    /// Starts a server process for `command`. Its standard error goes to the run's log. Each
+    /// process has a separate pipe for standard error, because all servers could read a shared
+    /// pipe.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// Returns an error if the process cannot be started.
     pub(super) fn start(command: &NodeCommand, lives: &Arc<Lives>) -> io::Result<Self> {
-        let lost = |_: &io::Error| lives.lose(Cause::Killed);
-        let template = lives.template(command).inspect_err(lost)?;
-        let (process, from, to, printed) = template.begin_with_pipes().inspect_err(lost)?;
+        let record_failure = |_: &io::Error| lives.record_failure(Cause::Killed);
+        let spawner = lives.template(command).inspect_err(record_failure)?;
+        let (process, stdout, stdin, stderr) =
+            spawner.begin_with_pipes().inspect_err(record_failure)?;
         Ok(Self {
             process,
-            template,
-            to,
-            from: BufReader::new(from),
-            printed: printed.relative_to(&command.folder),
-            may_print: true,
-            output: Output::default(),
+            spawner,
+            stdin,
+            stdout: BufReader::new(stdout),
+            stderr: stderr.relative_to(&command.folder),
+            is_stderr_open: true,
+            output: OutputBuffer::default(),
             is_muted: false,
             command: command.clone(),
             sources: OnceCell::new(),
             lives: Arc::clone(lives),
-            life: lives.begin(),
-            patience: if protocol::debugging::is_on() { Duration::MAX } else { TIMEOUT },
+            incarnation: lives.add_incarnation(),
+            response_timeout: if protocol::debugging::is_on() {
+                Duration::MAX
+            } else {
+                RESPONSE_TIMEOUT
+            },
             event: Vec::new(),
-            answer: Vec::new(),
+            response: Vec::new(),
         })
     }
 
-    /// Keeps what it prints from the log, which has the lines of the process that it repeats.
+    /// Leaves the output of this process out of the run's log. This is used for a replay, because
+    /// the log already contains the output of the original process.
     pub(super) fn muted(mut self) -> Self {
         self.is_muted = true;
         self
     }
 
-    /// Returns the submission's files, which are listed on first use.
+    /// Returns the submission's source files, which are listed on first use.
     pub(super) fn sources(&self) -> &Sources {
         self.sources.get_or_init(|| Sources::read(&self.command.folder))
     }
 
-    /// Whether it has printed something since the latest event.
+    /// Returns whether the process has printed anything since the latest event.
     pub(super) fn has_output(&self) -> bool {
         !self.output.is_empty()
     }
 
-    /// Takes the text that it has printed since the latest event.
+    /// Returns and clears the text that the process has printed since the latest event.
     pub(super) fn take_output(&mut self) -> String {
         self.output.take(&self.command.folder)
     }
 
-    /// Tells it of an event; its actions, up to the one that says that it is done.
+    /// Sends `event` to the process, and returns the actions that precede the final `done`.
     ///
     /// # Errors
-    /// When it ends, takes too long, or says something that is no action.
-    pub(super) fn tell(&mut self, event: &Event) -> Result<Vec<Action>, NoAnswer> {
+    /// Returns an error if the process exits, times out, or writes a line that is not a valid
+    /// action.
+    pub(super) fn send_event(&mut self, event: &Event) -> Result<Vec<Action>, ResponseError> {
         let mut line = std::mem::take(&mut self.event);
         line.clear();
         serde_json::to_writer(&mut line, event)?;
         line.push(b'\n');
-        self.exchange(line)
+        self.send_event_line(line)
     }
 
-    /// Like [`tell`](Self::tell), for an event that is a line already.
-    pub(super) fn exchange(&mut self, event: Vec<u8>) -> Result<Vec<Action>, NoAnswer> {
+    /// Like [`send_event`](Self::send_event), but takes an event that is already serialized as a
+    /// JSON line.
+    pub(super) fn send_event_line(&mut self, event: Vec<u8>) -> Result<Vec<Action>, ResponseError> {
         self.event = event;
-        self.answer.clear();
+        self.response.clear();
         self.output.clear();
-        if self.to.write_all(&self.event).is_err() {
-            return Err(self.ended());
+        if self.stdin.write_all(&self.event).is_err() {
+            return Err(self.handle_exit());
         }
-        let mut left = self.patience;
+        let mut time_left = self.response_timeout;
         let mut actions = Vec::new();
         loop {
-            match self.action(&mut left)? {
+            match self.read_action(&mut time_left)? {
                 Action::Done => break,
-                _ if actions.len() == MOST_ACTIONS => {
-                    let why = format!("it answered one event with over {MOST_ACTIONS} actions");
-                    return Err(NoAnswer::Other(why));
+                _ if actions.len() == MAX_ACTIONS => {
+                    let message = format!("it answered one event with over {MAX_ACTIONS} actions");
+                    return Err(ResponseError::Other(message));
                 }
                 action => actions.push(action),
             }
         }
-        self.pass_on();
-        self.lives.keep(self.life, &self.event, self.answer.clone());
+        self.forward_stderr();
+        self.lives.record_exchange(self.incarnation, &self.event, self.response.clone());
         Ok(actions)
     }
 
-    /// Passes on what it has written to standard error.
-    fn pass_on(&mut self) {
-        let Self { printed, output, is_muted, .. } = self;
-        if self.may_print {
-            let take = |text: &[u8]| print(text, output, (!*is_muted).then_some(printed));
-            self.may_print = printed.drain(take).1;
+    /// Reads the pending standard error output of the process into the output buffer and, unless
+    /// muted, into the run's log.
+    fn forward_stderr(&mut self) {
+        let Self { stderr, output, is_muted, .. } = self;
+        if self.is_stderr_open {
+            let on_text = |text: &[u8]| record_output(text, output, (!*is_muted).then_some(stderr));
+            self.is_stderr_open = stderr.drain(on_text).1;
         }
     }
 
-    /// Treats the answer's bytes in `range` as printed text, and removes them.
-    fn divert(&mut self, range: Range<usize>) {
-        let log = (!self.is_muted).then_some(&self.printed);
-        print(self.answer.drain(range).as_slice(), &mut self.output, log);
+    /// Removes the bytes in `range` from the response, and treats them as printed text instead.
+    fn divert_to_output(&mut self, range: Range<usize>) {
+        let log = (!self.is_muted).then_some(&self.stderr);
+        record_output(self.response.drain(range).as_slice(), &mut self.output, log);
     }
 
-    /// Reads the next action.
+    /// Reads the next action from the process.
     ///
-    /// Our libraries send prints to standard error once they run. Code that runs earlier, or has
-    /// kept the old stream, still prints between their actions, so that text is taken as printed.
-    fn action(&mut self, left: &mut Duration) -> Result<Action, NoAnswer> {
-        let start = self.answer.len();
+    /// The toolkit's server libraries redirect prints to standard error once they start. Code that
+    /// runs earlier, or that has saved the original stream, can still print to standard output
+    /// between actions. Such text is treated as printed output if the submission uses one of these
+    /// libraries.
+    fn read_action(&mut self, time_left: &mut Duration) -> Result<Action, ResponseError> {
+        let start = self.response.len();
         loop {
-            self.read_line(left)?;
-            let line = &self.answer[start..];
-            if line == DONE {
+            self.read_line(time_left)?;
+            let line = &self.response[start..];
+            if line == DONE_LINE {
                 return Ok(Action::Done);
             }
             let error = match serde_json::from_slice(line) {
                 Ok(action) => return Ok(action),
                 Err(error) => error,
             };
-            let (began, text) = (Instant::now(), before_action(line));
-            if text == 0 || self.sources().language.is_none() {
-                return Err(NoAnswer::Other(no_action(line, &error)));
+            let (started_at, text_len) = (Instant::now(), action_offset(line));
+            if text_len == 0 || self.sources().language.is_none() {
+                return Err(ResponseError::Other(invalid_line_message(line, &error)));
             }
-            let has_action = text < line.len();
-            self.divert(start..start + text);
+            let has_action = text_len < line.len();
+            self.divert_to_output(start..start + text_len);
             if has_action {
-                let line = &self.answer[start..];
+                let line = &self.response[start..];
                 return serde_json::from_slice(line)
-                    .map_err(|error| NoAnswer::Other(no_action(line, &error)));
+                    .map_err(|error| ResponseError::Other(invalid_line_message(line, &error)));
             }
-            *left = left.saturating_sub(began.elapsed().min(LOOK));
+            *time_left = time_left.saturating_sub(started_at.elapsed().min(POLL_INTERVAL));
         }
     }
 
-    /// Appends the next line of its standard output to the answer.
-    fn read_line(&mut self, left: &mut Duration) -> Result<(), NoAnswer> {
-        let start = self.answer.len();
-        while self.answer.len() == start || self.answer.last() != Some(&b'\n') {
-            if self.from.buffer().is_empty() {
-                // Two objects in a line never become an action, however long we wait.
-                if has_two_objects(&self.answer[start..]) && self.sources().language.is_none() {
-                    return Err(NoAnswer::Other(needs_newline(&self.answer[start..])));
+    /// Reads the next line from the standard output of the process, and appends it to the response.
+    fn read_line(&mut self, time_left: &mut Duration) -> Result<(), ResponseError> {
+        let start = self.response.len();
+        while self.response.len() == start || self.response.last() != Some(&b'\n') {
+            if self.stdout.buffer().is_empty() {
+                // Fail without waiting for the timeout, because a line with two JSON objects can
+                // never become a valid action.
+                if has_two_objects(&self.response[start..]) && self.sources().language.is_none() {
+                    return Err(ResponseError::Other(missing_newline_message(
+                        &self.response[start..],
+                    )));
                 }
-                if !self.wait(left)? {
-                    return Err(self.timed_out(start));
+                if !self.wait_for_stdout(time_left)? {
+                    return Err(self.handle_timeout(start));
                 }
             }
-            let room = MOST_BYTES - (self.answer.len() - start) as u64;
-            // Only what is there is read, so that nobody waits here.
-            let there = self.from.fill_buf()?.len() as u64;
-            if there == 0 {
-                self.divert(start..self.answer.len());
-                return Err(self.ended());
+            let remaining_bytes = MAX_LINE_BYTES - (self.response.len() - start) as u64;
+            // Read only the bytes that are already buffered, so that the read cannot block.
+            let available = self.stdout.fill_buf()?.len() as u64;
+            if available == 0 {
+                self.divert_to_output(start..self.response.len());
+                return Err(self.handle_exit());
             }
-            let part = (&mut self.from).take(there.min(room)).read_until(b'\n', &mut self.answer);
-            if part? as u64 == room {
-                let why = format!("it wrote a line of over {} MiB", MOST_BYTES >> 20);
-                return Err(NoAnswer::Other(why));
+            let read_result = (&mut self.stdout)
+                .take(available.min(remaining_bytes))
+                .read_until(b'\n', &mut self.response);
+            if read_result? as u64 == remaining_bytes {
+                let message = format!("it wrote a line of over {} MiB", MAX_LINE_BYTES >> 20);
+                return Err(ResponseError::Other(message));
             }
         }
         Ok(())
     }
 
-    /// Waits until there is an answer to read, and passes on what it prints meanwhile. Returns
-    /// false if no time is `left` before that.
-    fn wait(&mut self, left: &mut Duration) -> io::Result<bool> {
-        while !left.is_zero() {
-            let began = Instant::now();
-            let mut pipes = [self.from.get_ref().as_fd(), self.printed.as_fd()]
+    /// Waits until the standard output of the process is readable, and forwards its standard error
+    /// in the meantime. Returns `false` if `time_left` runs out first.
+    fn wait_for_stdout(&mut self, time_left: &mut Duration) -> io::Result<bool> {
+        while !time_left.is_zero() {
+            let started_at = Instant::now();
+            let mut pipes = [self.stdout.get_ref().as_fd(), self.stderr.as_fd()]
                 .map(|pipe| PollFd::from_borrowed_fd(pipe, PollFlags::IN));
-            let ready = look(&mut pipes[..=usize::from(self.may_print)]);
-            *left = left.saturating_sub(began.elapsed().min(LOOK));
+            let ready = poll_pipes(&mut pipes[..=usize::from(self.is_stderr_open)]);
+            *time_left = time_left.saturating_sub(started_at.elapsed().min(POLL_INTERVAL));
             match ready {
                 Ok(0) | Err(rustix::io::Errno::INTR) => {}
                 Ok(_) if !pipes[0].revents().is_empty() => return Ok(true),
                 Ok(_) => {
-                    // Who prints without end takes its own time by that.
-                    let began = Instant::now();
-                    self.pass_on();
-                    *left = left.saturating_sub(began.elapsed());
+                    // Count the time spent on forwarding against the timeout, so that a process
+                    // that prints endlessly still times out.
+                    let started_at = Instant::now();
+                    self.forward_stderr();
+                    *time_left = time_left.saturating_sub(started_at.elapsed());
                 }
                 Err(error) => {
-                    self.lives.lose(Cause::Killed);
+                    self.lives.record_failure(Cause::Killed);
                     return Err(error.into());
                 }
             }
@@ -282,107 +304,121 @@ impl Program {
         Ok(false)
     }
 
-    /// Gives up on it, after it was asked to print its stack. Its unfinished line begins at `start`
-    /// of the answer.
-    fn timed_out(&mut self, start: usize) -> NoAnswer {
-        self.lives.lose(Cause::Limit);
-        let signal = match (self.sources().language, &self.answer[start..]) {
-            (None, []) => return NoAnswer::Silent(Silence::Hangs(TIMEOUT)),
-            (None, unfinished) => return NoAnswer::Other(needs_newline(unfinished)),
+    /// Handles a process that has timed out, and returns the error. If the submission uses a known
+    /// server library, first sends a signal that makes the process print its stack trace. `start`
+    /// is the offset of the incomplete line in the response.
+    fn handle_timeout(&mut self, start: usize) -> ResponseError {
+        self.lives.record_failure(Cause::Limit);
+        let signal = match (self.sources().language, &self.response[start..]) {
+            (None, []) => {
+                return ResponseError::Unresponsive(FailureMode::TimedOut(RESPONSE_TIMEOUT));
+            }
+            (None, unfinished) => return ResponseError::Other(missing_newline_message(unfinished)),
             (Some(Language::Python), _) => order::INTERRUPT,
             (Some(Language::Go | Language::Java), _) => order::QUIT,
         };
-        self.divert(start..self.answer.len());
-        self.template.signal(self.process, signal);
-        // Java prints its stacks to standard output, and goes on.
-        let end = Instant::now() + LAST_WORDS;
-        while self.wait(&mut end.saturating_duration_since(Instant::now())).unwrap_or(false)
-            && let Ok(text @ [_, ..]) = self.from.fill_buf()
+        self.divert_to_output(start..self.response.len());
+        self.spawner.signal(self.process, signal);
+        // Also read standard output until a deadline, because Java prints its stack traces there
+        // and keeps running.
+        let deadline = Instant::now() + STACK_DUMP_TIMEOUT;
+        while self
+            .wait_for_stdout(&mut deadline.saturating_duration_since(Instant::now()))
+            .unwrap_or(false)
+            && let Ok(text @ [_, ..]) = self.stdout.fill_buf()
         {
             let bytes = text.len();
             self.output.push(text);
-            self.from.consume(bytes);
+            self.stdout.consume(bytes);
         }
-        self.pass_on();
-        NoAnswer::Silent(Silence::Hangs(TIMEOUT))
+        self.forward_stderr();
+        ResponseError::Unresponsive(FailureMode::TimedOut(RESPONSE_TIMEOUT))
     }
 
-    fn ended(&mut self) -> NoAnswer {
-        // Java closes standard output before it prints a report, which may not fit into the pipe.
-        let mut left = TIMEOUT;
-        while self.may_print && !left.is_zero() {
-            let began = Instant::now();
-            let _ = look(&mut [PollFd::new(&self.printed, PollFlags::IN)]);
-            self.pass_on();
-            left = left.saturating_sub(began.elapsed().min(LOOK));
+    /// Handles a process that has closed its standard input or output. Reads its remaining standard
+    /// error, and returns an error that describes how it ended.
+    fn handle_exit(&mut self) -> ResponseError {
+        // Keep draining standard error. Java closes standard output before it prints a stack trace,
+        // and the trace may not fit into the pipe buffer.
+        let mut time_left = RESPONSE_TIMEOUT;
+        while self.is_stderr_open && !time_left.is_zero() {
+            let started_at = Instant::now();
+            let _ = poll_pipes(&mut [PollFd::new(&self.stderr, PollFlags::IN)]);
+            self.forward_stderr();
+            time_left = time_left.saturating_sub(started_at.elapsed().min(POLL_INTERVAL));
         }
-        if self.may_print {
-            self.lives.lose(Cause::Limit);
-            return NoAnswer::Silent(Silence::Hangs(TIMEOUT));
+        if self.is_stderr_open {
+            self.lives.record_failure(Cause::Limit);
+            return ResponseError::Unresponsive(FailureMode::TimedOut(RESPONSE_TIMEOUT));
         }
-        let (cause, why) = match self.template.how(self.process) {
+        let (cause, response_error) = match self.spawner.how(self.process) {
             Ok(order::NEVER_BEGAN) => {
-                (Cause::Refused, NoAnswer::Other("the run has no process left for it".into()))
+                (Cause::Refused, ResponseError::Other("the run has no process left for it".into()))
             }
             Ok(status) => {
                 let status = ExitStatus::from_raw(status);
-                (Cause::of_status(status), NoAnswer::Silent(Silence::Ended(status)))
+                (Cause::of_status(status), ResponseError::Unresponsive(FailureMode::Exited(status)))
             }
-            Err(error) => (Cause::Killed, NoAnswer::Other(format!("it ended: {error}"))),
+            Err(error) => (Cause::Killed, ResponseError::Other(format!("it ended: {error}"))),
         };
-        self.lives.lose(cause);
-        why
+        self.lives.record_failure(cause);
+        response_error
     }
 }
 
-/// Waits for one of `pipes`, but no longer than [`LOOK`]. Returns how many are ready.
-fn look(pipes: &mut [PollFd<'_>]) -> rustix::io::Result<usize> {
-    poll(pipes, Some(&Timespec { tv_sec: 0, tv_nsec: LOOK.as_nanos() as i64 }))
+/// Waits until one of `pipes` is ready, for at most [`POLL_INTERVAL`]. Returns the number of ready
+/// pipes.
+fn poll_pipes(pipes: &mut [PollFd<'_>]) -> rustix::io::Result<usize> {
+    poll(pipes, Some(&Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 }))
 }
 
-/// Adds printed `text` to `output`, and to the `log` of the run if there is one.
-fn print(text: &[u8], output: &mut Output, log: Option<&Printed>) {
+/// Appends `text` that a process has printed to `output`, and to the run's `log` if one is given.
+fn record_output(text: &[u8], output: &mut OutputBuffer, log: Option<&Printed>) {
     output.push(text);
     if let Some(log) = log {
         log.tell(text);
     }
 }
 
-/// Returns the number of bytes in `line` before an action as our libraries write it: all of them if
-/// it has none.
-fn before_action(line: &[u8]) -> usize {
-    let is_action = |at: &usize| {
-        let kind = line[*at..].strip_prefix(br#"{"type":"#).map(<[u8]>::trim_ascii_start);
+/// Returns the offset in `line` of the first action in the format of the toolkit's server
+/// libraries. Returns the length of `line` if it contains no such action.
+fn action_offset(line: &[u8]) -> usize {
+    let is_action = |offset: &usize| {
+        let kind = line[*offset..].strip_prefix(br#"{"type":"#).map(<[u8]>::trim_ascii_start);
         let kind = kind.and_then(|rest| rest.split(|byte| *byte == b'"').nth(1));
-        kind.is_some_and(|kind| Action::TYPES.iter().any(|known| known.as_bytes() == kind))
+        kind.is_some_and(|kind| Action::TYPES.iter().any(|name| name.as_bytes() == kind))
     };
     (0..line.len()).find(is_action).unwrap_or(line.len())
 }
 
-/// Says what is wrong with a `line` of standard output that is no action.
-fn no_action(line: &[u8], error: &serde_json::Error) -> String {
+/// Returns the error message for a `line` of standard output that is not a valid action.
+fn invalid_line_message(line: &[u8], error: &serde_json::Error) -> String {
     if line.trim_ascii_start().starts_with(b"{\"") {
-        return format!("it wrote a wrong action ({error}): {}", shown(line));
+        return format!("it wrote a wrong action ({error}): {}", display_line(line));
     }
     format!(
         "it printed `{}` to standard output, where only JSON lines may go. Print to standard error",
-        shown(line)
+        display_line(line)
     )
 }
 
-/// Whether a short unfinished line goes on after a whole JSON value.
+/// Returns whether an incomplete `line` starts with two complete JSON values. Always returns
+/// `false` for a line longer than `MAX_PARTIAL_LINE_BYTES`.
 fn has_two_objects(line: &[u8]) -> bool {
     let values = serde_json::Deserializer::from_slice(line).into_iter::<IgnoredAny>();
-    line.len() <= SHORT_LINE && values.take(2).flatten().count() == 2
+    line.len() <= MAX_PARTIAL_LINE_BYTES && values.take(2).flatten().count() == 2
 }
 
-fn needs_newline(line: &[u8]) -> String {
-    format!("it did not end a line; each JSON object needs a newline after it: {}", shown(line))
+fn missing_newline_message(line: &[u8]) -> String {
+    format!(
+        "it did not end a line; each JSON object needs a newline after it: {}",
+        display_line(line)
+    )
 }
 
-impl Drop for Program {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
-        self.template.end(self.process);
-        self.pass_on();
+        self.spawner.end(self.process);
+        self.forward_stderr();
     }
 }

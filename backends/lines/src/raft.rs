@@ -1,5 +1,5 @@
-//! Maps Raft onto the bridge. Its calls are the events `start`, `state` and `snapshot`, and its
-//! updates the actions `apply` and `restore`.
+//! Implements the Raft contract with JSON-lines processes. Calls to Raft become the events `start`,
+//! `state` and `snapshot`. The actions `apply` and `restore` become updates for the state machine.
 
 use std::sync::Arc;
 
@@ -15,58 +15,74 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::bridge::{Bridge, Launcher, Mode, Result, Rpcs, Setup};
+use crate::bridge::{Bridge, Launcher, Mode, ProcessConfig, Result, RpcCodec};
 use crate::message::{Action, EventKind, ProtocolError};
 use crate::storage::{Disks, Storage};
 use crate::{figure2, object};
 
-pub(super) const RPCS: Rpcs = Rpcs {
-    served: &[REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT],
-    // Programs that were written for a release may refuse a field that they do not know.
-    names_sender: false,
-    encode: figure2::encoded,
-    decode: figure2::shown,
-    ..object::RPCS
+pub(super) const RAFT_RPC_CODEC: RpcCodec = RpcCodec {
+    default_methods: &[REQUEST_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT],
+    // Omit the `from` field, because programs written for an earlier release may reject unknown
+    // fields.
+    includes_sender: false,
+    encode: figure2::encode_body,
+    decode: figure2::decode_body,
+    ..object::JSON_RPC_CODEC
 };
 
-/// A process as a Raft.
+/// A server process that acts as a Raft server.
 pub(super) struct Server(pub(super) Arc<Bridge>);
 
-/// Adds Raft to `submission`, with and without snapshots.
+/// Adds two Raft implementations to `submission`, one with snapshots and one without.
 pub(super) fn implement(submission: Submission, launcher: Arc<Launcher>) -> Submission {
-    let (plain, disks) = (Arc::clone(&launcher), Disks::default());
-    let plain = move |config: Config| {
-        let raft = launch(&plain, config.into(), Some(&disks));
+    let (plain_launcher, disks) = (Arc::clone(&launcher), Disks::default());
+    let make_plain = move |config: Config| {
+        let raft = launch(&plain_launcher, config.into(), Some(&disks));
         RaftInstance { raft, internals: None, process: None }
     };
-    let compacting = move |config| launch(&launcher, config, None) as Arc<dyn Snapshots>;
-    let submission = raft_api::object::implement(submission, Arc::new(plain));
-    raft_api::compacting::implement(submission, Arc::new(compacting))
+    let make_compacting = move |config| launch(&launcher, config, None) as Arc<dyn Snapshots>;
+    let submission = raft_api::object::implement(submission, Arc::new(make_plain));
+    raft_api::compacting::implement(submission, Arc::new(make_compacting))
 }
 
-/// Starts a Raft. One that takes snapshots has no `disks`, since tests measure its storage.
+/// Starts a Raft server process. `disks` is `None` for a Raft that takes snapshots, because the
+/// tests measure the size of its persisted state.
 fn launch(launcher: &Launcher, config: Config<Updates>, disks: Option<&Disks>) -> Arc<Server> {
     let Config { peers, me, apply, persister } = config;
     let (storage, has_snapshots) = (Storage::open(persister, disks), disks.is_none());
-    let (applied, updates) = channel::unbounded();
-    // The state machine may be slow, and the server does not wait for it.
+    let (update_sender, updates) = channel::unbounded();
+    // Forward updates on a separate thread, so that a slow state machine does not block the server.
     Builder::new()
         .name("state machine")
         .spawn(move || while updates.recv().is_ok_and(|update| apply.send(update).is_ok()) {});
     let is_checked = launcher.mode == Mode::Check;
-    let rpcs = if is_checked { Rpcs { check: figure2::check, ..RPCS } } else { RPCS };
-    let setup = Setup { name: format!("server {me}"), me, init: json!({}), peers, storage, rpcs };
-    // The state machine may have ended.
-    let report = move |action| update(action, has_snapshots).map(|it| drop(applied.send(it)));
-    Arc::new(Server(launcher.launch(setup, report)))
+    let rpc_codec = if is_checked {
+        RpcCodec { validate: figure2::validate_body, ..RAFT_RPC_CODEC }
+    } else {
+        RAFT_RPC_CODEC
+    };
+    let config = ProcessConfig {
+        name: format!("server {me}"),
+        me,
+        init_fields: json!({}),
+        peers,
+        storage,
+        rpc_codec,
+    };
+    // Ignore send errors, because the state machine may already have stopped.
+    let on_test_action = move |action| {
+        action_to_update(action, has_snapshots).map(|update| drop(update_sender.send(update)))
+    };
+    Arc::new(Server(launcher.launch(config, on_test_action)))
 }
 
-/// Returns the update that `action` hands to the state machine.
-pub(super) fn update(action: Action, has_snapshots: bool) -> Result<Update> {
-    let why = match action {
-        Action::Apply { index, command } => match figure2::to_command(&command) {
+/// Converts an `apply` or `restore` action to an update for the state machine. Any other action is
+/// a protocol error.
+pub(super) fn action_to_update(action: Action, has_snapshots: bool) -> Result<Update> {
+    let reason = match action {
+        Action::Apply { index, command } => match figure2::command_from_json(&command) {
             Ok(command) => return Ok(ApplyMsg { index, command }.into()),
-            Err(why) => why.to_string(),
+            Err(error) => error.to_string(),
         },
         Action::Restore { index, data } if has_snapshots => {
             return Ok(Snapshot { index, data: data.into_bytes().into() }.into());
@@ -74,14 +90,15 @@ pub(super) fn update(action: Action, has_snapshots: bool) -> Result<Update> {
         Action::Restore { .. } => "it restores a snapshot, but none was taken".to_owned(),
         _ => "it emits an event, but this lab has none".to_owned(),
     };
-    Err(ProtocolError::new(why, "an `apply` with a command as a client has given it"))
+    Err(ProtocolError::new(reason, "an `apply` with a command as a client has given it"))
 }
 
-/// Reads the `result` of a `reply`, which people know in this `form`.
-pub(super) fn read<T: DeserializeOwned>(result: Value, form: &str) -> Result<T> {
-    serde_json::from_value(result).map_err(|why| {
-        let expected = format!("a `reply` whose `result` is {form}");
-        ProtocolError::new(format!("its answer is wrong: {why}"), expected)
+/// Deserializes the `result` field of a `reply` action. `expected_form` describes a valid result
+/// for the error message.
+pub(super) fn parse_reply<T: DeserializeOwned>(result: Value, expected_form: &str) -> Result<T> {
+    serde_json::from_value(result).map_err(|error| {
+        let expected = format!("a `reply` whose `result` is {expected_form}");
+        ProtocolError::new(format!("its answer is wrong: {error}"), expected)
     })
 }
 
@@ -91,8 +108,8 @@ impl Snapshots for Server {
     }
 
     fn snapshot(&self, Snapshot { index, data }: Snapshot) {
-        self.0.delay();
-        self.0.tell(EventKind::Snapshot { index, data: String::from_utf8_lossy(&data).into() });
+        self.0.maybe_delay();
+        self.0.notify(EventKind::Snapshot { index, data: String::from_utf8_lossy(&data).into() });
     }
 }
 
@@ -102,20 +119,25 @@ impl Raft for Server {
     }
 
     fn start(&self, command: Command) -> Option<Started> {
-        const FORM: &str = r#"{"index":…,"term":…}, or null if the server does not lead"#;
-        let command = figure2::from_command(&command);
-        self.0.delay();
-        self.0.ask(|id| EventKind::Start { id, command }, |result| read(result, FORM))?
+        const EXPECTED_FORM: &str = r#"{"index":…,"term":…}, or null if the server does not lead"#;
+        let command = figure2::command_to_json(&command);
+        self.0.maybe_delay();
+        self.0.request(
+            |id| EventKind::Start { id, command },
+            |result| parse_reply(result, EXPECTED_FORM),
+        )?
     }
 
     fn state(&self) -> (Term, bool) {
-        const FORM: &str = r#"{"term":…,"leader":…}"#;
+        const EXPECTED_FORM: &str = r#"{"term":…,"leader":…}"#;
         #[derive(Deserialize)]
         struct State {
             term: Term,
             leader: bool,
         }
-        let state = self.0.ask(|id| EventKind::State { id }, |result| read(result, FORM));
+        let state = self
+            .0
+            .request(|id| EventKind::State { id }, |result| parse_reply(result, EXPECTED_FORM));
         state.map_or((0, false), |State { term, leader }| (term, leader))
     }
 

@@ -1,9 +1,10 @@
-//! Recognises an error that the sandbox has caused, and names the student's call.
+//! Recognises errors that are caused by the sandbox, and shows the student which call was denied.
 
 use crate::sources::Sources;
 
-/// The words, in lower case, with which the system or a language's library reports a refusal.
-const WORDS: [&str; 10] = [
+/// Lowercase fragments of the error messages with which the operating system or a language's
+/// standard library reports a denied operation.
+const DENIAL_PATTERNS: [&str; 10] = [
     "permission denied",
     "operation not permitted",
     "read-only file system",
@@ -16,19 +17,20 @@ const WORDS: [&str; 10] = [
     "cannot run program",
 ];
 
-const RULES: &str = "a server runs in a sandbox: it can read its own folder, but it cannot write \
-                     files, start processes or use the network. Print in place of a log file, and \
-                     read it with `grader replay --log`. Keep state with `save`";
+const SANDBOX_RULES: &str = "a server runs in a sandbox: it can read its own folder, but it cannot \
+                     write files, start processes or use the network. Print in place of a log \
+                     file, and read it with `grader replay --log`. Keep state with `save`";
 
-/// Whether `error` reads like a refusal.
-pub(super) fn is_refusal(error: &str) -> bool {
+/// Returns whether the message `error` looks like an operation that the sandbox denied.
+pub(super) fn is_sandbox_denial(error: &str) -> bool {
     let error = error.to_lowercase();
-    WORDS.iter().any(|words| error.contains(words))
+    DENIAL_PATTERNS.iter().any(|pattern| error.contains(pattern))
 }
 
-/// Returns the lines that explain a refusal at `place`, which is `FILE:LINE` if it is known.
-pub(super) fn explain(place: Option<&str>, sources: &Sources) -> Vec<String> {
-    let call = place.and_then(|place| sources.line(place));
+/// Returns detail lines that quote the denied call and explain the sandbox rules. `location` is the
+/// `FILE:LINE` of the call, if known.
+pub(super) fn explain_denial(location: Option<&str>, sources: &Sources) -> Vec<String> {
+    let call = location.and_then(|location| sources.line_at(location));
     let call = call.map(|code| format!("the sandbox refused `{code}`"));
-    call.into_iter().chain([RULES.to_owned()]).collect()
+    call.into_iter().chain([SANDBOX_RULES.to_owned()]).collect()
 }

@@ -1,5 +1,6 @@
-//! The process from which a submission's servers are split off. Each keeps itself from all others
-//! before it becomes the submission's program.
+//! Implements the spawner process, from which a submission's server processes are forked. Each
+//! forked process isolates itself from all other processes before it executes the submission's
+//! program.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -14,62 +15,67 @@ use node::spawner::Spawner;
 use node::template::serve;
 use protocol::{NodeCommand, ROLE_MARKER};
 
-/// The role of that process. Its arguments are the servers' command.
+/// Value of the `ROLE_MARKER` environment variable that makes this binary act as the spawner of
+/// server processes. The spawner's arguments are the command that starts a server.
 pub const ROLE: &str = "servers";
 
-/// Python skips a `breakpoint()` whose hook it cannot import, and logs the line and this name. That
-/// needs no library, so it also works in old starters. `--debug` installs a hook of its own.
-const SKIPPED: &str = "this breakpoint() is skipped; it stops under `grader replay --debug`";
+/// Value for `PYTHONBREAKPOINT`, which is really a message for the student. Python fails to import
+/// it as a hook, skips the `breakpoint()` call, and logs the source line with this text. This needs
+/// no library support, so it also works with old starters. `--debug` installs a real hook.
+const BREAKPOINT_NOTICE: &str =
+    "this breakpoint() is skipped; it stops under `grader replay --debug`";
 
-/// Starts it for servers of `of`.
+/// Starts the spawner process that forks the servers for `command`.
 ///
 /// # Errors
-/// When the path of this binary is not known, or it cannot be started.
-pub(super) fn start(of: &NodeCommand) -> io::Result<Spawner> {
+/// Returns an error if the path of the current executable is unknown, or if the process cannot be
+/// started.
+pub(super) fn start_spawner(command: &NodeCommand) -> io::Result<Spawner> {
     Spawner::of(
         Command::new(env::current_exe()?)
             .env(ROLE_MARKER, ROLE)
-            .env(SEAL, &of.seal)
-            .arg(&of.program)
-            .args(&of.arguments)
-            .current_dir(&of.folder)
-            // The judge's settings are not meant for other people's programs.
+            .env(SEAL, &command.seal)
+            .arg(&command.program)
+            .args(&command.arguments)
+            .current_dir(&command.folder)
+            // Do not pass the judge's glibc settings on to the submission's program.
             .env_remove("GLIBC_TUNABLES")
-            // Else `datetime.now()` differs from machine to machine.
+            // Fix the time zone, so that `datetime.now()` gives the same result on every machine.
             .env("TZ", "UTC0")
-            // Else a set of strings has another order in each process.
+            // Fix Python's hash seed, so that a set of strings has the same order in every process.
             .env("PYTHONHASHSEED", "0")
             .env("PYTHONDONTWRITEBYTECODE", "1")
-            .env("PYTHONBREAKPOINT", SKIPPED)
-            // A library may then wait for the first event as soon as it is loaded.
+            .env("PYTHONBREAKPOINT", BREAKPOINT_NOTICE)
+            // This variable tells a server library that it may wait for the first event as soon as
+            // it is loaded.
             .env("LAB_SERVER", "1"),
     )
 }
 
-/// Waits for servers to begin, until the judge has gone.
+/// Runs the spawner process, which forks a server for each request until the judge exits.
 pub fn split_off() -> ExitCode {
-    match try_to_split_off() {
+    match run_spawner() {
         Ok(code) => code,
-        Err(why) => {
-            eprintln!("error: cannot start servers: {why}");
+        Err(error) => {
+            eprintln!("error: cannot start servers: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
-fn try_to_split_off() -> Result<ExitCode, Box<dyn Error>> {
+fn run_spawner() -> Result<ExitCode, Box<dyn Error>> {
     confine::inherited::close();
     private::harden();
     let control = private::take_input()?;
     let seal = env::var(SEAL).unwrap_or_default();
-    // None where nothing confines a run.
+    // The sandbox rules are `None` if the run is not sandboxed.
     let seal: Option<(Seal, Vec<PathBuf>)> =
         (!seal.is_empty()).then(|| serde_json::from_str(&seal)).transpose()?;
-    let words: Vec<_> = env::args_os().skip(1).collect();
-    let (program, arguments) = words.split_first().ok_or("there is no command")?;
-    let become_server = |from, to| {
+    let command_line: Vec<_> = env::args_os().skip(1).collect();
+    let (program, arguments) = command_line.split_first().ok_or("there is no command")?;
+    let exec_server = |stdin, stdout| {
         let mut server = Command::new(program);
-        server.args(arguments).env_remove(ROLE_MARKER).env_remove(SEAL).stdin(from).stdout(to);
+        server.args(arguments).env_remove(ROLE_MARKER).env_remove(SEAL).stdin(stdin).stdout(stdout);
         let error = std::os::unix::process::CommandExt::exec(&mut server);
         eprintln!("error: cannot start the server: {}: {error}", program.display());
         exit_now(libc::EXIT_FAILURE);
@@ -78,5 +84,5 @@ fn try_to_split_off() -> Result<ExitCode, Box<dyn Error>> {
         Some((seal, folders)) => seal.enforce_before_server(folders),
         None => Ok(()),
     };
-    Ok(serve(control.into(), enforce, become_server))
+    Ok(serve(control.into(), enforce, exec_server))
 }

@@ -1,10 +1,10 @@
-//! Finds timers whose time looks like a number of seconds.
+//! Detects timers whose duration was probably given in seconds instead of milliseconds.
 //!
-//! A run with such a timer goes on, and passes if its test does. The report names the timer if the
-//! run has a busy wait, or if the run fails and the timer sends messages again and again.
+//! A run with such a timer continues, and passes if its test passes. The report mentions the timer
+//! if the run has a busy wait, or if the run fails and the timer repeatedly causes messages.
 //!
-//! A correct server may poll with a very short timer. So a finding explains a failure or replaces
-//! a warning, and never causes a failure.
+//! A correct server may poll with a very short timer. A detected timer therefore only explains a
+//! failure or replaces a warning, and never causes a failure.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,90 +13,98 @@ use protocol::{cut, harmless};
 
 use crate::sources::Sources;
 
-/// Milliseconds below which a timer is watched. No timeout of a lab has more seconds than that.
-pub(super) const SHORT_MS: f64 = 5.0;
-/// A timer must have run out so often to be reported.
-const OFTEN: u64 = 200;
-/// The most names that are watched.
-const MOST_NAMES: usize = 1000;
-/// The libraries' name for the timer of a sleep, before its number.
-const SLEEP: &str = "wait ";
+/// Timers shorter than this many milliseconds are tracked. No timeout in a lab is longer than this
+/// many seconds, so the threshold catches timeouts that were given in seconds by mistake.
+pub(super) const SHORT_TIMER_MS: f64 = 5.0;
+/// Minimum number of expiries before a short timer is reported.
+const MIN_EXPIRIES: u64 = 200;
+/// Maximum number of distinct timer names that are tracked.
+const MAX_TRACKED_NAMES: usize = 1000;
+/// Name prefix of the timers that the toolkit's server libraries create for sleeps. A number
+/// follows the prefix.
+const SLEEP_TIMER_PREFIX: &str = "wait ";
 
-/// The short timers of a run's servers, by name.
+/// Statistics on the very short timers of a run's servers, keyed by timer name.
 #[derive(Default)]
 pub(super) struct ShortTimers(BTreeMap<String, ShortTimer>);
 
-/// A short timer that has run out again and again.
+/// Statistics on a very short timer that has expired repeatedly.
 #[derive(Clone, Debug, Default)]
 pub struct ShortTimer {
     name: String,
-    /// The time that the timer was last set to, in milliseconds.
+    /// The duration that the timer was last set to, in milliseconds.
     after_ms: f64,
-    /// How often it has run out, and how often the server then sent messages.
+    /// Number of times that the timer has expired.
     expiries: u64,
-    with_messages: u64,
+    expiries_with_send: u64,
 }
 
 impl ShortTimers {
-    /// Counts one expiry of the timer `name`. `sends` is whether the server then sent a message.
-    pub(super) fn count(&mut self, name: &str, after_ms: f64, sends: bool) {
-        // Sleeps are numbered, and so are the timers of some servers.
+    /// Counts one expiry of the timer `name`. `has_send` specifies whether the server responded by
+    /// sending a message.
+    pub(super) fn record_expiry(&mut self, name: &str, after_ms: f64, has_send: bool) {
+        // Strip a trailing number from the name, so that numbered sleeps and timers are counted
+        // together.
         let name = name.trim_end_matches(|c: char| c.is_ascii_digit());
-        if !self.0.contains_key(name) && self.0.len() < MOST_NAMES {
+        if !self.0.contains_key(name) && self.0.len() < MAX_TRACKED_NAMES {
             self.0.insert(name.into(), ShortTimer { name: name.into(), ..ShortTimer::default() });
         }
         if let Some(timer) = self.0.get_mut(name) {
             timer.after_ms = after_ms;
             timer.expiries += 1;
-            timer.with_messages += u64::from(sends);
+            timer.expiries_with_send += u64::from(has_send);
         }
     }
 
     /// Returns the timer that has caused the most messages, or else has run out most often.
-    pub(super) fn worst(&self) -> Option<ShortTimer> {
-        let often = self.0.values().filter(|timer| timer.expiries >= OFTEN);
-        often.max_by_key(|timer| (timer.floods(), timer.sends(), timer.expiries)).cloned()
+    pub(super) fn most_suspicious(&self) -> Option<ShortTimer> {
+        let frequent_timers = self.0.values().filter(|timer| timer.expiries >= MIN_EXPIRIES);
+        frequent_timers.max_by_key(|timer| (timer.floods(), timer.sends(), timer.expiries)).cloned()
     }
 }
 
 impl ShortTimer {
-    /// Whether the server mostly sends messages when it runs out, which one that polls does not.
+    /// Returns whether the server sent a message after more than half of the timer's expiries. A
+    /// timer that is only used for polling does not behave like this.
     pub fn sends(&self) -> bool {
-        self.with_messages * 2 > self.expiries
+        self.expiries_with_send * 2 > self.expiries
     }
 
-    /// Whether it also runs out within a millisecond, which nobody intends for messages.
+    /// Returns whether the timer usually causes messages and is shorter than one millisecond. Such
+    /// a message rate is never intended.
     pub fn floods(&self) -> bool {
         self.sends() && self.after_ms < 1.0
     }
 
-    /// Says in one line what is wrong with it.
+    /// Returns a one-line description of the problem with this timer, including a suggested fix.
     pub fn describe(&self) -> String {
-        let what = match self.name.as_str() {
-            SLEEP => "a sleep".to_owned(),
+        let subject = match self.name.as_str() {
+            SLEEP_TIMER_PREFIX => "a sleep".to_owned(),
             name => format!("the timer `{}`", harmless::line(&cut(name))),
         };
-        let (written, meant) = ((self.after_ms * 1e3).round() / 1e3, (self.after_ms * 1e3).round());
-        let remedy = if meant > 0.0 {
-            format!("times are milliseconds, so write {meant} for {written} s")
+        let (actual_ms, intended_ms) =
+            ((self.after_ms * 1e3).round() / 1e3, (self.after_ms * 1e3).round());
+        let remedy = if intended_ms > 0.0 {
+            format!("times are milliseconds, so write {intended_ms} for {actual_ms} s")
         } else {
             "let it wait for some milliseconds".to_owned()
         };
-        format!("{what} runs out after only {written} ms, again and again; {remedy}")
+        format!("{subject} runs out after only {actual_ms} ms, again and again; {remedy}")
     }
 
-    /// Returns `FILE:LINE` of the call that sets it, if the sources in `folder` have exactly one.
+    /// Returns the `FILE:LINE` of the call that sets this timer. Returns `None` unless the sources
+    /// in `folder` contain exactly one such call.
     pub fn place(&self, folder: &Path) -> Option<String> {
         let names = ['"', '\''].map(|quote| format!("{quote}{}{quote}", self.name));
-        let sets_it = |code: &str| match self.name.as_str() {
-            SLEEP => [".sleep(", ".Sleep("].iter().any(|call| code.contains(call)),
+        let sets_timer = |code: &str| match self.name.as_str() {
+            SLEEP_TIMER_PREFIX => [".sleep(", ".Sleep("].iter().any(|call| code.contains(call)),
             _ => {
                 ["set_timer(", "etTimer("].iter().any(|call| code.contains(call))
                     && names.iter().any(|name| code.contains(name))
             }
         };
-        let mut lines = Sources::read(folder).search(sets_it);
-        lines.pop().filter(|_| lines.is_empty()).map(|line| line.place)
+        let mut lines = Sources::read(folder).search(sets_timer);
+        lines.pop().filter(|_| lines.is_empty()).map(|line| line.location)
     }
 }
 
@@ -107,10 +115,11 @@ mod tests {
     #[test]
     fn a_timer_that_polls_is_no_flood() {
         let mut timers = ShortTimers::default();
-        (0..1000).for_each(|tick| timers.count("tick", 0.5, tick % 100 == 0));
-        assert!(timers.worst().is_some_and(|timer| !timer.sends()));
-        (0..OFTEN).for_each(|number| timers.count(&format!("wait {number}"), 0.05, true));
-        let worst = timers.worst().expect("two run out often");
+        (0..1000).for_each(|tick| timers.record_expiry("tick", 0.5, tick % 100 == 0));
+        assert!(timers.most_suspicious().is_some_and(|timer| !timer.sends()));
+        (0..MIN_EXPIRIES)
+            .for_each(|number| timers.record_expiry(&format!("wait {number}"), 0.05, true));
+        let worst = timers.most_suspicious().expect("two run out often");
         assert!(worst.floods());
         assert_eq!(
             worst.describe(),

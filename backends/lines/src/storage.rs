@@ -1,48 +1,52 @@
-//! The values that a server has saved, by their keys.
+//! Stores the key-value pairs that a server persists with `save` actions.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
 use labapi::Persister;
 use serde_json::Value;
 
-use crate::message::{Action, Saved};
+use crate::message::{Action, SavedValues};
 
-type Values = Arc<Mutex<Saved>>;
+type SharedValues = Arc<Mutex<SavedValues>>;
 
-/// The storage of one process.
+/// The persistent storage of one server process.
 pub(super) struct Storage {
     persister: Persister,
-    values: Values,
-    /// The place of `values` among the [`Disks`]; none if the persister holds them, as JSON.
-    disk: Option<usize>,
+    values: SharedValues,
+    /// The index of `values` in [`Disks`], or `None` if the values are stored as JSON in the
+    /// persister.
+    disk_index: Option<usize>,
 }
 
-/// Values that stay outside of their persisters, which hold only a place in this list. A Raft saves
-/// with each entry, and to write its whole log each time would take quadratic time.
+/// The saved values of all servers, kept in memory outside of the persisters. Each persister stores
+/// only an index into this list. Raft saves after every log entry, so serializing the whole log
+/// each time would take quadratic time.
 #[derive(Default)]
-pub(super) struct Disks(Mutex<Vec<Values>>);
+pub(super) struct Disks(Mutex<Vec<SharedValues>>);
 
 impl Storage {
-    /// Opens what `persister` holds. Pass `disks` only where no test looks at its size.
+    /// Loads the storage that `persister` contains or refers to. Pass `disks` only if no test
+    /// checks the size of the persisted state.
     pub(super) fn open(persister: Persister, disks: Option<&Disks>) -> Self {
-        let stored = persister.load();
+        let bytes = persister.load();
         let Some(Disks(disks)) = disks else {
-            let values = Arc::new(Mutex::new(serde_json::from_slice(&stored).unwrap_or_default()));
-            return Self { persister, values, disk: None };
+            let values = Arc::new(Mutex::new(serde_json::from_slice(&bytes).unwrap_or_default()));
+            return Self { persister, values, disk_index: None };
         };
         let mut disks = disks.lock().unwrap_or_else(PoisonError::into_inner);
-        let disk = labapi::decode(&stored).unwrap_or_else(|| {
-            disks.push(Values::default());
+        let disk_index = labapi::decode(&bytes).unwrap_or_else(|| {
+            disks.push(SharedValues::default());
             disks.len() - 1
         });
-        Self { persister, values: Arc::clone(&disks[disk]), disk: Some(disk) }
+        Self { persister, values: Arc::clone(&disks[disk_index]), disk_index: Some(disk_index) }
     }
 
-    pub(super) fn values(&self) -> Saved {
+    pub(super) fn values(&self) -> SavedValues {
         self.values.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Takes the values of the saves among `actions`, and makes one write of them.
+    /// Applies all `Save` actions in `actions`, and persists the result in a single write. The
+    /// saved values are moved out of the actions.
     pub(super) fn save(&self, actions: &mut [Action]) {
         if !actions.iter().any(|action| matches!(action, Action::Save { .. })) {
             return;
@@ -56,9 +60,10 @@ impl Storage {
             };
         }
         let json = || serde_json::to_vec(&*values).expect("they were read as JSON");
-        let stored = self.disk.map_or_else(json, |disk| labapi::encode(&disk));
-        // Another thread may run during the write.
+        let bytes = self.disk_index.map_or_else(json, |disk| labapi::encode(&disk));
+        // Release the lock first, because the scheduler may switch to another thread during the
+        // write.
         drop(values);
-        self.persister.save(stored);
+        self.persister.save(bytes);
     }
 }

@@ -1,7 +1,8 @@
-//! Reads the report that Python, Java or Go prints when an error ends a program.
+//! Parses the stack trace that Python, Java or Go prints when an error terminates a program.
 //!
-//! Reading the runtime's own report needs no help from our libraries, so it works with each version
-//! of them. A server can print what it likes, so the result only words a failure.
+//! Parsing the language runtime's own output needs no support from the toolkit's server libraries,
+//! so it works with every version of them. A server can print a fake stack trace, so the result is
+//! used only for the text of a failure.
 
 mod go;
 mod java;
@@ -12,69 +13,73 @@ use crate::sources::Sources;
 /// An exception, a panic or a fatal error.
 #[derive(Debug, Default)]
 pub(super) struct Exception {
-    /// The predicate of a sentence about the server: `raised IndexError: list index out of range`.
-    pub(super) what: String,
-    /// The student's calls that led to it, the innermost first.
+    /// A phrase that follows the server's name in the failure message, such as `raised IndexError:
+    /// list index out of range`.
+    pub(super) description: String,
+    /// The stack frames of the exception that are in the student's code, innermost first.
     pub(super) frames: Vec<Frame>,
 }
 
-/// A call in the student's code.
+/// A stack frame in the student's code.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Frame {
-    /// `FILE:LINE`, or `FILE` where the line is not known.
-    pub(super) place: String,
-    /// None outside any function.
+    /// The source location as `FILE:LINE`, or `FILE` if the line is unknown.
+    pub(super) location: String,
+    /// The name of the function, or `None` for code outside of any function.
     pub(super) function: Option<String>,
 }
 
-/// The last report in a program's output.
+/// The last stack trace in a program's output.
 #[derive(Debug)]
 pub(super) struct Traceback {
-    /// The index of the report's first line.
-    pub(super) start: usize,
-    /// The error that ended the program, then its cause, and so on. Never empty.
+    /// The index of the output line on which the stack trace starts.
+    pub(super) start_line: usize,
+    /// The exception that terminated the program, followed by its chain of causes. Never empty.
     pub(super) chain: Vec<Exception>,
 }
 
 impl Traceback {
-    /// Finds the report in `lines`, which a program with these `sources` has printed.
-    pub(super) fn read(lines: &[&str], sources: &Sources) -> Option<Self> {
-        python::read(lines)
-            .or_else(|| java::read(lines, sources))
-            .or_else(|| go::read(lines, sources))
+    /// Finds and parses the last stack trace in `lines`, the output of the program with the given
+    /// `sources`.
+    pub(super) fn parse(lines: &[&str], sources: &Sources) -> Option<Self> {
+        python::parse(lines)
+            .or_else(|| java::parse(lines, sources))
+            .or_else(|| go::parse(lines, sources))
     }
 
-    /// Returns the deepest cause that came through the student's code, or else the deepest of all.
-    /// The second value is the error that it was wrapped in, if it was.
-    pub(super) fn cause(&self) -> (&Exception, Option<&Exception>) {
-        let own = self.chain.iter().rposition(|exception| !exception.frames.is_empty());
-        let at = own.unwrap_or(self.chain.len() - 1);
-        (&self.chain[at], self.chain.first().filter(|_| at > 0))
+    /// Returns the deepest cause that has a frame in the student's code, or the deepest cause
+    /// overall if none has such a frame. The second value is the outermost exception, if it wraps
+    /// the returned cause.
+    pub(super) fn root_cause(&self) -> (&Exception, Option<&Exception>) {
+        let in_student_code = self.chain.iter().rposition(|exception| !exception.frames.is_empty());
+        let index = in_student_code.unwrap_or(self.chain.len() - 1);
+        (&self.chain[index], self.chain.first().filter(|_| index > 0))
     }
 }
 
-/// Whose code a line of a report names.
+/// A stack frame, classified by whether it is in the student's code, the toolkit's server library
+/// or other code.
 #[derive(Debug)]
-enum Call {
+enum ParsedFrame {
     Student(Frame),
     Library,
-    /// The language's own library, or another package.
+    /// A frame in the language's standard library or in a third-party package.
     Other,
 }
 
-/// Returns the student's frames among `calls`, the innermost first. The call that starts our
-/// library's event loop is left out: it is on every stack, and never at fault.
-fn students(mut calls: Vec<Call>) -> Vec<Frame> {
-    calls.retain(|call| !matches!(call, Call::Other));
-    let is_main = |call: &Call| match call {
-        Call::Student(frame) => frame.function.as_deref().is_none_or(|name| name == "main"),
-        Call::Library | Call::Other => false,
+/// Returns the frames that are in the student's code, innermost first. Omits the call that starts
+/// the server library's event loop, because it is on every stack and is never the cause.
+fn student_frames(mut calls: Vec<ParsedFrame>) -> Vec<Frame> {
+    calls.retain(|call| !matches!(call, ParsedFrame::Other));
+    let is_main = |call: &ParsedFrame| match call {
+        ParsedFrame::Student(frame) => frame.function.as_deref().is_none_or(|name| name == "main"),
+        ParsedFrame::Library | ParsedFrame::Other => false,
     };
-    if let Some(outermost) = calls.iter().rposition(|call| matches!(call, Call::Library))
+    if let Some(outermost) = calls.iter().rposition(|call| matches!(call, ParsedFrame::Library))
         && calls[outermost + 1..].iter().all(is_main)
     {
         calls.truncate(outermost);
     }
-    let student = |call| if let Call::Student(frame) = call { Some(frame) } else { None };
+    let student = |call| if let ParsedFrame::Student(frame) = call { Some(frame) } else { None };
     calls.into_iter().filter_map(student).collect()
 }

@@ -1,38 +1,38 @@
-//! The memory that the checks of one run may take. It is the grader's own, so the run's limit does
-//! not cover it.
+//! Limits the memory that the Raft checks of one run may use. The checks run in the grader's
+//! process, so the run's own memory limit does not apply to them.
 
 use std::cell::Cell;
 use std::rc::Rc;
 
-const ROOM: usize = 128 << 20;
+const MAX_BYTES: usize = 128 << 20;
 
-/// Why the checks end when it is spent.
-pub(crate) const SPENT: &str =
+/// The reason that is reported when the checks stop because they exceeded the memory limit.
+pub(crate) const BUDGET_EXCEEDED: &str =
     "the checks would take more than 128 MiB, as they do where calls never return";
 
-/// The bytes that are in use. Clones share them.
+/// Counts the bytes that the checks currently use. All clones share the same counter.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Budget(Rc<Cell<usize>>);
+pub(crate) struct MemoryBudget(Rc<Cell<usize>>);
 
-impl Budget {
-    pub(crate) fn charge(&self, bytes: usize) -> Charge {
+impl MemoryBudget {
+    pub(crate) fn charge(&self, bytes: usize) -> MemoryCharge {
         self.0.set(self.0.get() + bytes);
-        Charge { budget: self.clone(), bytes }
+        MemoryCharge { budget: self.clone(), bytes }
     }
 
-    pub(crate) fn is_spent(&self) -> bool {
-        self.0.get() > ROOM
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.0.get() > MAX_BYTES
     }
 }
 
-/// Bytes that count against a budget until this is dropped.
+/// A guard that counts a number of bytes against a `MemoryBudget` until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Charge {
-    budget: Budget,
+pub(crate) struct MemoryCharge {
+    budget: MemoryBudget,
     bytes: usize,
 }
 
-impl Drop for Charge {
+impl Drop for MemoryCharge {
     fn drop(&mut self) {
         self.budget.0.set(self.budget.0.get() - self.bytes);
     }

@@ -1,6 +1,8 @@
-//! How the Rafts of a run, which no contract binds, are read.
+//! Parses the messages of a Raft in Go, using the naming and numbering conventions that were
+//! inferred for it. Such a Raft does not have to use the toolkit's message types.
 //!
-//! A message whose numbers fit no log is never a violation.
+//! A message with terms or indices that no log can have is treated as unreadable, and not as a
+//! violation.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -10,190 +12,229 @@ use raft_checkers::{
     Reply, Request, ServerId, Term, Unread, opaque,
 };
 
-use crate::inference::by_names;
-use crate::methods::proposed_kind;
-use crate::nesting::flat;
+use crate::inference::infer_from_names;
+use crate::methods::kind_from_name;
+use crate::nesting::flatten_message;
 use crate::record::Record;
-use crate::values::{bare, read};
+use crate::values::{parse_json, strip_service};
 
-/// No log of a lab gets so long, and the checkers' sums stay far from overflowing.
-const MOST_NUMBER: u64 = 1 << 40;
+/// Exclusive upper bound for a plausible term or log index. No log in a lab gets this long, and the
+/// bound keeps the checkers' arithmetic from overflowing.
+const MAX_TERM_OR_INDEX: u64 = 1 << 40;
 
-/// The meaning of a Raft's methods and fields.
+/// The naming and numbering conventions of one Raft implementation, which define the meaning of its
+/// methods and fields.
 #[derive(Clone, Debug, Default)]
 pub struct Dialect {
-    /// Whether its terms are raised by one before they are read.
+    /// Whether the Raft counts terms from 0. If so, all terms are increased by one before they are
+    /// parsed.
     pub(crate) is_first_term_zero: bool,
-    /// The methods of the sample, without their service; none for one of the Raft's own.
-    pub(crate) methods: HashMap<String, Option<Method>>,
-    /// The offset that is added to the indices of other methods.
-    pub(crate) offset: i128,
-    pub(crate) start: Start,
-    /// Whether the indices that clients are told leave out entries of the Raft's own.
-    pub(crate) renumbers: bool,
-    /// The place of the term among the results of `GetState`; none if they are not read.
-    pub(crate) state_term: Option<usize>,
+    /// The formats of the RPC methods seen at the start of the run, keyed by method name without
+    /// the service. The value is `None` for a method that is not a standard Raft RPC.
+    pub(crate) methods: HashMap<String, Option<MethodFormat>>,
+    /// The offset that is added to log indices in RPC methods that are not in `methods`.
+    pub(crate) index_offset: i128,
+    pub(crate) start_signature: StartSignature,
+    /// Whether the log indices that clients see skip entries that the Raft adds itself, such as
+    /// no-op entries.
+    pub(crate) renumbers_entries: bool,
+    /// The position of the term among the return values of `GetState`, or `None` if the return
+    /// values are ignored.
+    pub(crate) state_term_position: Option<usize>,
 }
 
-/// How a method is read.
+/// Describes how to parse the requests and replies of one RPC method.
 #[derive(Clone, Debug)]
-pub(crate) struct Method {
-    /// The contract's name for it.
+pub(crate) struct MethodFormat {
+    /// The standard name of the RPC method, such as `APPEND_ENTRIES`.
     pub(crate) kind: &'static str,
     pub(crate) request: Reading,
     pub(crate) reply: Reading,
-    /// How the requests of an AppendEntries are read that carry a snapshot in place of entries.
+    /// The format of the `AppendEntries` requests that carry a snapshot instead of entries, if the
+    /// Raft sends such requests.
     pub(crate) snapshot: Option<Reading>,
-    /// Whether its requests give a term even to an empty log. That says nothing of any entry.
-    pub(crate) has_term_of_nothing: bool,
+    /// Whether the method's requests give a positive term even for an empty log. Such a term does
+    /// not describe any entry, so it is ignored.
+    pub(crate) has_empty_log_term: bool,
 }
 
-impl Method {
-    /// Whether an AppendEntries follows the index -1, in a log whose first entry has index 1.
-    fn names_before_sentinel(&self, json: &[u8]) -> bool {
+impl MethodFormat {
+    /// Returns whether the `AppendEntries` request `json` has -1 as its previous index, although
+    /// the Raft's first real entry has index 1.
+    fn starts_before_sentinel(&self, json: &[u8]) -> bool {
         let path = self.request.paths.get(&Part::PrevIndex).and_then(Option::as_deref);
         let prev = path.and_then(|path| Fields::parse(json)?.get(path)?.number());
         prev == Some(-1) && self.request.offset == 0
     }
 }
 
-/// The method that gives a Raft a command, and returns an index, a term and whether it leads.
+/// The name and result order of the Raft's `Start` method, which submits a command. The method
+/// returns an index, a term and whether the server is the leader.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Start {
+pub(crate) struct StartSignature {
     pub(crate) method: String,
     pub(crate) is_term_first: bool,
 }
 
-impl Default for Start {
+impl Default for StartSignature {
     fn default() -> Self {
         Self { method: "Start".to_owned(), is_term_first: false }
     }
 }
 
 impl Dialect {
-    /// How `method` is read, of which `json` is a request; none for one of the Raft's own.
-    fn method(&self, method: &str, json: &[u8]) -> Option<Cow<'_, Method>> {
-        if let Some(known) = self.methods.get(bare(method)) {
-            return known.as_ref().map(Cow::Borrowed);
+    /// Returns the format of `method`, or `None` if the method is not a standard Raft RPC. If the
+    /// method was not seen during inference, guesses the format from the field names in the request
+    /// `json`.
+    fn method_format(&self, method_format: &str, json: &[u8]) -> Option<Cow<'_, MethodFormat>> {
+        if let Some(format) = self.methods.get(strip_service(method_format)) {
+            return format.as_ref().map(Cow::Borrowed);
         }
-        // There is only one vote and one AppendEntries.
+        // A Raft has only one method for each standard RPC, so an unknown method cannot be an RPC
+        // that is already assigned.
         let is_new = |kind: &&str| self.methods.values().flatten().all(|other| other.kind != *kind);
-        // A name does not say which of two kinds of index it means.
-        let kind = proposed_kind(method).filter(|kind| is_new(kind) && !self.renumbers)?;
-        Some(Cow::Owned(by_names(kind, &Fields::parse(json)?, self.offset)))
+        // Do not guess if the Raft uses separate indices for its log and for clients, because a
+        // field name does not show which kind of index it contains.
+        let kind =
+            kind_from_name(method_format).filter(|kind| is_new(kind) && !self.renumbers_entries)?;
+        Some(Cow::Owned(infer_from_names(kind, &Fields::parse(json)?, self.index_offset)))
     }
 
-    /// Reads a request of `sender`. Its method becomes the contract's, unless it is the Raft's own.
-    pub(crate) fn request<'a>(
+    /// Parses a request from `sender`. A standard Raft RPC gets its standard method name, and any
+    /// other method keeps its name. A request with impossible terms or indices is returned as
+    /// unreadable.
+    pub(crate) fn parse_request<'a>(
         &self,
         method: &'a str,
         json: &[u8],
         sender: ServerId,
     ) -> (Request<'a>, Unread) {
-        let (request, unread) = self.unchecked_request(method, json, sender);
-        if fits_a_log(&request) {
+        let (request, unread) = self.parse_request_unchecked(method, json, sender);
+        if has_plausible_numbers(&request) {
             return (request, unread);
         }
-        let why = "names a term or an entry that no log can have, such as an entry of term 0: a \
+        let reason = "names a term or an entry that no log can have, such as an entry of term 0: a \
                    mistake, or a numbering of its own";
-        (Request::Other(request.method()), Unread::Unreadable(why.to_owned()))
+        (Request::Other(request.method()), Unread::Unreadable(reason.to_owned()))
     }
 
-    /// Like [`request`](Self::request), but its numbers need not fit a log.
-    pub(crate) fn unchecked_request<'a>(
+    /// Like [`parse_request`](Self::parse_request), but does not check that the terms and indices
+    /// are possible.
+    pub(crate) fn parse_request_unchecked<'a>(
         &self,
         method: &'a str,
         json: &[u8],
         sender: ServerId,
     ) -> (Request<'a>, Unread) {
-        let Some(known) = self.method(method, json) else {
+        let Some(format) = self.method_format(method, json) else {
             return (Request::Other(method), opaque(Encoded { bytes: json, json: None }));
         };
-        let read = |kind, reading| Request::read_as(kind, &flat(json, reading), reading, sender);
-        let (mut request, unread) = match (read(known.kind, &known.request), &known.snapshot) {
-            ((_, Unread::Unreadable(_)), Some(snapshot)) => read(INSTALL_SNAPSHOT, snapshot),
-            (read, _) => read,
+        let parse = |kind, reading| {
+            Request::read_as(kind, &flatten_message(json, reading), reading, sender)
+        };
+        let (mut request, unread) = match (parse(format.kind, &format.request), &format.snapshot) {
+            ((_, Unread::Unreadable(_)), Some(snapshot)) => parse(INSTALL_SNAPSHOT, snapshot),
+            (parsed, _) => parsed,
         };
         match &mut request {
-            _ if !known.has_term_of_nothing => {}
+            _ if !format.has_empty_log_term => {}
             Request::Vote(vote) if vote.last_log_index == 0 => vote.last_log_term = 0,
             Request::Append(append) if append.prev.index == 0 => append.prev.term = 0,
             _ => {}
         }
-        // Some leaders go back so far that they send the sentinel before their first entry.
+        // Some leaders back up so far that they send the sentinel (the dummy entry at index 0) as
+        // an entry. Remove the sentinel from the request.
         if let Request::Append(append) = &mut request
             && append.prev.index == 0
             && append.entries.first().is_some_and(|first| first.term == 0)
-            && known.names_before_sentinel(json)
+            && format.starts_before_sentinel(json)
         {
             append.entries.remove(0);
         }
         match &request {
-            // Some first heartbeats are not filled in. Everybody refuses them.
+            // Some Rafts send a first heartbeat whose fields are not filled in. Every server
+            // rejects it, so treat it as an unrelated request.
             Request::Append(append) if append.term == 0 && append.entries.is_empty() => {
-                (Request::Other(known.kind), Unread::Nothing)
+                (Request::Other(format.kind), Unread::Nothing)
             }
-            // Some heartbeats name an entry without its term. They bring no entries and no votes.
+            // Some Rafts send heartbeats with a previous index but no previous term. These carry no
+            // entries and no votes, so treat them as unrelated requests.
             Request::Append(append)
                 if append.entries.is_empty() && append.prev.index > 0 && append.prev.term == 0 =>
             {
-                (Request::Other(known.kind), Unread::Fields)
+                (Request::Other(format.kind), Unread::Fields)
             }
             _ => (request, unread),
         }
     }
 
-    /// Reads the reply to a request of `method`.
-    pub(crate) fn reply(
+    /// Parses the reply `json` to a `request` of `method`.
+    pub(crate) fn parse_reply(
         &self,
         method: &str,
-        asked: &PendingRequest,
+        request: &PendingRequest,
         json: &[u8],
     ) -> (Reply, Unread) {
-        match self.methods.get(bare(method)) {
-            Some(Some(known)) => Reply::read_as(asked, &flat(json, &known.reply), &known.reply),
-            _ => Reply::read_as(asked, json, &Reading::default()),
+        match self.methods.get(strip_service(method)) {
+            Some(Some(format)) => {
+                Reply::read_as(request, &flatten_message(json, &format.reply), &format.reply)
+            }
+            _ => Reply::read_as(request, json, &Reading::default()),
         }
     }
 
-    /// The term in which the sender of a request leads, even if the rest of it cannot be read.
-    pub(crate) fn leaders_term(&self, method: &str, json: &[u8]) -> Option<Term> {
-        let known = self.method(method, json).filter(|known| known.kind == APPEND_ENTRIES)?;
-        let path = known.request.paths.get(&Part::Term)?.as_ref()?;
+    /// Returns the leader's term from an `AppendEntries` request, even if the rest of the request
+    /// cannot be parsed. Returns `None` for other methods.
+    pub(crate) fn leader_term(&self, method: &str, json: &[u8]) -> Option<Term> {
+        let format =
+            self.method_format(method, json).filter(|format| format.kind == APPEND_ENTRIES)?;
+        let path = format.request.paths.get(&Part::Term)?.as_ref()?;
         Fields::parse(json)?.get(path)?.number()?.try_into().ok().filter(|term| *term > 0)
     }
 
-    /// The place that a call of `Start` ends with, if its server leads.
-    pub(crate) fn accepted(&self, end: &Record<'_>) -> Option<Position> {
+    /// Returns the index and term that a call of `Start` returned, or `None` if the server was not
+    /// the leader. `end` is the record of the call's return.
+    pub(crate) fn parse_start_result(&self, end: &Record<'_>) -> Option<Position> {
         let result =
-            |is_second: bool| read(end.field(is_second.into())).filter(|number| *number > 0);
-        let (index, term) = (result(self.start.is_term_first)?, result(!self.start.is_term_first)?);
+            |is_second: bool| parse_json(end.field(is_second.into())).filter(|number| *number > 0);
+        let (index, term) = (
+            result(self.start_signature.is_term_first)?,
+            result(!self.start_signature.is_term_first)?,
+        );
         (end.field(2) == b"true").then_some(Position { index, term })
     }
 
-    /// The term that a call of `GetState` ends with, and whether its server leads.
-    pub(crate) fn state(&self, end: &Record<'_>) -> Option<(Term, bool)> {
-        let term = read(end.field(self.state_term?))?;
-        let mut flags = end.fields().filter_map(read::<bool>);
+    /// Returns the term and the leader flag that a call of `GetState` returned. `end` is the record
+    /// of the call's return.
+    pub(crate) fn parse_state_result(&self, end: &Record<'_>) -> Option<(Term, bool)> {
+        let term = parse_json(end.field(self.state_term_position?))?;
+        let mut flags = end.fields().filter_map(parse_json::<bool>);
         Some((term, flags.next() == Some(true) && flags.next().is_none()))
     }
 }
 
-/// Whether a log can have the terms and the entries that `request` names.
-pub(crate) fn fits_a_log(request: &Request<'_>) -> bool {
-    let fits =
-        |place: Position| (place.index == 0) == (place.term == 0) && place.index < MOST_NUMBER;
-    let (term, fit) = match request {
-        Request::Vote(vote) => {
-            (vote.term, fits(Position { index: vote.last_log_index, term: vote.last_log_term }))
-        }
+/// Returns whether the terms and log positions in `request` are possible in a Raft log.
+pub(crate) fn has_plausible_numbers(request: &Request<'_>) -> bool {
+    let is_valid_position = |position: Position| {
+        (position.index == 0) == (position.term == 0) && position.index < MAX_TERM_OR_INDEX
+    };
+    let (term, are_positions_valid) = match request {
+        Request::Vote(vote) => (
+            vote.term,
+            is_valid_position(Position { index: vote.last_log_index, term: vote.last_log_term }),
+        ),
         Request::Append(append) => {
             let mut terms = append.entries.iter().map(|entry| entry.term);
-            (append.term, fits(append.prev) && terms.all(|term| (1..MOST_NUMBER).contains(&term)))
+            (
+                append.term,
+                is_valid_position(append.prev)
+                    && terms.all(|term| (1..MAX_TERM_OR_INDEX).contains(&term)),
+            )
         }
-        Request::Install(install) => (install.term, fits(install.last)),
+        Request::Install(install) => (install.term, is_valid_position(install.last)),
         Request::PreVote | Request::Other(_) => (1, true),
     };
-    // A term that has gone below zero is no dialect, and the checkers blame its sender.
-    fit && ((1..MOST_NUMBER).contains(&term) || term.cast_signed() < 0)
+    // Accept a term that has wrapped below zero. Such a term is a bug and not a numbering
+    // convention, so the checkers should see it and blame the sender.
+    are_positions_valid && ((1..MAX_TERM_OR_INDEX).contains(&term) || term.cast_signed() < 0)
 }

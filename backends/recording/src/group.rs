@@ -1,11 +1,12 @@
-//! One group of Rafts, told to the checkers.
+//! Passes the recorded events of one Raft cluster (a group) to the checkers.
 //!
-//! The checkers allow more here than in Rust. A request may arrive twice, or after its call has
-//! failed. A server may leave out blank entries, go on applying where it stopped before a restart,
-//! and install a snapshot after it has replied.
+//! The checkers allow more for a Raft in Go than for a Raft in Rust. A request may arrive twice, or
+//! after its call has failed. A server may skip no-op entries when it applies its log, may resume
+//! applying where it stopped before a restart, and may install a snapshot after it has replied.
 //!
-//! No contract binds a Raft in Go. So whatever does not fit what the checkers assume is no
-//! violation. It ends the checks of its group, unless it can be left out.
+//! A Raft in Go does not have to follow the toolkit's contract, so behaviour that breaks the
+//! checkers' assumptions is not a violation. Such behaviour is ignored if possible. Otherwise it
+//! stops the checks for the cluster.
 
 mod applies;
 mod message;
@@ -21,127 +22,142 @@ use raft_checkers::{
     Situations, Term, Unread, Violation, Watched,
 };
 
-use self::applies::Skip;
+use self::applies::SkipPermission;
 use self::message::Message;
-use crate::budget::{Budget, Charge, SPENT};
-use crate::claim::Claim;
+use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
+use crate::claim::LeaderClaim;
+use crate::connectivity::{Connectivity, TEARDOWN_NS};
 use crate::dialect::Dialect;
-use crate::groups::Raft;
-use crate::names::OwnNames;
+use crate::groups::RaftInstance;
+use crate::method_names::MethodNames;
 use crate::played::Played;
-use crate::reach::{Reach, TEARDOWN_NS};
-use crate::record::{Hook, Kind, Record};
+use crate::record::{Hook, Record, RecordKind};
 use crate::senders::Senders;
-use crate::stalls::Ended;
-use crate::values::{Command, bare, read, request_hash};
+use crate::stalls::FinalGroupState;
+use crate::values::{Command, parse_json, request_hash, strip_service};
 
-/// The longest log that is checked, which bounds the checkers' memory.
-const MOST_ENTRIES: u64 = 500_000;
-/// The charge for a call under way. It is generous, since each one also slows down the checkers.
-const CALL_BYTES: usize = 2 << 10;
-/// The charge for an entry that was applied.
-const APPLIED_BYTES: usize = 64;
+/// Maximum length of a log that is checked. This bounds the memory of the checkers.
+const MAX_LOG_ENTRIES: u64 = 500_000;
+/// Bytes charged to the memory budget for each call in progress. The estimate is high on purpose,
+/// because each such call also slows down the checkers.
+const BYTES_PER_CALL: usize = 2 << 10;
+/// Bytes charged to the memory budget for each applied log entry.
+const BYTES_PER_APPLIED_ENTRY: usize = 64;
 
-/// Why the checks of a group end.
-enum End {
+/// The reason why the checks of a Raft cluster stop.
+enum StopReason {
     Violated(Violation),
-    /// The checkers have lost sight of it, for this reason.
-    Lost(&'static str),
+    /// The checkers can no longer follow the cluster. The string explains why.
+    Unobservable(&'static str),
 }
 
-impl From<Violation> for End {
+impl From<Violation> for StopReason {
     fn from(violation: Violation) -> Self {
         Self::Violated(violation)
     }
 }
 
-type Checked = Result<(), End>;
+type CheckResult = Result<(), StopReason>;
 
-const NO_PEER: &str = "a Raft calls through an end that is not among its peers";
-const UNSENT: &str = "a Raft gets a request that no living peer was seen to send, as when a test \
-                      calls a handler, or arguments change while they are sent";
-const NO_CALLS: &str = "a Raft gets a request, but no call was recorded: a test calls a handler, \
-                        or the network is a Go module of its own and not a package of the lab's";
-const FORGOTTEN: &str = "all servers restart with an empty storage, and so look like a new \
-                         cluster; save the Raft's state";
-const UNREAD_APPLIES: &str = "what the Rafts apply has no fields like `Command` and `CommandIndex`";
+const UNKNOWN_PEER: &str = "a Raft calls through an end that is not among its peers";
+const UNKNOWN_SENDER: &str = "a Raft gets a request that no living peer was seen to send, as when \
+                      a test calls a handler, or arguments change while they are sent";
+const NO_RECORDED_CALLS: &str = "a Raft gets a request, but no call was recorded: a test calls a \
+                        handler, or the network is a Go module of its own and not a package of the \
+                        lab's";
+const RESTART_WITHOUT_STATE: &str = "all servers restart with an empty storage, and so look like a \
+                         new cluster; save the Raft's state";
+const UNREADABLE_APPLIES: &str =
+    "what the Rafts apply has no fields like `Command` and `CommandIndex`";
 const UNSEEN_SNAPSHOT: &str = "a server skips entries after a leader's snapshot, and has not sent \
                                that snapshot on its apply channel";
-const AFTER_CRASH: &str = "the tester delivers a message of a server that has crashed, which may \
-                           explain a later violation; send nothing after `Kill`";
-const TOO_LONG: &str = "the log has more than 500 000 entries";
+const DELIVERED_AFTER_CRASH: &str = "the tester delivers a message of a server that has crashed, \
+                           which may explain a later violation; send nothing after `Kill`";
+const LOG_TOO_LONG: &str = "the log has more than 500 000 entries";
 
+/// One Raft cluster, with its checkers and its calls in progress.
 pub(crate) struct Group {
-    /// Its service, with its id if it has one.
+    /// The cluster's display name, which is the service name followed by the group ID, if there is
+    /// one.
     pub(crate) name: String,
     dialect: Rc<Dialect>,
     checkers: Checkers,
     applied: AppliedLog<Command>,
-    servers: Vec<Server>,
-    reach: Reach,
-    names: OwnNames,
-    /// The requests under way, by their receivers and hashes.
-    sent: HashMap<(ServerId, u64), Sent>,
-    /// The senders of calls that are over. A network may deliver their requests late, or again.
-    past: Senders,
-    /// The senders of requests that left after a crash. Those in `unsaved` claim something new.
-    after_crash: Senders,
-    unsaved: Senders,
-    /// The first arrival of such a new claim, or of a reply of a crashed server. From then on, a
-    /// violation may be the tester's doing.
+    servers: Vec<ServerState>,
+    connectivity: Connectivity,
+    method_names: MethodNames,
+    /// The requests whose calls have not returned yet, keyed by receiver and request hash.
+    in_flight: HashMap<(ServerId, u64), InFlightRequest>,
+    /// The senders of requests whose calls have returned. The network may still deliver these
+    /// requests late or a second time.
+    past_senders: Senders,
+    /// The senders of requests that were sent by a server after it had crashed.
+    crashed_senders: Senders,
+    /// The senders of requests that were sent after a crash and whose content may not be persisted.
+    unsaved_senders: Senders,
+    /// Describes the first delivery of a possibly unpersisted request or a reply from a crashed
+    /// server. Any later violation may be the fault of the course's tester.
     tainted_at: Option<String>,
-    /// Whether an AppendEntries has named an entry in a way that fits a log.
+    /// Whether a valid `AppendEntries` request has referred to an existing entry, which confirms
+    /// how the Raft numbers its log.
     is_numbering_known: bool,
-    /// The records at which the checks of votes and of entries stopped, in words.
+    /// Descriptions of the records at which the vote checks (index 0) and the log entry checks
+    /// (index 1) stopped.
     stopped_at: [Option<String>; 2],
-    /// None unless the run is part of an exploration.
+    /// Tracks the cluster situations that guide an exploration. `None` if the run is not part of an
+    /// exploration.
     pub(crate) situations: Option<Situations>,
-    /// The calls and handlers under way, by their numbers.
-    pending: HashMap<u64, Pending>,
-    /// Why and when the checkers lost sight of it, and when a server was last seen alive.
-    lost: Option<(String, u64)>,
-    alive_ns: u64,
-    hides_applies: bool,
-    has_unread_applies: bool,
-    /// Why a skip of entries could not be judged, if there was one.
-    unjudged_skip: Option<&'static str>,
-    calls: u64,
-    budget: Budget,
-    /// The memory of its tables. Each message has a charge of its own.
-    charge: Charge,
+    /// The RPC calls, handlers and method calls that are in progress, keyed by call ID.
+    pending: HashMap<u64, PendingCall>,
+    /// The reason why the checkers can no longer follow the cluster, and the time in nanoseconds
+    /// when that happened.
+    unobservable: Option<(String, u64)>,
+    /// The time of the latest record from a running server, in nanoseconds.
+    last_alive_ns: u64,
+    shares_apply_channel: bool,
+    has_unreadable_applies: bool,
+    /// If a server skipped log entries and the checkers could not decide whether that was allowed,
+    /// the reason.
+    unchecked_skip_reason: Option<&'static str>,
+    rpc_count: u64,
+    budget: MemoryBudget,
+    /// The memory budget charged for this cluster's tables. Each `Message` is charged separately.
+    charge: MemoryCharge,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Server {
-    lives: u32,
-    saves: u64,
-    /// Whether its storage was copied, as for a restart.
-    is_copied: bool,
-    skip: Skip,
-    /// The most that it has sent, or accepted and saved, while it lived.
-    said: Claim,
+struct ServerState {
+    incarnations: u32,
+    save_count: u64,
+    /// Whether the server's storage has been copied, which testers do to prepare a restart.
+    is_storage_copied: bool,
+    skip: SkipPermission,
+    /// The highest term and log index that the server has sent as leader, or has accepted and
+    /// persisted, while it was running.
+    max_claim: LeaderClaim,
 }
 
-/// Equal requests to one server.
-struct Sent {
+/// A set of identical requests to one server whose calls have not returned yet.
+struct InFlightRequest {
     message: Rc<Message>,
-    /// A sender for each.
+    /// The sending server of each of the identical requests.
     senders: Vec<ServerId>,
-    /// Whether a living server has answered one.
+    /// Whether the receiver answered one of the requests while it was running.
     is_answered: bool,
 }
 
-enum Pending {
-    /// A call to this server, with the hash of its request.
+enum PendingCall {
+    /// An RPC call, with the receiving server and the hash of the request.
     Call(ServerId, u64),
     Handler {
         hash: u64,
         message: Rc<Message>,
         ticket: u64,
     },
-    /// A call of `Start` or `GetState`, with the server's term before it. The number is that of
-    /// the server's saves until then.
+    /// A call of `Start`, with the server's term before the call, the command, and the number of
+    /// times that the server had persisted its state before the call.
     Start(Term, Command, u64),
+    /// A call of `GetState`, with the server's term before the call.
     GetState(Term),
 }
 
@@ -150,7 +166,7 @@ impl Group {
         name: String,
         servers: usize,
         dialect: &Rc<Dialect>,
-        budget: &Budget,
+        budget: &MemoryBudget,
     ) -> Self {
         let mut checkers = Checkers::new(servers, true, true);
         checkers.have_no_contract();
@@ -161,24 +177,24 @@ impl Group {
             charge: budget.charge(size_of::<Self>() + checkers.bytes()),
             checkers,
             applied: AppliedLog::new(servers),
-            servers: vec![Server::default(); servers],
-            reach: Reach::new(servers),
-            names: OwnNames::default(),
-            sent: HashMap::new(),
-            past: Senders::default(),
-            after_crash: Senders::default(),
-            unsaved: Senders::default(),
+            servers: vec![ServerState::default(); servers],
+            connectivity: Connectivity::new(servers),
+            method_names: MethodNames::default(),
+            in_flight: HashMap::new(),
+            past_senders: Senders::default(),
+            crashed_senders: Senders::default(),
+            unsaved_senders: Senders::default(),
             tainted_at: None,
             is_numbering_known: false,
             stopped_at: [None, None],
             situations: None,
             pending: HashMap::new(),
-            lost: None,
-            alive_ns: 0,
-            hides_applies: false,
-            has_unread_applies: false,
-            unjudged_skip: None,
-            calls: 0,
+            unobservable: None,
+            last_alive_ns: 0,
+            shares_apply_channel: false,
+            has_unreadable_applies: false,
+            unchecked_skip_reason: None,
+            rpc_count: 0,
         }
     }
 
@@ -186,227 +202,282 @@ impl Group {
         self.servers.len()
     }
 
-    fn runs(&self, server: ServerId) -> bool {
-        self.checkers.lives(Incarnation { server, number: self.servers[server].lives })
+    fn is_running(&self, server: ServerId) -> bool {
+        self.checkers.lives(Incarnation { server, number: self.servers[server].incarnations })
     }
 
-    /// Whether a Raft with an empty storage can be `server` of this group.
+    /// Returns whether a new Raft with empty storage can be `server` of this cluster, instead of
+    /// the start of a new cluster.
     pub(crate) fn may_start_empty(&self, server: ServerId) -> bool {
-        let Server { lives, saves, .. } = self.servers[server];
-        let goes_on = (0..self.size()).any(|other| self.runs(other));
-        goes_on && (lives == 0 || saves == 0 && !self.runs(server))
+        let ServerState { incarnations, save_count, .. } = self.servers[server];
+        let is_cluster_running = (0..self.size()).any(|other| self.is_running(other));
+        is_cluster_running && (incarnations == 0 || save_count == 0 && !self.is_running(server))
     }
 
-    /// Begins the next life of `server`, whose storage `has_state` or is empty.
-    pub(crate) fn starts(&mut self, server: ServerId, has_state: bool, ns: u64) -> Incarnation {
-        let known = &mut self.servers[server];
-        // Testers let a Raft save how far it has applied, and go on from there.
-        known.skip = if known.lives > 0 { Skip::Allowed } else { Skip::Forbidden };
-        known.lives += 1;
-        let life = Incarnation { server, number: known.lives };
-        if has_state && life.number == 1 {
-            self.lost
+    /// Starts the next incarnation of `server` and returns it. `has_state` specifies whether the
+    /// server's storage contains data.
+    pub(crate) fn start_server(
+        &mut self,
+        server: ServerId,
+        has_state: bool,
+        ns: u64,
+    ) -> Incarnation {
+        let state = &mut self.servers[server];
+        // Course testers allow a Raft to persist how far it has applied its log, and to resume from
+        // there after a restart.
+        state.skip = if state.incarnations > 0 {
+            SkipPermission::Allowed
+        } else {
+            SkipPermission::Forbidden
+        };
+        state.incarnations += 1;
+        let incarnation = Incarnation { server, number: state.incarnations };
+        if has_state && incarnation.number == 1 {
+            self.unobservable
                 .get_or_insert(("a Raft starts with a state that the test has made".to_owned(), 0));
         }
         self.checkers.set_time(Duration::from_nanos(ns));
-        self.checkers.starts(life);
-        self.reach.starts(server, ns);
+        self.checkers.starts(incarnation);
+        self.connectivity.record_start(server, ns);
         self.situations.iter_mut().for_each(|situations| situations.starts(server));
         self.applied.skip_to(server, 0);
-        life
+        incarnation
     }
 
-    /// Notes that `server` has started with an empty storage.
-    pub(crate) fn restores_nothing(&mut self, server: ServerId) {
-        if self.servers[server].saves == 0 {
+    /// Records that `server` has started with empty storage.
+    pub(crate) fn record_empty_start(&mut self, server: ServerId) {
+        if self.servers[server].save_count == 0 {
             self.checkers.restores_nothing(server);
         }
     }
 
-    pub(crate) fn crashes(&mut self, life: Incarnation, ns: u64) {
+    pub(crate) fn crash_server(&mut self, incarnation: Incarnation, ns: u64) {
         self.checkers.set_time(Duration::from_nanos(ns));
-        if self.checkers.lives(life) {
-            self.reach.crashes(life.server, ns);
+        if self.checkers.lives(incarnation) {
+            self.connectivity.record_crash(incarnation.server, ns);
         }
-        self.checkers.crashes(life);
+        self.checkers.crashes(incarnation);
     }
 
-    /// Notes that nothing may be seen of what `life` applies.
-    pub(crate) fn may_apply_unseen(&mut self, life: Incarnation) {
-        self.checkers.has_applied_up_to(life, None);
+    /// Records that `incarnation` may apply entries in a way that does not appear in the recording.
+    pub(crate) fn allow_unobserved_applies(&mut self, incarnation: Incarnation) {
+        self.checkers.has_applied_up_to(incarnation, None);
     }
 
-    /// The parts that a diagnosis needs; none if the checkers have not seen enough for one.
-    pub(crate) fn end(self) -> Option<Ended> {
-        let is_seen = self.why_lost().is_none() && !self.hides_applies;
-        let Self { name, checkers, reach, names, .. } = self;
-        is_seen.then_some(Ended { name, checkers, reach, names })
+    /// Returns the state that is needed to diagnose a lack of progress, or `None` if the checkers
+    /// could not observe enough of the cluster.
+    pub(crate) fn into_final_state(self) -> Option<FinalGroupState> {
+        let is_observed = self.unobservable_reason().is_none() && !self.shares_apply_channel;
+        let Self { name, checkers, connectivity, method_names, .. } = self;
+        is_observed.then_some(FinalGroupState { name, checkers, connectivity, method_names })
     }
 
-    /// A Raft with an empty storage begins a new group as `server`. It may be a restart all the
-    /// same, if this one's storage was copied and empty.
-    pub(crate) fn ends_empty(&mut self, server: ServerId) {
-        let Server { saves, is_copied, .. } = self.servers[server];
-        if is_copied && saves == 0 {
-            self.lost.get_or_insert((FORGOTTEN.to_owned(), 0));
+    /// Handles the case that `server` starts with empty storage and is therefore assigned to a new
+    /// cluster. If the old storage was copied but never written, the start may really be a restart,
+    /// so this cluster is marked as unobservable.
+    pub(crate) fn record_replacement(&mut self, server: ServerId) {
+        let ServerState { save_count, is_storage_copied, .. } = self.servers[server];
+        if is_storage_copied && save_count == 0 {
+            self.unobservable.get_or_insert((RESTART_WITHOUT_STATE.to_owned(), 0));
         }
     }
 
-    pub(crate) fn copies(&mut self, server: ServerId) {
-        self.servers[server].is_copied = true;
+    pub(crate) fn record_storage_copy(&mut self, server: ServerId) {
+        self.servers[server].is_storage_copied = true;
     }
 
-    /// Ends the checks of what is applied, since nobody knows by whom.
-    pub(crate) fn hide_applies(&mut self) {
-        self.hides_applies = true;
+    /// Marks the properties about applied entries as not observed. Several Rafts share an apply
+    /// channel, so it is unknown which Raft applied an entry.
+    pub(crate) fn mark_shared_apply_channel(&mut self) {
+        self.shares_apply_channel = true;
     }
 
-    /// Takes in a record about `raft`, and returns the violation that it shows.
-    pub(crate) fn take(&mut self, record: &Record<'_>, raft: &Raft) -> Option<Failure> {
-        if self.checkers.lives(raft.life) {
-            self.alive_ns = record.ns;
-            // A save after the end of a life may not reach the next one.
-            self.servers[raft.life.server].saves +=
-                u64::from(record.kind == Kind::Begin(Hook::Save));
+    /// Passes a record of `raft` to the checkers. Returns a failure if the record reveals a
+    /// violation.
+    pub(crate) fn process_record(
+        &mut self,
+        record: &Record<'_>,
+        raft: &RaftInstance,
+    ) -> Option<Failure> {
+        if self.checkers.lives(raft.incarnation) {
+            self.last_alive_ns = record.ns;
+            // Count a save only while the server is running, because the next incarnation may not
+            // see a save that happens after the crash.
+            self.servers[raft.incarnation.server].save_count +=
+                u64::from(record.kind == RecordKind::Begin(Hook::Save));
         }
-        if self.lost.is_some() {
+        if self.unobservable.is_some() {
             return None;
         }
         self.checkers.set_time(Duration::from_nanos(record.ns));
-        self.charge = self.budget.charge(self.bytes());
-        let ending = self.message_that_ends(record);
-        let checked = match record.kind {
-            _ if self.budget.is_spent() => Err(End::Lost(SPENT)),
-            Kind::Begin(Hook::Call) => self.sends(record, raft),
-            Kind::Begin(Hook::Handler) => self.handles(record, raft.life),
-            Kind::Begin(Hook::Method) => {
-                self.is_called(record, raft.life);
+        self.charge = self.budget.charge(self.memory_bytes());
+        let finished_message = self.finished_message(record);
+        let result = match record.kind {
+            _ if self.budget.is_exceeded() => Err(StopReason::Unobservable(BUDGET_EXCEEDED)),
+            RecordKind::Begin(Hook::Call) => self.on_rpc_sent(record, raft),
+            RecordKind::Begin(Hook::Handler) => self.on_handler_start(record, raft.incarnation),
+            RecordKind::Begin(Hook::Method) => {
+                self.on_method_call(record, raft.incarnation);
                 Ok(())
             }
-            Kind::End(_) => self.ends(record, raft.life),
-            Kind::Receive => self.applies(record, raft.life),
+            RecordKind::End(_) => self.on_call_end(record, raft.incarnation),
+            RecordKind::Receive => self.on_apply(record, raft.incarnation),
             _ => Ok(()),
         };
-        let place = || place(record, raft.life.server, ending.as_deref());
-        for (known, is_stopped) in self.stopped_at.iter_mut().zip(self.checkers.stopped_checks()) {
+        let describe =
+            || describe_record(record, raft.incarnation.server, finished_message.as_deref());
+        for (stopped_at, is_stopped) in
+            self.stopped_at.iter_mut().zip(self.checkers.stopped_checks())
+        {
             if is_stopped {
-                known.get_or_insert_with(place);
+                stopped_at.get_or_insert_with(describe);
             }
         }
-        let why = match (checked.err()?, &self.tainted_at) {
-            (End::Violated(violation), None) => return Some(self.checkers.failure(&violation)),
-            (End::Violated(_), Some(place)) => format!("{AFTER_CRASH} ({place})"),
-            (End::Lost(why), _) => format!("{why} ({})", place()),
+        let reason = match (result.err()?, &self.tainted_at) {
+            (StopReason::Violated(violation), None) => {
+                return Some(self.checkers.failure(&violation));
+            }
+            (StopReason::Violated(_), Some(description)) => {
+                format!("{DELIVERED_AFTER_CRASH} ({description})")
+            }
+            (StopReason::Unobservable(reason), _) => format!("{reason} ({})", describe()),
         };
-        self.lost = Some((why, record.ns));
-        (self.sent, self.past, self.pending) = Default::default();
-        self.charge = self.budget.charge(self.bytes());
+        self.unobservable = Some((reason, record.ns));
+        (self.in_flight, self.past_senders, self.pending) = Default::default();
+        self.charge = self.budget.charge(self.memory_bytes());
         None
     }
 
-    /// The request whose call or handler ends with `record`.
-    fn message_that_ends(&self, record: &Record<'_>) -> Option<Rc<Message>> {
-        match self.pending.get(&record.number)? {
-            Pending::Call(to, hash) => Some(Rc::clone(&self.sent.get(&(*to, *hash))?.message)),
-            Pending::Handler { message, .. } => Some(Rc::clone(message)),
-            Pending::Start(..) | Pending::GetState(_) => None,
+    /// Returns the request of the RPC call or handler that `record` completes, if there is one.
+    fn finished_message(&self, record: &Record<'_>) -> Option<Rc<Message>> {
+        match self.pending.get(&record.call_id)? {
+            PendingCall::Call(to, hash) => {
+                Some(Rc::clone(&self.in_flight.get(&(*to, *hash))?.message))
+            }
+            PendingCall::Handler { message, .. } => Some(Rc::clone(message)),
+            PendingCall::Start(..) | PendingCall::GetState(_) => None,
         }
     }
 
-    /// Adds the figures by which an exploration is guided and reported.
-    pub(crate) fn add_figures(&self, played: &mut Played) {
+    /// Adds this cluster's statistics to `played`. The statistics guide an exploration and appear
+    /// in its report.
+    pub(crate) fn add_statistics(&self, played: &mut Played) {
         let Some(situations) = &self.situations else { return };
         played.situations = situations.seen();
         played.leads.extend(self.checkers.leads_so_far());
         played.servers = self.size() as u32;
-        played.rpcs = self.calls;
+        played.rpcs = self.rpc_count;
         played.commits = self.applied.commands().count() as u64;
     }
 
-    /// About how much memory its tables hold.
-    fn bytes(&self) -> usize {
+    /// Returns the approximate memory use of this cluster's tables, in bytes.
+    fn memory_bytes(&self) -> usize {
         let applied = self.applied.progress().iter().max().map_or(0, |last| *last as usize);
-        let calls = self.pending.len().max(self.sent.len());
+        let calls = self.pending.len().max(self.in_flight.len());
         size_of::<Self>()
             + self.checkers.bytes()
-            + self.past.bytes()
-            + self.after_crash.bytes()
-            + self.unsaved.bytes()
-            + self.reach.bytes()
-            + APPLIED_BYTES * applied
-            + CALL_BYTES * calls
+            + self.past_senders.memory_bytes()
+            + self.crashed_senders.memory_bytes()
+            + self.unsaved_senders.memory_bytes()
+            + self.connectivity.memory_bytes()
+            + BYTES_PER_APPLIED_ENTRY * applied
+            + BYTES_PER_CALL * calls
     }
 
-    /// The departures from Figure 2 that were seen.
+    /// Returns and clears the warnings about deviations from Figure 2 of the Raft paper.
     pub(crate) fn take_warnings(&mut self) -> Vec<String> {
         self.checkers.take_warnings()
     }
 
-    /// Why the checkers lost sight of it, unless that was only while the test stopped it.
-    fn why_lost(&self) -> Option<&str> {
-        let counts =
-            |(_, ns): &&(_, u64)| *ns == 0 || self.alive_ns > ns.saturating_add(TEARDOWN_NS);
-        self.lost.as_ref().filter(counts).map(|(why, _)| &**why)
+    /// Returns the reason why the checkers could no longer follow this cluster. Returns `None` if
+    /// that never happened, or happened only while the test was shutting the cluster down.
+    fn unobservable_reason(&self) -> Option<&str> {
+        let is_before_teardown =
+            |(_, ns): &&(_, u64)| *ns == 0 || self.last_alive_ns > ns.saturating_add(TEARDOWN_NS);
+        self.unobservable.as_ref().filter(is_before_teardown).map(|(reason, _)| &**reason)
     }
 
     pub(crate) fn watched(&self) -> Vec<Watched> {
-        let lost = self.why_lost().map(str::to_owned);
-        let mut all = self.checkers.watched();
-        for watched in &mut all {
-            let of_applies =
+        let unobservable = self.unobservable_reason().map(str::to_owned);
+        let mut properties = self.checkers.watched();
+        for watched in &mut properties {
+            let is_about_applies =
                 matches!(watched.property, Property::NoGaps | Property::StateMachineSafety);
-            let shared = (self.hides_applies && of_applies).then(|| "Rafts share a channel".into());
-            // A Raft may have further channels, for other things.
-            let unread = (self.has_unread_applies && of_applies && watched.checks == 0)
-                .then(|| UNREAD_APPLIES.to_owned());
-            let unseen = self.unjudged_skip.filter(|_| watched.property == Property::NoGaps);
-            let hidden = watched.hidden.take().map(|why| {
-                let is_of_entries = self.checkers.hidden_votes() != Some(&why);
-                let place = self.stopped_at[usize::from(is_of_entries)].as_deref();
-                format!("{} ({})", self.names.put_in(&why), place.unwrap_or("from the start"))
+            let shared = (self.shares_apply_channel && is_about_applies)
+                .then(|| "Rafts share a channel".into());
+            // Report unreadable apply messages only if no check could be made at all, because a
+            // Raft may have additional channels for other purposes.
+            let unreadable =
+                (self.has_unreadable_applies && is_about_applies && watched.checks == 0)
+                    .then(|| UNREADABLE_APPLIES.to_owned());
+            let unchecked_skip =
+                self.unchecked_skip_reason.filter(|_| watched.property == Property::NoGaps);
+            let hidden = watched.hidden.take().map(|reason| {
+                let is_about_entries = self.checkers.hidden_votes() != Some(&reason);
+                let description = self.stopped_at[usize::from(is_about_entries)].as_deref();
+                format!(
+                    "{} ({})",
+                    self.method_names.substitute(&reason),
+                    description.unwrap_or("from the start")
+                )
             });
-            watched.hidden =
-                hidden.or(lost.clone()).or(shared).or(unread).or(unseen.map(str::to_owned));
+            watched.hidden = hidden
+                .or(unobservable.clone())
+                .or(shared)
+                .or(unreadable)
+                .or(unchecked_skip.map(str::to_owned));
         }
-        all
+        properties
     }
 
-    fn sends(&mut self, record: &Record<'_>, raft: &Raft) -> Checked {
-        let to =
-            raft.peers.iter().position(|end| *end == record.object).ok_or(End::Lost(NO_PEER))?;
-        let ((method, json), from) = (record.request(), raft.life);
-        self.calls += 1;
+    fn on_rpc_sent(&mut self, record: &Record<'_>, raft: &RaftInstance) -> CheckResult {
+        let to = raft
+            .peers
+            .iter()
+            .position(|end| *end == record.object)
+            .ok_or(StopReason::Unobservable(UNKNOWN_PEER))?;
+        let ((method, json), from) = (record.request(), raft.incarnation);
+        self.rpc_count += 1;
         let hash = request_hash(method, json);
-        let message = match self.sent.get(&(to, hash)) {
-            Some(equal) => Rc::clone(&equal.message),
-            None => Rc::new(self.read(method, json, from.server)),
+        let message = match self.in_flight.get(&(to, hash)) {
+            Some(in_flight) => Rc::clone(&in_flight.message),
+            None => Rc::new(self.parse_message(method, json, from.server)),
         };
-        self.names.note(&message.method, method);
+        self.method_names.record(&message.method, method);
         let request = message.request();
-        let said = &mut self.servers[from.server].said;
+        let max_claim = &mut self.servers[from.server].max_claim;
         if !self.checkers.lives(from) {
-            self.after_crash.add((to, hash), from.server);
-            if !said.covers(&request) {
-                self.unsaved.add((to, hash), from.server);
+            self.crashed_senders.add((to, hash), from.server);
+            if !max_claim.covers(&request) {
+                self.unsaved_senders.add((to, hash), from.server);
             }
             return Ok(());
         }
-        *said = Claim::in_request(&request).unwrap_or_default().max(*said);
-        self.reach.leaves(from.server, to, record.ns);
-        let new = || Sent { message: Rc::clone(&message), senders: Vec::new(), is_answered: false };
-        self.sent.entry((to, hash)).or_insert_with(new).senders.push(from.server);
-        self.pending.insert(record.number, Pending::Call(to, hash));
-        if let Unread::Unreadable(why) = &message.unread {
-            self.checkers.unreadable(&message.method, "request of", why);
+        *max_claim = LeaderClaim::from_request(&request).unwrap_or_default().max(*max_claim);
+        self.connectivity.record_send(from.server, to, record.ns);
+        let new_request = || InFlightRequest {
+            message: Rc::clone(&message),
+            senders: Vec::new(),
+            is_answered: false,
+        };
+        self.in_flight.entry((to, hash)).or_insert_with(new_request).senders.push(from.server);
+        self.pending.insert(record.call_id, PendingCall::Call(to, hash));
+        if let Unread::Unreadable(reason) = &message.unread {
+            self.checkers.unreadable(&message.method, "request of", reason);
         }
-        if let Some(wrong) = &message.wrong {
-            let text = format!("a request of {} from server {} {wrong}", bare(method), from.server);
+        if let Some(problem) = &message.invalid_value {
+            let text = format!(
+                "a request of {} from server {} {problem}",
+                strip_service(method),
+                from.server
+            );
             self.checkers.sends_wrong_value(from.server, text);
         }
-        check_length(&request)?;
+        check_log_length(&request)?;
         self.is_numbering_known |=
             matches!(&*request, Request::Append(append) if append.prev.index > 0);
-        // Where a Raft asks itself, it has done so inside.
+        // Do not pass a request that a Raft sends to itself to the checkers, because it is an
+        // internal step of that server.
         if to == from.server {
             return Ok(());
         }
@@ -416,168 +487,187 @@ impl Group {
         Ok(self.checkers.sent(from, to, &request)?)
     }
 
-    fn handles(&mut self, record: &Record<'_>, at: Incarnation) -> Checked {
+    fn on_handler_start(&mut self, record: &Record<'_>, receiver: Incarnation) -> CheckResult {
         let (method, json) = record.request();
         let hash = request_hash(method, json);
-        let sent = self.sent.get(&(at.server, hash));
+        let sent = self.in_flight.get(&(receiver.server, hash));
         let mut senders = sent.map(|sent| sent.senders.clone()).unwrap_or_default();
-        senders.extend(self.past.of((at.server, hash)));
+        senders.extend(self.past_senders.senders_of((receiver.server, hash)));
         let is_after_crash = senders.is_empty();
-        senders.extend(self.after_crash.of((at.server, hash)).filter(|_| is_after_crash));
+        senders.extend(
+            self.crashed_senders.senders_of((receiver.server, hash)).filter(|_| is_after_crash),
+        );
         let message = match (sent, senders.first()) {
             (Some(sent), _) => Rc::clone(&sent.message),
-            (None, Some(from)) => Rc::new(self.read(method, json, *from)),
-            (None, None) if self.checkers.lives(at) => {
-                return Err(End::Lost(if self.calls > 0 { UNSENT } else { NO_CALLS }));
+            (None, Some(from)) => Rc::new(self.parse_message(method, json, *from)),
+            (None, None) if self.checkers.lives(receiver) => {
+                return Err(StopReason::Unobservable(if self.rpc_count > 0 {
+                    UNKNOWN_SENDER
+                } else {
+                    NO_RECORDED_CALLS
+                }));
             }
             (None, None) => return Ok(()),
         };
         if is_after_crash {
-            if self.unsaved.of((at.server, hash)).next().is_some() {
-                self.tainted_at.get_or_insert_with(|| place(record, at.server, None));
+            if self.unsaved_senders.senders_of((receiver.server, hash)).next().is_some() {
+                self.tainted_at
+                    .get_or_insert_with(|| describe_record(record, receiver.server, None));
             }
-            check_length(&message.request())?;
+            check_log_length(&message.request())?;
             self.checkers.sent_after_crash(senders[0], &message.request())?;
         }
         for from in senders {
-            if self.checkers.lives(at) {
-                self.reach.arrives(from, at.server, record.ns);
+            if self.checkers.lives(receiver) {
+                self.connectivity.record_arrival(from, receiver.server, record.ns);
             }
-            self.checkers.unread_comes(from, at.server, &message.method, &message.unread);
+            self.checkers.unread_comes(from, receiver.server, &message.method, &message.unread);
         }
         if message.method.as_ref() == INSTALL_SNAPSHOT {
-            let skip = &mut self.servers[at.server].skip;
-            *skip = Skip::Unproven.max(*skip);
+            let skip = &mut self.servers[receiver.server].skip;
+            *skip = SkipPermission::Unverified.max(*skip);
         }
-        let ticket = self.checkers.begins(at, &message.request());
-        self.pending.insert(record.number, Pending::Handler { hash, message, ticket });
+        let ticket = self.checkers.begins(receiver, &message.request());
+        self.pending.insert(record.call_id, PendingCall::Handler { hash, message, ticket });
         Ok(())
     }
 
-    fn is_called(&mut self, record: &Record<'_>, at: Incarnation) {
-        let term = self.checkers.term_of(at.server);
-        let pending = match (record.name(), Command::read(record.field(1))) {
-            ("Snapshot", _) if self.checkers.lives(at) => {
+    fn on_method_call(&mut self, record: &Record<'_>, receiver: Incarnation) {
+        let term = self.checkers.term_of(receiver.server);
+        let pending = match (record.name(), Command::parse(record.field(1))) {
+            ("Snapshot", _) if self.checkers.lives(receiver) => {
                 return self
                     .checkers
-                    .has_snapshot_at(at.server, read(record.field(1)).unwrap_or(0));
+                    .has_snapshot_at(receiver.server, parse_json(record.field(1)).unwrap_or(0));
             }
-            ("GetState", _) => Pending::GetState(term),
-            (name, Some(command)) if name == self.dialect.start.method => {
-                self.checkers.submission_begins(at.server, command.hash);
-                Pending::Start(term, command, self.servers[at.server].saves)
+            ("GetState", _) => PendingCall::GetState(term),
+            (name, Some(command)) if name == self.dialect.start_signature.method => {
+                self.checkers.submission_begins(receiver.server, command.hash);
+                PendingCall::Start(term, command, self.servers[receiver.server].save_count)
             }
             _ => return,
         };
-        self.pending.insert(record.number, pending);
+        self.pending.insert(record.call_id, pending);
     }
 
-    fn ends(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
-        match self.pending.remove(&record.number) {
-            Some(Pending::Call(to, hash)) => {
-                self.returns(record, life, (to, hash));
+    fn on_call_end(&mut self, record: &Record<'_>, incarnation: Incarnation) -> CheckResult {
+        match self.pending.remove(&record.call_id) {
+            Some(PendingCall::Call(to, hash)) => {
+                self.on_rpc_returned(record, incarnation, (to, hash));
                 Ok(())
             }
-            Some(Pending::Handler { hash, message, ticket }) => {
-                if let Some(sent) = self.sent.get_mut(&(life.server, hash)) {
-                    sent.is_answered |= self.checkers.lives(life);
+            Some(PendingCall::Handler { hash, message, ticket }) => {
+                if let Some(sent) = self.in_flight.get_mut(&(incarnation.server, hash)) {
+                    sent.is_answered |= self.checkers.lives(incarnation);
                 }
-                self.answers(record, life, &message, ticket)
+                self.on_handler_end(record, incarnation, &message, ticket)
             }
-            Some(Pending::Start(asked, command, saves)) => {
-                self.checkers.submission_ends(life.server);
-                let Some(place) = self.dialect.accepted(record) else { return Ok(()) };
-                if place.index > MOST_ENTRIES {
-                    return Err(End::Lost(TOO_LONG));
+            Some(PendingCall::Start(term_before, command, save_count)) => {
+                self.checkers.submission_ends(incarnation.server);
+                let Some(position) = self.dialect.parse_start_result(record) else { return Ok(()) };
+                if position.index > MAX_LOG_ENTRIES {
+                    return Err(StopReason::Unobservable(LOG_TOO_LONG));
                 }
-                let server = &mut self.servers[life.server];
-                if server.saves > saves && self.checkers.lives(life) {
-                    server.said = server.said.max(Claim { term: place.term, last: place.index });
+                let server = &mut self.servers[incarnation.server];
+                if server.save_count > save_count && self.checkers.lives(incarnation) {
+                    server.max_claim = server
+                        .max_claim
+                        .max(LeaderClaim { term: position.term, last: position.index });
                 }
-                Ok(self.checkers.accepted(life, asked, place, command.hash)?)
+                Ok(self.checkers.accepted(incarnation, term_before, position, command.hash)?)
             }
-            Some(Pending::GetState(asked)) => {
-                let Some((term, leads)) = self.dialect.state(record) else { return Ok(()) };
-                Ok(self.checkers.state(life, asked, term, leads)?)
+            Some(PendingCall::GetState(term_before)) => {
+                let Some((term, is_leader)) = self.dialect.parse_state_result(record) else {
+                    return Ok(());
+                };
+                Ok(self.checkers.state(incarnation, term_before, term, is_leader)?)
             }
             None => Ok(()),
         }
     }
 
-    fn answers(
+    fn on_handler_end(
         &mut self,
         record: &Record<'_>,
-        at: Incarnation,
+        receiver: Incarnation,
         message: &Message,
         ticket: u64,
-    ) -> Checked {
+    ) -> CheckResult {
         let request = message.request();
         let (mut reply, unread) =
-            self.dialect.reply(&message.own_name, &(&*request).into(), record.field(0));
+            self.dialect.parse_reply(&message.original_name, &(&*request).into(), record.field(0));
         if matches!(message.unread, Unread::Opaque(_)) {
-            self.checkers.opaque_request_ends(at.server);
+            self.checkers.opaque_request_ends(receiver.server);
         }
-        if let Unread::Unreadable(why) = &unread {
-            self.checkers.unreadable(&message.method, "reply to", why);
+        if let Unread::Unreadable(reason) = &unread {
+            self.checkers.unreadable(&message.method, "reply to", reason);
         }
-        // Some courses let the service install a snapshot after the handler has answered.
+        // Ignore the content of an `InstallSnapshot` reply, because some courses let the service
+        // install the snapshot after the handler has replied.
         if matches!(*request, Request::Install(_)) {
             reply = Reply::Other;
         }
         if let Some(situations) = &mut self.situations {
-            situations.handled(at.server, &request, &reply);
+            situations.handled(receiver.server, &request, &reply);
         }
-        Ok(self.checkers.handled(at, ticket, &request, &reply)?)
+        Ok(self.checkers.handled(receiver, ticket, &request, &reply)?)
     }
 
-    fn returns(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) {
-        let Some(sent) = self.sent.get_mut(&key) else { return };
+    fn on_rpc_returned(&mut self, record: &Record<'_>, to: Incarnation, key: (ServerId, u64)) {
+        let Some(sent) = self.in_flight.get_mut(&key) else { return };
         let (message, is_answered, from) = (Rc::clone(&sent.message), sent.is_answered, key.0);
-        if let Some(place) = sent.senders.iter().position(|it| *it == to.server) {
-            sent.senders.swap_remove(place);
+        if let Some(index) = sent.senders.iter().position(|sender| *sender == to.server) {
+            sent.senders.swap_remove(index);
         }
         if sent.senders.is_empty() {
-            self.sent.remove(&key);
+            self.in_flight.remove(&key);
         }
-        self.past.add(key, to.server);
+        self.past_senders.add(key, to.server);
         if record.reply().is_none() || from == to.server {
             return;
         }
         if !is_answered {
-            self.tainted_at.get_or_insert_with(|| place(record, to.server, Some(&message)));
+            self.tainted_at
+                .get_or_insert_with(|| describe_record(record, to.server, Some(&message)));
         }
-        let asked = PendingRequest::from(&*message.request());
-        let (reply, mut unread) = self.dialect.reply(&message.own_name, &asked, record.field(0));
-        // The answer to a heartbeat that is not filled in brings no votes and no entries either.
-        if message.known.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
+        let request = PendingRequest::from(&*message.request());
+        let (reply, mut unread) =
+            self.dialect.parse_reply(&message.original_name, &request, record.field(0));
+        // A heartbeat with missing fields is treated as an unrelated request. Its reply cannot
+        // carry votes or entries either, so the reply must not stop any checks.
+        if message.parsed.is_none() && matches!(message.unread, Unread::Nothing | Unread::Fields) {
             unread = Unread::Fields;
         }
         self.checkers.unread_comes(from, to.server, &message.method, &unread);
-        self.checkers.returned(to, from, &asked, &reply);
+        self.checkers.returned(to, from, &request, &reply);
         if let Some(situations) = &mut self.situations {
-            situations.returned(to.server, from, &asked, &reply);
+            situations.returned(to.server, from, &request, &reply);
         }
     }
 }
 
-fn check_length(request: &Request<'_>) -> Checked {
+fn check_log_length(request: &Request<'_>) -> CheckResult {
     match request {
-        Request::Append(append) if append.last().index > MOST_ENTRIES => Err(End::Lost(TOO_LONG)),
+        Request::Append(append) if append.last().index > MAX_LOG_ENTRIES => {
+            Err(StopReason::Unobservable(LOG_TOO_LONG))
+        }
         _ => Ok(()),
     }
 }
 
-/// Names a record of `server` for a note: "server 2 gets AppendEntries at 3.210 s". The record is
-/// the end of a call or a handler if there is a message that is `ending`.
-fn place(record: &Record<'_>, server: ServerId, ending: Option<&Message>) -> String {
-    let method = bare(ending.map_or(record.request().0, |message| &message.own_name));
-    let does = match record.kind {
-        Kind::Begin(Hook::Call) => format!("sends {method:.100}"),
-        Kind::Begin(Hook::Handler) => format!("gets {method:.100}"),
-        Kind::End(Hook::Handler) => format!("answers {method:.100}"),
-        Kind::End(Hook::Call) => format!("gets a reply to {method:.100}"),
-        Kind::Receive => "applies an entry".to_owned(),
+/// Describes a record of `server` for a message, for example "server 2 gets AppendEntries at 3.210
+/// s". If the record completes a call or a handler, `finished` is the request of that call or
+/// handler.
+fn describe_record(record: &Record<'_>, server: ServerId, finished: Option<&Message>) -> String {
+    let method =
+        strip_service(finished.map_or(record.request().0, |message| &message.original_name));
+    let action = match record.kind {
+        RecordKind::Begin(Hook::Call) => format!("sends {method:.100}"),
+        RecordKind::Begin(Hook::Handler) => format!("gets {method:.100}"),
+        RecordKind::End(Hook::Handler) => format!("answers {method:.100}"),
+        RecordKind::End(Hook::Call) => format!("gets a reply to {method:.100}"),
+        RecordKind::Receive => "applies an entry".to_owned(),
         _ => "is called by the test".to_owned(),
     };
-    format!("server {server} {does} at {:.3} s", record.ns as f64 / 1e9)
+    format!("server {server} {action} at {:.3} s", record.ns as f64 / 1e9)
 }

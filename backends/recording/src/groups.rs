@@ -1,7 +1,8 @@
-//! Which Rafts of a run belong together, and which life of its server each one is.
+//! Assigns each Raft instance in a run to a cluster (a group), a server and an incarnation.
 //!
-//! Rafts are of one group if they serve the same service, with the same group id and as many peers.
-//! A test may make several such clusters in turn, and the storage tells a new one from a restart.
+//! Rafts belong to the same cluster if they have the same service, the same group ID and the same
+//! number of peers. A test may create several such clusters one after another. The content of a
+//! server's storage distinguishes a restart from a new cluster.
 
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
@@ -10,158 +11,180 @@ use protocol::cluster::Incarnation;
 use protocol::{Failure, Watched};
 use raft_checkers::{Property, Situations};
 
-use crate::budget::{Budget, Charge, SPENT};
+use crate::budget::{BUDGET_EXCEEDED, MemoryBudget, MemoryCharge};
 use crate::dialect::Dialect;
 use crate::group::Group;
 use crate::participants::{NodeId, Participants, parameters};
-use crate::record::{Class, Hook, Kind, MANY, Object, Record};
-use crate::values::{Pointer, read, stops};
+use crate::record::{Class, Hook, ObjectId, Record, RecordKind, SHARED_CHANNEL_OWNER};
+use crate::values::{Pointer, is_stop_method, parse_json};
 use crate::{Findings, Review, Stalls};
 
-/// More peers are no lab's.
-const MOST_PEERS: usize = 64;
+/// Maximum number of servers in a cluster that is checked. No lab uses more.
+const MAX_PEERS: usize = 64;
 
-/// One life of a Raft.
+/// One incarnation of a Raft server.
 #[derive(Debug)]
-pub(crate) struct Raft {
-    /// The place of its group among all.
+pub(crate) struct RaftInstance {
+    /// The index of the Raft's cluster in `Groups::clusters`.
     pub(crate) group: usize,
-    pub(crate) life: Incarnation,
+    pub(crate) incarnation: Incarnation,
     pub(crate) node: NodeId,
-    /// The ends that lead to its peers, by their numbers.
-    pub(crate) peers: Vec<Object>,
-    _charge: Charge,
+    /// The network endpoints that lead to the Raft's peers, indexed by server ID.
+    pub(crate) peers: Vec<ObjectId>,
+    _charge: MemoryCharge,
 }
 
 #[derive(Default)]
 pub(crate) struct Groups {
     pub(crate) dialect: Rc<Dialect>,
-    pub(crate) all: Vec<Group>,
-    /// The Rafts, by the numbers of their constructors' calls.
-    pub(crate) rafts: HashMap<u64, Raft>,
-    /// The latest group of each service, group id and size.
-    latest: HashMap<(String, Option<String>, usize), usize>,
-    /// The Raft of each node, and of each storage.
-    of_nodes: HashMap<NodeId, u64>,
-    of_storages: HashMap<Object, u64>,
+    pub(crate) clusters: Vec<Group>,
+    /// All Raft instances, keyed by the call ID of their constructor.
+    pub(crate) rafts: HashMap<u64, RaftInstance>,
+    /// The index of the most recent cluster for each combination of service, group ID and cluster
+    /// size.
+    latest_cluster: HashMap<(String, Option<String>, usize), usize>,
+    /// The key in `rafts` of the Raft instance that belongs to each node.
+    raft_by_node: HashMap<NodeId, u64>,
+    raft_by_storage: HashMap<ObjectId, u64>,
     violation: Option<Failure>,
-    budget: Budget,
-    /// Whether a Raft was left out, since the budget was spent.
-    is_cut: bool,
-    /// Whether any object has the handlers of a Raft.
-    has_voters: bool,
-    /// Whether our player makes the run, which then has only one cluster.
-    is_played: bool,
+    budget: MemoryBudget,
+    /// Whether a Raft was left unchecked because the memory budget was exceeded.
+    is_truncated: bool,
+    /// Whether any object in the run has the RPC handlers of a Raft.
+    has_raft_handlers: bool,
+    /// Whether the run executes an exploration scenario. Such a run has only one cluster.
+    is_scenario: bool,
 }
 
 impl Groups {
-    /// Takes in a record, and returns the run's first violation if this is it.
-    pub(crate) fn take(&mut self, record: &Record<'_>, who: &Participants) -> Option<&Failure> {
-        if record.kind == Kind::Note {
-            self.is_played |= record.note().0 == "step";
-            let group = self.all.last_mut().filter(|_| self.violation.is_none())?;
-            return Some(self.violation.insert(group.complaint(record)?));
+    /// Passes a record to the cluster that it belongs to. Returns a failure if the record reveals
+    /// the first violation of the run.
+    pub(crate) fn process_record(
+        &mut self,
+        record: &Record<'_>,
+        participants: &Participants,
+    ) -> Option<&Failure> {
+        if record.kind == RecordKind::Note {
+            self.is_scenario |= record.note().0 == "step";
+            let group = self.clusters.last_mut().filter(|_| self.violation.is_none())?;
+            return Some(self.violation.insert(group.violation_from_note(record)?));
         }
-        self.has_voters |= record.class == Class::Raft;
-        let of_node = |node: Option<NodeId>| self.of_nodes.get(&node?).copied();
-        let number = match record.kind {
-            Kind::Begin(Hook::Constructor) if record.class == Class::Raft => {
-                self.starts(record, who);
+        self.has_raft_handlers |= record.class == Class::Raft;
+        let raft_of_node = |node: Option<NodeId>| self.raft_by_node.get(&node?).copied();
+        let raft_id = match record.kind {
+            RecordKind::Begin(Hook::Constructor) if record.class == Class::Raft => {
+                self.register_raft(record, participants);
                 None
             }
-            Kind::Receive if record.caller.address == MANY => {
-                self.all.iter_mut().for_each(Group::hide_applies);
+            RecordKind::Receive if record.caller.address == SHARED_CHANNEL_OWNER => {
+                self.clusters.iter_mut().for_each(Group::mark_shared_apply_channel);
                 None
             }
-            Kind::Begin(Hook::Save) => of_node(who.node(record.caller)),
-            Kind::Begin(Hook::Copy) => self.of_storages.get(&record.object).copied(),
-            Kind::Exit => of_node(who.process(record.object.address as u32)),
-            _ => who.acting_raft(record),
+            RecordKind::Begin(Hook::Save) => raft_of_node(participants.node(record.caller)),
+            RecordKind::Begin(Hook::Copy) => self.raft_by_storage.get(&record.object).copied(),
+            RecordKind::Exit => {
+                raft_of_node(participants.process_node(record.object.address as u32))
+            }
+            _ => participants.acting_raft(record),
         };
-        let raft = self.rafts.get(&number?)?;
-        let group = &mut self.all[raft.group];
-        let ends = match record.kind {
-            Kind::Begin(Hook::Method) => stops(record.name()),
-            kind => matches!(kind, Kind::Exit | Kind::Begin(Hook::Copy)),
+        let raft = self.rafts.get(&raft_id?)?;
+        let group = &mut self.clusters[raft.group];
+        let is_crash = match record.kind {
+            RecordKind::Begin(Hook::Method) => is_stop_method(record.name()),
+            kind => matches!(kind, RecordKind::Exit | RecordKind::Begin(Hook::Copy)),
         };
-        if record.kind == Kind::Begin(Hook::Copy) {
-            group.copies(raft.life.server);
+        if record.kind == RecordKind::Begin(Hook::Copy) {
+            group.record_storage_copy(raft.incarnation.server);
         }
-        if ends {
-            group.crashes(raft.life, record.ns);
+        if is_crash {
+            group.crash_server(raft.incarnation, record.ns);
             return None;
         }
-        if self.violation.is_some() || self.is_cut {
+        if self.violation.is_some() || self.is_truncated {
             return None;
         }
-        let mut violation = group.take(record, raft)?;
-        if self.latest.len() > 1 {
+        let mut violation = group.process_record(record, raft)?;
+        if self.latest_cluster.len() > 1 {
             violation.message = format!("in {}, {}", group.name, violation.message);
         }
         Some(self.violation.insert(violation))
     }
 
-    fn starts(&mut self, record: &Record<'_>, who: &Participants) -> Option<()> {
-        let node = who.node(record.object)?;
+    fn register_raft(&mut self, record: &Record<'_>, participants: &Participants) -> Option<()> {
+        let node = participants.node(record.object)?;
         let values = || parameters(record).map(|(_, value)| value);
-        let peers: Vec<Option<Pointer>> = values().find_map(read)?;
-        let named = parameters(record).filter(|(name, _)| *name == "me").map(|(_, value)| value);
-        let server: usize = named.chain(values()).find_map(read)?;
-        if server >= peers.len() || peers.len() > MOST_PEERS {
+        let peers: Vec<Option<Pointer>> = values().find_map(parse_json)?;
+        let me_values =
+            parameters(record).filter(|(name, _)| *name == "me").map(|(_, value)| value);
+        let server: usize = me_values.chain(values()).find_map(parse_json)?;
+        if server >= peers.len() || peers.len() > MAX_PEERS {
             return None;
         }
-        if self.budget.is_spent() {
-            self.is_cut = true;
+        if self.budget.is_exceeded() {
+            self.is_truncated = true;
             return None;
         }
-        let storage = values().find_map(read::<Pointer>);
-        let has_state = storage.is_some_and(|it| it.bytes > 0);
-        let told = &who.nodes[node];
-        let key = (told.service.clone(), told.group.clone(), peers.len());
-        let latest = self.latest.get(&key).copied();
-        let group = latest
-            .filter(|old| has_state || self.is_played || self.all[*old].may_start_empty(server));
+        let storage = values().find_map(parse_json::<Pointer>);
+        let has_state = storage.is_some_and(|storage| storage.bytes > 0);
+        let node_info = &participants.nodes[node];
+        let key = (node_info.service.clone(), node_info.group.clone(), peers.len());
+        let latest = self.latest_cluster.get(&key).copied();
+        let group = latest.filter(|old| {
+            has_state || self.is_scenario || self.clusters[*old].may_start_empty(server)
+        });
         let group = group.unwrap_or_else(|| {
             if let Some(old) = latest {
-                self.all[old].ends_empty(server);
+                self.clusters[old].record_replacement(server);
             }
-            let id = told.group.iter().map(|id| format!(" {id}"));
-            let name = id.fold(told.service.clone(), |a, b| a + &b);
+            let id = node_info.group.iter().map(|id| format!(" {id}"));
+            let name = id.fold(node_info.service.clone(), |a, b| a + &b);
             let mut group = Group::new(name, peers.len(), &self.dialect, &self.budget);
-            group.situations = self.is_played.then(|| Situations::new(peers.len()));
-            self.all.push(group);
-            self.latest.insert(key, self.all.len() - 1);
-            self.all.len() - 1
+            group.situations = self.is_scenario.then(|| Situations::new(peers.len()));
+            self.clusters.push(group);
+            self.latest_cluster.insert(key, self.clusters.len() - 1);
+            self.clusters.len() - 1
         });
-        let life = self.all[group].starts(server, has_state, record.ns);
+        let incarnation = self.clusters[group].start_server(server, has_state, record.ns);
         if storage.is_some() && !has_state {
-            self.all[group].restores_nothing(server);
+            self.clusters[group].record_empty_start(server);
         }
         let is_channel = |name: &str| ["ch", "appl"].iter().any(|part| name.contains(part));
         if !parameters(record).any(|(name, _)| is_channel(&name.to_lowercase())) {
-            self.all[group].may_apply_unseen(life);
+            self.clusters[group].allow_unobserved_applies(incarnation);
         }
-        let charge = self.budget.charge(4 * size_of::<Raft>() + peers.len() * size_of::<Object>());
-        let peers = peers.iter().map(|end| record.at(end.map_or(0, |it| it.at))).collect();
-        self.rafts.insert(record.number, Raft { group, life, node, peers, _charge: charge });
-        self.of_nodes.insert(node, record.number);
-        self.of_storages.extend(storage.map(|it| (record.at(it.at), record.number)));
+        let charge =
+            self.budget.charge(4 * size_of::<RaftInstance>() + peers.len() * size_of::<ObjectId>());
+        let peers =
+            peers.iter().map(|end| record.object_at(end.map_or(0, |pointer| pointer.at))).collect();
+        self.rafts.insert(
+            record.call_id,
+            RaftInstance { group, incarnation, node, peers, _charge: charge },
+        );
+        self.raft_by_node.insert(node, record.call_id);
+        self.raft_by_storage
+            .extend(storage.map(|storage| (record.object_at(storage.at), record.call_id)));
         Some(())
     }
 
-    /// What all groups say together, of a recording that `is_whole` or not.
-    pub(crate) fn review(mut self, is_whole: bool) -> Review {
+    /// Combines the results of all clusters. `is_complete` specifies whether the recording could be
+    /// read to its end.
+    pub(crate) fn into_review(mut self, is_complete: bool) -> Review {
         let mut watched = Vec::<Watched>::new();
-        for (place, seen) in self.all.iter().flat_map(|it| it.watched().into_iter().enumerate()) {
-            if place == watched.len() {
-                watched
-                    .push(Watched { property: seen.property.name().into(), ..Watched::default() });
+        for (index, cluster_result) in
+            self.clusters.iter().flat_map(|group| group.watched().into_iter().enumerate())
+        {
+            if index == watched.len() {
+                watched.push(Watched {
+                    property: cluster_result.property.name().into(),
+                    ..Watched::default()
+                });
             }
-            let all = &mut watched[place];
-            all.checks += seen.checks;
-            let broken = (!is_whole).then(|| "the run's recording breaks off".to_owned());
-            let cut = self.is_cut.then(|| SPENT.to_owned());
-            all.not_observed = all.not_observed.take().or(seen.hidden).or(broken).or(cut);
+            let total = &mut watched[index];
+            total.checks += cluster_result.checks;
+            let incomplete = (!is_complete).then(|| "the run's recording breaks off".to_owned());
+            let over_budget = self.is_truncated.then(|| BUDGET_EXCEEDED.to_owned());
+            total.not_observed =
+                total.not_observed.take().or(cluster_result.hidden).or(incomplete).or(over_budget);
         }
         for unchecked in watched.iter_mut().filter(|_| self.violation.is_some()) {
             unchecked.not_observed.get_or_insert_with(|| raft_trace::AFTER_A_VIOLATION.into());
@@ -169,8 +192,8 @@ impl Groups {
         let violated =
             self.violation.as_ref().and_then(Failure::violated).and_then(Property::named);
         if let Some(property) = violated.map(Property::name) {
-            match watched.iter_mut().find(|it| it.property == property) {
-                Some(known) => known.violated = true,
+            match watched.iter_mut().find(|entry| entry.property == property) {
+                Some(entry) => entry.violated = true,
                 None => watched.push(Watched {
                     property: property.into(),
                     violated: true,
@@ -178,17 +201,22 @@ impl Groups {
                 }),
             }
         }
-        // A violation names the departures that came before it.
-        let mut departures = self.all.iter_mut().map(Group::take_warnings);
-        let first = departures.find(|all| !all.is_empty()).filter(|_| self.violation.is_none());
+        // Omit the warnings if there is a violation, because the violation's message already
+        // mentions the earlier deviations.
+        let mut warnings_by_group = self.clusters.iter_mut().map(Group::take_warnings);
+        let first = warnings_by_group
+            .find(|warnings| !warnings.is_empty())
+            .filter(|_| self.violation.is_none());
         let warnings = first.unwrap_or_default();
-        let has_only_strangers = self.has_voters && self.all.is_empty();
-        let is_seen = is_whole && !self.is_cut && self.violation.is_none();
-        let latest: HashSet<usize> = self.latest.into_values().filter(|_| is_seen).collect();
-        let groups = self.all.into_iter().enumerate().filter(|(place, _)| latest.contains(place));
-        let groups = groups.filter_map(|(_, group)| group.end()).collect();
+        let has_only_strangers = self.has_raft_handlers && self.clusters.is_empty();
+        let is_observed = is_complete && !self.is_truncated && self.violation.is_none();
+        let latest: HashSet<usize> =
+            self.latest_cluster.into_values().filter(|_| is_observed).collect();
+        let groups =
+            self.clusters.into_iter().enumerate().filter(|(index, _)| latest.contains(index));
+        let groups = groups.filter_map(|(_, group)| group.into_final_state()).collect();
         Review {
-            stalls: Stalls { groups, are_several: latest.len() > 1 },
+            stalls: Stalls { groups, has_several_groups: latest.len() > 1 },
             findings: Findings { violation: self.violation, watched },
             warnings,
             has_only_strangers,

@@ -1,19 +1,21 @@
-//! Infers a dialect from the facts of a run: what `Start` returned, what was applied, who then led,
-//! and the other messages.
+//! Infers a Raft's naming and numbering conventions (its `Dialect`) from observations of a run. The
+//! observations are the results of `Start`, the applied commands, the servers that became leader,
+//! and the RPC messages.
 //!
-//! The first few thousand messages of each run decide:
+//! The inference uses the first few thousand messages of a run:
 //!
-//! | what | is known by |
+//! | inferred item | evidence |
 //! | --- | --- |
-//! | the vote, and a pre-vote | the order in which a server sent them before it led |
-//! | the term, also in the results of `GetState` | the terms in which leaders stood for election |
-//! | an entry's index and term, the first index | the first, empty logs, and `Start`'s results |
-//! | the commit index, and from where it counts | the first heartbeat, and what leaders applied |
-//! | the flag, number or text that says yes | who then led, and what a leader sent next |
+//! | the vote and pre-vote methods | the order of a server's calls before it became leader |
+//! | the term, also in the results of `GetState` | the terms in which leaders were candidates |
+//! | an entry's index and term, the first index | the initial empty logs, and `Start`'s results |
+//! | the commit index and its base | the first heartbeat, and the entries that leaders applied |
+//! | the reply value that means yes | which server became leader, and a leader's next request |
 //!
-//! A field with a name of Figure 2 keeps its meaning if its values are of the right sort, so a term
-//! that is off by one is a bug. Any other name is dropped if the values contradict it from the
-//! first message on. A field with an unknown name is read if it fits better than all others.
+//! A field that is named as in Figure 2 of the Raft paper keeps its meaning if its values are
+//! plausible, so a term that is off by one is treated as a bug. Any other suggestive name is
+//! ignored if the values contradict it from the first message on. A field with an unknown name is
+//! used if its values fit better than those of all other fields.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -22,55 +24,70 @@ use raft_checkers::{
     ServerId, Value,
 };
 
-use crate::choice::{Choice, has_any};
-use crate::dialect::{Dialect, Method, Start};
+use crate::dialect::{Dialect, MethodFormat, StartSignature};
+use crate::field_choice::{FieldChooser, contains_any};
 use crate::methods::{self, Methods};
-use crate::pre_votes::real_vote;
-use crate::results;
-use crate::sample::{Answer, Call, Facts};
-use crate::verdicts::{self, Requests};
+use crate::pre_votes::find_real_vote_field;
+use crate::reply_outcomes::{self, ParsedRequests};
+use crate::return_values;
+use crate::sample::{MethodResult, Observations, SampledRpc};
 
-/// One of a method's first so many requests names no entry.
-const FIRST_CALLS: usize = 32;
+/// Number of initial requests of a method that are assumed to include a request that refers to an
+/// empty log.
+const INITIAL_CALL_COUNT: usize = 32;
 
-pub(crate) fn infer(facts: &Facts<'_>) -> Dialect {
-    let methods = methods::of(facts);
-    let mut known = Known::new(facts, &methods);
-    let mut dialect = Dialect { start: known.start.clone(), ..Dialect::default() };
+pub(crate) fn infer_dialect(facts: &Observations<'_>) -> Dialect {
+    let methods = methods::classify_methods(facts);
+    let mut inferrer = DialectInferrer::new(facts, &methods);
+    let mut dialect = Dialect { start_signature: inferrer.start.clone(), ..Dialect::default() };
     dialect.methods.extend(methods.keys().map(|name| ((*name).to_owned(), None)));
-    // Each kind is judged by those before it.
+    // The order matters, because the inference for each RPC uses the results for the RPCs before
+    // it.
     for kind in [REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT] {
-        for (name, used) in methods.iter().filter(|(_, used)| used.kind == Some(kind)) {
-            dialect.methods.insert((*name).to_owned(), Some(known.method(kind, &used.calls)));
+        for (name, usage) in methods.iter().filter(|(_, usage)| usage.kind == Some(kind)) {
+            dialect
+                .methods
+                .insert((*name).to_owned(), Some(inferrer.infer_method(kind, &usage.calls)));
         }
     }
-    // Vote requests may all come before the first entry, and then cannot show this.
-    if known.skips_zero {
+    // Apply the offset correction to all methods. The vote requests may all be sent before the
+    // first entry exists, so they may not reveal that entries are counted from 1.
+    if inferrer.skips_index_zero {
         for method in dialect.methods.values_mut().flatten() {
             method.request.offset = method.request.offset.min(0);
         }
     }
-    (dialect.offset, dialect.state_term) = (known.offset, results::state_term(facts, &known.stood));
-    dialect.renumbers = known.renumbers;
+    (dialect.index_offset, dialect.state_term_position) = (
+        inferrer.index_offset,
+        return_values::infer_state_term_position(facts, &inferrer.candidacies),
+    );
+    dialect.renumbers_entries = inferrer.renumbers_entries;
     dialect
 }
 
-/// Reads a method that the sample did not have, by the names in one `request`.
-pub(crate) fn by_names(kind: &'static str, request: &Fields<'_>, offset: i128) -> Method {
-    let (first, second) = parts(kind);
-    let mut choice = Choice::new(vec![request], &[first, second].concat(), false);
-    for part in [first, second].concat() {
-        choice.choose(part, |_, _, _| None);
+/// Guesses the format of a method that was not seen during inference, using only the field names in
+/// one `request`.
+pub(crate) fn infer_from_names(
+    kind: &'static str,
+    request: &Fields<'_>,
+    offset: i128,
+) -> MethodFormat {
+    let (header_parts, other_parts) = request_parts(kind);
+    let mut chooser =
+        FieldChooser::new(vec![request], &[header_parts, other_parts].concat(), false);
+    for part in [header_parts, other_parts].concat() {
+        chooser.choose(part, |_, _, _| None);
     }
-    choice.reading.offset = offset;
-    choice.reading.commit_offset = offset;
-    let (request, reply) = (choice.reading, Reading::default());
-    Method { kind, request, reply, snapshot: None, has_term_of_nothing: false }
+    chooser.reading.offset = offset;
+    chooser.reading.commit_offset = offset;
+    let (request, reply) = (chooser.reading, Reading::default());
+    MethodFormat { kind, request, reply, snapshot: None, has_empty_log_term: false }
 }
 
-/// The parts of a request of this kind: its sender and term, the term and the index of the entry
-/// that it names, and then the rest.
-fn parts(kind: &str) -> (&'static [Part], &'static [Part]) {
+/// Returns the field roles of a request of the given `kind`, as two lists. The first list has the
+/// sender, the term, and the term and index of the referenced log entry, in this order. The second
+/// list has the remaining roles.
+fn request_parts(kind: &str) -> (&'static [Part], &'static [Part]) {
     match kind {
         APPEND_ENTRIES => (
             &[Part::Leader, Part::Term, Part::PrevTerm, Part::PrevIndex],
@@ -83,373 +100,467 @@ fn parts(kind: &str) -> (&'static [Part], &'static [Part]) {
     }
 }
 
-fn number(fields: &Fields<'_>, path: Option<&str>) -> Option<i128> {
+fn number_at(fields: &Fields<'_>, path: Option<&str>) -> Option<i128> {
     fields.get(path?)?.number()
 }
 
-/// An `index` as the checkers count it. -1 never names an entry.
-fn counted(index: i128, offset: i128) -> i128 {
+/// Converts a Raft's log `index` to the checkers' numbering by adding `offset`. The index -1 always
+/// means "no entry" and becomes 0.
+fn normalize_index(index: i128, offset: i128) -> i128 {
     if index == -1 { 0 } else { index + offset }
 }
 
-fn list<'a>(fields: &'a Fields<'a>, path: Option<&str>) -> Option<&'a List<'a>> {
+fn non_empty_list_at<'a>(fields: &'a Fields<'a>, path: Option<&str>) -> Option<&'a List<'a>> {
     match fields.get(path?)? {
         Value::List(list) if list.length > 0 => Some(list),
         _ => None,
     }
 }
 
-/// The facts, and what has been concluded from them.
-struct Known<'a> {
-    facts: &'a Facts<'a>,
-    start: Start,
-    /// The methods that ask for votes or pre-votes.
-    asking: HashSet<&'a str>,
-    /// The indices and terms that `Start` has returned, and the commands that it was given.
-    places: HashSet<(i128, i128)>,
-    /// Each has its index, unless it got several.
-    commands: HashMap<u64, Option<i128>>,
-    /// The terms in which each Raft has asked for votes or led, and those of all requests.
-    stood: HashSet<(u64, i128)>,
-    terms: HashSet<i128>,
-    /// The offset of indices, as the last method showed it.
-    offset: i128,
-    /// Whether an empty log has the index -1, although the first entry has 1.
-    skips_zero: bool,
-    renumbers: bool,
-    /// The index before the entries of each AppendEntries, by sender, receiver and moment.
-    continued: BTreeMap<(u64, ServerId, usize), i128>,
+/// The state of the `Dialect` inference, which consists of the observations and the conclusions
+/// drawn so far.
+struct DialectInferrer<'a> {
+    facts: &'a Observations<'a>,
+    start: StartSignature,
+    /// The names of the methods that request votes or pre-votes.
+    vote_methods: HashSet<&'a str>,
+    /// The (index, term) pairs that `Start` has returned on a leader.
+    start_positions: HashSet<(i128, i128)>,
+    /// Maps the hash of each command that `Start` accepted to its log index. The index is `None` if
+    /// the command was accepted more than once.
+    command_indices: HashMap<u64, Option<i128>>,
+    /// The (Raft ID, term) pairs in which a Raft has requested votes or acted as leader.
+    candidacies: HashSet<(u64, i128)>,
+    /// The terms of all requests that have been analysed so far.
+    request_terms: HashSet<i128>,
+    /// The offset that converts the Raft's log indices to the checkers' numbering, as inferred from
+    /// the most recent vote or `AppendEntries` method.
+    index_offset: i128,
+    /// Whether the Raft uses the index -1 for an empty log, although its first entry has index 1.
+    skips_index_zero: bool,
+    renumbers_entries: bool,
+    /// The previous log index of each `AppendEntries` request, keyed by sender, receiver and the
+    /// index of the record that sent it.
+    prev_indices: BTreeMap<(u64, ServerId, usize), i128>,
 }
 
-impl<'a> Known<'a> {
-    fn new(facts: &'a Facts<'a>, methods: &Methods<'a>) -> Self {
-        let start = results::start(facts);
-        let started =
-            || facts.answers.iter().filter(|answer| answer.leads && answer.method == start.method);
-        let place = |answer: &Answer<'_>| {
+impl<'a> DialectInferrer<'a> {
+    fn new(facts: &'a Observations<'a>, methods: &Methods<'a>) -> Self {
+        let start = return_values::infer_start_signature(facts);
+        let accepted_starts = || {
+            facts
+                .method_results
+                .iter()
+                .filter(|answer| answer.is_leader && answer.method == start.method)
+        };
+        let position = |answer: &MethodResult<'_>| {
             let result = |is_second: bool| *answer.numbers.get(usize::from(is_second))?;
             result(start.is_term_first).zip(result(!start.is_term_first))
         };
-        let mut commands = HashMap::new();
-        for (command, answer) in started().filter_map(|answer| Some((answer.command?, answer))) {
-            let index = place(answer).map(|(index, _)| index);
-            commands.entry(command).and_modify(|known| *known = None).or_insert(index);
+        let mut command_indices = HashMap::new();
+        for (command, answer) in
+            accepted_starts().filter_map(|answer| Some((answer.command?, answer)))
+        {
+            let index = position(answer).map(|(index, _)| index);
+            command_indices.entry(command).and_modify(|index| *index = None).or_insert(index);
         }
-        let asking = methods.iter().filter(|(_, used)| used.asks());
+        let vote_methods = methods.iter().filter(|(_, usage)| usage.requests_votes());
         Self {
             facts,
-            asking: asking.map(|(name, _)| *name).collect(),
-            places: started().filter_map(place).collect(),
-            commands,
+            vote_methods: vote_methods.map(|(name, _)| *name).collect(),
+            start_positions: accepted_starts().filter_map(position).collect(),
+            command_indices,
             start,
-            stood: HashSet::new(),
-            terms: HashSet::new(),
-            offset: 0,
-            skips_zero: false,
-            renumbers: false,
-            continued: BTreeMap::new(),
+            candidacies: HashSet::new(),
+            request_terms: HashSet::new(),
+            index_offset: 0,
+            skips_index_zero: false,
+            renumbers_entries: false,
+            prev_indices: BTreeMap::new(),
         }
     }
 
-    fn method(&mut self, kind: &'static str, calls: &[&Call<'_>]) -> Method {
-        let (first, second) = parts(kind);
+    fn infer_method(&mut self, kind: &'static str, calls: &[&SampledRpc<'_>]) -> MethodFormat {
+        let (header_parts, other_parts) = request_parts(kind);
         let requests = calls.iter().map(|call| &call.request).collect();
-        let mut choice = Choice::new(requests, &[first, second].concat(), self.facts.is_whole);
-        // The sender is known, so its field is only set aside.
-        choice.choose(first[0], |_, _, _| None);
-        let term = self.term(&mut choice, kind, calls);
-        let terms: Vec<_> = calls.iter().map(|call| number(&call.request, term)).collect();
-        // A leader may be wrong about its term, and is then wrong in `GetState`, too.
+        let mut chooser = FieldChooser::new(
+            requests,
+            &[header_parts, other_parts].concat(),
+            self.facts.is_whole_run,
+        );
+        // The sender is already known. Choose its field anyway, so that the field is not considered
+        // for another role.
+        chooser.choose(header_parts[0], |_, _, _| None);
+        let term = self.infer_term_field(&mut chooser, kind, calls);
+        let terms: Vec<_> = calls.iter().map(|call| number_at(&call.request, term)).collect();
+        // Also record the terms of `AppendEntries` requests, because a buggy leader that uses a
+        // wrong term reports the same term in `GetState`.
         if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
-            let stood = calls.iter().zip(&terms);
-            self.stood.extend(stood.filter_map(|(call, term)| Some((call.raft, (*term)?))));
+            let call_terms = calls.iter().zip(&terms);
+            self.candidacies
+                .extend(call_terms.filter_map(|(call, term)| Some((call.raft, (*term)?))));
         }
-        self.terms.extend(terms.iter().flatten());
-        let entries = second.first().and_then(|part| {
-            choice.choose(*part, |field, _, value| match value {
+        self.request_terms.extend(terms.iter().flatten());
+        let entries = other_parts.first().and_then(|part| {
+            chooser.choose(*part, |field, _, value| match value {
                 Value::List(list) => {
-                    Some(field.is_proposed || list.length == 0 || list.columns.len() > 1)
+                    Some(field.has_matching_name || list.length == 0 || list.columns.len() > 1)
                 }
                 _ => None,
             })
         });
         let lengths = calls.iter().map(|call| {
-            list(&call.request, entries).map_or(0, |list| list.length.try_into().unwrap_or(0))
+            non_empty_list_at(&call.request, entries)
+                .map_or(0, |list| list.length.try_into().unwrap_or(0))
         });
-        let started_after = calls.iter().map(|call| {
-            let list = list(&call.request, entries)?;
+        let indices_from_start = calls.iter().map(|call| {
+            let list = non_empty_list_at(&call.request, entries)?;
             let mut cells = list.columns.iter().filter_map(|column| column.values.last()?.hash());
-            let last = cells.find_map(|hash| *self.commands.get(&hash)?)?;
+            let last = cells.find_map(|hash| *self.command_indices.get(&hash)?)?;
             Some(last - i128::try_from(list.length).ok()?)
         });
-        let started_after = started_after.collect();
-        let mut requests = Requests {
+        let indices_from_start = indices_from_start.collect();
+        let mut requests = ParsedRequests {
             calls,
             terms,
             indices: Vec::new(),
-            started_after,
-            lengths: lengths.collect(),
+            indices_from_start,
+            entry_counts: lengths.collect(),
         };
-        let has_term_of_nothing = self.place(&mut choice, kind, &mut requests);
+        let has_empty_log_term = self.infer_log_position(&mut chooser, kind, &mut requests);
         match kind {
             APPEND_ENTRIES => {
-                self.commit(&mut choice, calls);
-                choice.reading.paths.append(&mut self.entry(entries, &requests).paths);
-                let command = choice.reading.paths.get(&Part::Command).and_then(Option::as_deref);
+                self.infer_commit_field(&mut chooser, calls);
+                chooser
+                    .reading
+                    .paths
+                    .append(&mut self.infer_entry_fields(entries, &requests).paths);
+                let command = chooser.reading.paths.get(&Part::Command).and_then(Option::as_deref);
                 let keys = calls.iter().map(|call| (call.raft, call.to, call.sent_at));
-                self.continued.extend(
+                self.prev_indices.extend(
                     keys.zip(&requests.indices).filter_map(|(key, prev)| Some((key, (*prev)?))),
                 );
-                self.renumbers |= self.renumbers(&requests, entries, command);
+                self.renumbers_entries |= self.detect_renumbering(&requests, entries, command);
             }
-            REQUEST_VOTE => choice.reading.real_vote = real_vote(self.facts, calls, &choice.free),
+            REQUEST_VOTE => {
+                chooser.reading.real_vote =
+                    find_real_vote_field(self.facts, calls, &chooser.unassigned_paths);
+            }
             _ => {}
         }
-        let unplaced = calls.iter().zip(&requests.indices).filter(|(_, index)| index.is_none());
-        let has_snapshot = |call: &&Call<'_>| {
+        let without_index =
+            calls.iter().zip(&requests.indices).filter(|(_, index)| index.is_none());
+        let has_snapshot = |call: &&SampledRpc<'_>| {
             call.request
                 .0
                 .iter()
                 .any(|field| field.path.contains("snap") && field.value.number().is_some())
         };
-        let snapshots: Vec<_> = unplaced.map(|(call, _)| *call).filter(has_snapshot).collect();
+        let snapshots: Vec<_> = without_index.map(|(call, _)| *call).filter(has_snapshot).collect();
         let snapshot = (kind == APPEND_ENTRIES && (1..calls.len()).contains(&snapshots.len()))
-            .then(|| self.method(INSTALL_SNAPSHOT, &snapshots).request);
-        let reply = self.reply(kind, &requests);
-        Method { kind, reply, request: choice.reading, snapshot, has_term_of_nothing }
+            .then(|| self.infer_method(INSTALL_SNAPSHOT, &snapshots).request);
+        let reply = self.infer_reply_format(kind, &requests);
+        MethodFormat { kind, reply, request: chooser.reading, snapshot, has_empty_log_term }
     }
 
-    /// A leader has asked for votes in its term, and sends everything else in such a term.
-    fn term<'c>(
+    /// Chooses the field that contains the sender's term, and returns its path. The evidence is
+    /// that a leader sends its requests in a term in which it has requested votes.
+    fn infer_term_field<'c>(
         &self,
-        choice: &mut Choice<'c>,
+        chooser: &mut FieldChooser<'c>,
         kind: &str,
-        calls: &[&Call<'_>],
+        calls: &[&SampledRpc<'_>],
     ) -> Option<&'c str> {
-        let mut led = HashSet::new();
-        for answer in self.facts.answers.iter().filter(|answer| answer.leads) {
+        let mut leader_terms = HashSet::new();
+        for answer in self.facts.method_results.iter().filter(|answer| answer.is_leader) {
             let numbers = answer.numbers.iter().flatten().skip(answer.command.iter().len());
-            led.extend(numbers.map(|number| (answer.raft, *number)));
+            leader_terms.extend(numbers.map(|number| (answer.raft, *number)));
         }
-        let leads = matches!(kind, APPEND_ENTRIES | INSTALL_SNAPSHOT) && !self.stood.is_empty();
-        choice.choose(Part::Term, |field, at, value| {
-            let (call, term) = (calls[at], value.number()?);
-            // A counter differs between the requests of one round.
-            let before =
-                calls[..at].last().filter(|last| last.raft == call.raft && last.to < call.to);
-            let counts = before.is_some_and(|last| last.request.get(field.path) != Some(value));
+        let is_leader_rpc =
+            matches!(kind, APPEND_ENTRIES | INSTALL_SNAPSHOT) && !self.candidacies.is_empty();
+        chooser.choose(Part::Term, |field, call_index, value| {
+            let (call, term) = (calls[call_index], value.number()?);
+            // Detect counters, such as sequence numbers. A counter changes between the requests of
+            // one broadcast, but the term does not.
+            let previous = calls[..call_index]
+                .last()
+                .filter(|last| last.raft == call.raft && last.to < call.to);
+            let is_counter =
+                previous.is_some_and(|last| last.request.get(field.path) != Some(value));
             match () {
-                // The first snapshot comes late, when bugs may show already.
-                () if kind == INSTALL_SNAPSHOT && field.is_proposed => None,
-                () if leads && field.is_of_paper => {
-                    let has_stood = |term| self.stood.contains(&(call.raft, term));
-                    Some((term - 1..=term + 1).any(has_stood) || led.contains(&(call.raft, term)))
+                // Trust the field name in a snapshot request. The first snapshot is sent late in a
+                // run, when a bug may already have corrupted the values.
+                () if kind == INSTALL_SNAPSHOT && field.has_matching_name => None,
+                () if is_leader_rpc && field.has_paper_name => {
+                    let was_candidate = |term| self.candidacies.contains(&(call.raft, term));
+                    Some(
+                        (term - 1..=term + 1).any(was_candidate)
+                            || leader_terms.contains(&(call.raft, term)),
+                    )
                 }
-                () if leads => Some(self.stood.contains(&(call.raft, term))),
-                () if term < 1 || counts && !field.is_proposed => Some(false),
-                () => (at == 0 || led.contains(&(call.raft, term))).then_some(true),
+                () if is_leader_rpc => Some(self.candidacies.contains(&(call.raft, term))),
+                () if term < 1 || is_counter && !field.has_matching_name => Some(false),
+                () => {
+                    (call_index == 0 || leader_terms.contains(&(call.raft, term))).then_some(true)
+                }
             }
         })
     }
 
-    /// The first requests name no entry, and so show the index of nothing. Later ones name entries
-    /// that `Start` has made. Returns whether even the first ones name a term.
-    fn place(&mut self, choice: &mut Choice<'_>, kind: &str, requests: &mut Requests<'_>) -> bool {
-        let (calls, (parts, _)) = (requests.calls, parts(kind));
-        let term = choice.choose(parts[2], |field, at, value| {
+    /// Chooses the fields for the term and the index of the log entry that a request refers to, and
+    /// infers the index offset.
+    ///
+    /// The first requests of a run refer to an empty log, which reveals the index that means "no
+    /// entry". Later requests refer to entries that `Start` has created. Returns whether even the
+    /// requests for an empty log have a positive term.
+    fn infer_log_position(
+        &mut self,
+        chooser: &mut FieldChooser<'_>,
+        kind: &str,
+        requests: &mut ParsedRequests<'_>,
+    ) -> bool {
+        let (calls, (parts, _)) = (requests.calls, request_parts(kind));
+        let term = chooser.choose(parts[2], |field, call_index, value| {
             let term = value.number()?;
-            if let Some(index) = requests.started_after[at].filter(|_| !field.is_proposed) {
+            if let Some(index) =
+                requests.indices_from_start[call_index].filter(|_| !field.has_matching_name)
+            {
                 return Some(if index == 0 {
                     term <= 0
                 } else {
-                    self.places.contains(&(index, term))
+                    self.start_positions.contains(&(index, term))
                 });
             }
             Some(match kind {
-                // A snapshot with a wrong term is a common bug, also from the first one on.
-                INSTALL_SNAPSHOT => field.is_proposed || self.terms.contains(&term),
-                _ if term <= 0 => kind == APPEND_ENTRIES || calls[at].applied == 0,
-                _ if field.is_of_paper => self.is_about_a_term(term),
-                APPEND_ENTRIES => term <= requests.terms[at]? && self.terms.contains(&term),
-                _ => term < requests.terms[at]? && self.terms.contains(&term),
+                // Accept any value in a snapshot field with a matching name, because a wrong
+                // snapshot term is a common bug that can appear from the first snapshot on.
+                INSTALL_SNAPSHOT => field.has_matching_name || self.request_terms.contains(&term),
+                _ if term <= 0 => kind == APPEND_ENTRIES || calls[call_index].last_applied == 0,
+                _ if field.has_paper_name => self.is_near_known_term(term),
+                APPEND_ENTRIES => {
+                    term <= requests.terms[call_index]? && self.request_terms.contains(&term)
+                }
+                _ => term < requests.terms[call_index]? && self.request_terms.contains(&term),
             })
         });
-        let term_at = |at: usize| number(&calls[at].request, term);
-        // A heartbeat may not be filled in.
-        let empty = (0..calls.len()).filter(|at| term_at(*at).is_some_and(|term| term <= 0));
-        let empty = empty.min_by_key(|at| requests.lengths[*at] == 0);
-        let has_term_of_nothing = kind != INSTALL_SNAPSHOT && term.is_some() && empty.is_none();
+        let term_at = |call_index: usize| number_at(&calls[call_index].request, term);
+        // Prefer a request that carries entries, because a heartbeat may have fields that are not
+        // filled in.
+        let empty_log_call = (0..calls.len())
+            .filter(|call_index| term_at(*call_index).is_some_and(|term| term <= 0))
+            .min_by_key(|call_index| requests.entry_counts[*call_index] == 0);
+        let has_empty_log_term =
+            kind != INSTALL_SNAPSHOT && term.is_some() && empty_log_call.is_none();
         let offset = |path: &str| {
-            let index = |at: usize| number(&calls[at].request, Some(path));
+            let index = |call_index: usize| number_at(&calls[call_index].request, Some(path));
             if kind == INSTALL_SNAPSHOT {
-                let is_taken = |offset: &i128| {
+                let matches_snapshot = |offset: &i128| {
                     index(0).is_some_and(|index| self.facts.snapshots.contains(&(index + offset)))
                 };
-                let taken = [self.offset, 0].into_iter().find(is_taken);
-                return taken.filter(|_| !self.renumbers).unwrap_or(self.offset);
+                let snapshot_offset = [self.index_offset, 0].into_iter().find(matches_snapshot);
+                return snapshot_offset
+                    .filter(|_| !self.renumbers_entries)
+                    .unwrap_or(self.index_offset);
             }
-            let least = || {
-                (0..calls.len().min(FIRST_CALLS))
-                    .filter_map(index)
-                    .min()
-                    .filter(|_| has_term_of_nothing)
-            };
-            let nothing = empty.and_then(index).or_else(least);
-            // Some say -1 for an empty log, and still count entries from 1.
-            let named = || (0..calls.len()).filter_map(|at| index(at).zip(term_at(at)));
-            let started = |offset| {
-                named()
-                    .filter(|(index, term)| self.places.contains(&(index + offset, *term)))
+            let initial_calls = 0..calls.len().min(INITIAL_CALL_COUNT);
+            let min_index = || initial_calls.filter_map(index).min().filter(|_| has_empty_log_term);
+            let empty_index = empty_log_call.and_then(index).or_else(min_index);
+            // Some Rafts use -1 for an empty log but still count entries from 1. Detect this case
+            // by comparing with the results of `Start`.
+            let positions = || (0..calls.len()).filter_map(|i| index(i).zip(term_at(i)));
+            let start_matches = |offset| {
+                positions()
+                    .filter(|(index, term)| self.start_positions.contains(&(index + offset, *term)))
                     .count()
             };
-            let has_zero = named().any(|(index, term)| index == 0 && term > 0);
-            if nothing == Some(-1) && !has_zero && started(0) > started(1) {
+            let has_zero = positions().any(|(index, term)| index == 0 && term > 0);
+            if empty_index == Some(-1) && !has_zero && start_matches(0) > start_matches(1) {
                 return 0;
             }
-            nothing.map_or(self.offset, |nothing| (-nothing).clamp(-1, 1))
+            empty_index.map_or(self.index_offset, |empty_index| (-empty_index).clamp(-1, 1))
         };
-        let offsets: HashMap<_, _> = choice.free.iter().map(|path| (*path, offset(path))).collect();
-        let index = choice.choose(parts[3], |field, at, value| {
-            let (index, term) = (counted(value.number()?, offsets[field.path]), term_at(at)?);
+        let offsets: HashMap<_, _> =
+            chooser.unassigned_paths.iter().map(|path| (*path, offset(path))).collect();
+        let index = chooser.choose(parts[3], |field, call_index, value| {
+            let (index, term) =
+                (normalize_index(value.number()?, offsets[field.path]), term_at(call_index)?);
             match () {
-                // Such a field counts commands, and may equal an index of the log by chance.
-                () if self.renumbers && has_any(field.path, &["command", "cmd"]) => Some(false),
-                // `Start` counts in another way, but a leader goes on after its snapshot.
-                () if self.renumbers && kind == INSTALL_SNAPSHOT => {
-                    let Call { raft, to, returned_at, reply: Some(_), .. } = *calls[at] else {
+                // Reject a field that is named after commands. It counts only client commands, and
+                // may equal a log index by chance.
+                () if self.renumbers_entries && contains_any(field.path, &["command", "cmd"]) => {
+                    Some(false)
+                }
+                // The indices from `Start` use a different numbering here. Compare with the
+                // leader's next `AppendEntries` instead, which continues right after the snapshot.
+                () if self.renumbers_entries && kind == INSTALL_SNAPSHOT => {
+                    let SampledRpc { raft, to, returned_at, reply: Some(_), .. } =
+                        *calls[call_index]
+                    else {
                         return None;
                     };
                     let mut later =
-                        self.continued.range((raft, to, returned_at)..=(raft, to, usize::MAX));
+                        self.prev_indices.range((raft, to, returned_at)..=(raft, to, usize::MAX));
                     Some(*later.next()?.1 == index)
                 }
-                () if !field.is_proposed
-                    && requests.started_after[at].is_some_and(|after| after != index) =>
+                () if !field.has_matching_name
+                    && requests.indices_from_start[call_index]
+                        .is_some_and(|after| after != index) =>
                 {
                     Some(false)
                 }
                 () if term <= 0 && kind != INSTALL_SNAPSHOT => Some(index == 0),
-                () if self.places.contains(&(index, term)) => Some(true),
-                // The entry may be a blank one.
-                () => (!field.is_proposed).then_some(false),
+                () if self.start_positions.contains(&(index, term)) => Some(true),
+                // The position did not come from `Start`, but it may be a no-op entry. Count it as
+                // evidence against the field only if the name does not match.
+                () => (!field.has_matching_name).then_some(false),
             }
         });
-        let offset = index.map_or(self.offset, |path| offsets[path]);
-        let nothing = empty.and_then(|at| number(&calls[at].request, index));
-        self.skips_zero |= kind == APPEND_ENTRIES && offset == 0 && nothing == Some(-1);
-        requests.indices =
-            calls.iter().map(|call| Some(counted(number(&call.request, index)?, offset))).collect();
-        choice.reading.offset = offset;
+        let offset = index.map_or(self.index_offset, |path| offsets[path]);
+        let empty_index =
+            empty_log_call.and_then(|call_index| number_at(&calls[call_index].request, index));
+        self.skips_index_zero |= kind == APPEND_ENTRIES && offset == 0 && empty_index == Some(-1);
+        requests.indices = calls
+            .iter()
+            .map(|call| Some(normalize_index(number_at(&call.request, index)?, offset)))
+            .collect();
+        chooser.reading.offset = offset;
         if matches!(kind, REQUEST_VOTE | APPEND_ENTRIES) {
-            self.offset = offset;
+            self.index_offset = offset;
         }
-        has_term_of_nothing
+        has_empty_log_term
     }
 
-    /// Whether `number` is a term of the run, or off by one.
-    fn is_about_a_term(&self, number: i128) -> bool {
-        (number - 1..=number + 1).any(|term| self.terms.contains(&term))
+    /// Returns whether `number` is a term that a request has used, or differs from such a term by
+    /// one.
+    fn is_near_known_term(&self, number: i128) -> bool {
+        (number - 1..=number + 1).any(|term| self.request_terms.contains(&term))
     }
 
-    /// The first heartbeat commits nothing, and later ones mostly what their leader has applied.
-    fn commit(&self, choice: &mut Choice<'_>, calls: &[&Call<'_>]) {
-        let most = self.facts.applied.iter().map(|(index, _)| *index).max().unwrap_or(0);
-        let counting = |path: &str| {
-            let commit = |call: &Call<'_>| number(&call.request, Some(path));
+    /// Chooses the field that contains the leader's commit index, and infers its offset. The
+    /// evidence is that the first heartbeat commits nothing, and that later requests mostly contain
+    /// the last index that the leader has applied.
+    fn infer_commit_field(&self, chooser: &mut FieldChooser<'_>, calls: &[&SampledRpc<'_>]) {
+        let max_applied = self.facts.applied.iter().map(|(index, _)| *index).max().unwrap_or(0);
+        let infer_offset = |path: &str| {
+            let commit = |call: &SampledRpc<'_>| number_at(&call.request, Some(path));
             let first = calls.iter().find_map(|call| commit(call)).unwrap_or(0);
-            let agreeing = |offset: &i128| {
-                let applying = calls.iter().filter(|call| call.applied > 0);
-                applying.filter(|call| commit(call) == Some(call.applied - offset)).count()
+            let match_count = |offset: &i128| {
+                let applying = calls.iter().filter(|call| call.last_applied > 0);
+                applying.filter(|call| commit(call) == Some(call.last_applied - offset)).count()
             };
-            let offsets = [self.offset, (-first).clamp(-1, 1)];
-            let offset = offsets.into_iter().max_by_key(agreeing).unwrap_or(0);
-            // A leader that calls its whole log committed has a bug, and no dialect.
-            let is_hasty = Part::Commit.rank(path).is_some()
-                && self.places.iter().any(|(index, _)| *index == first);
-            (offset, first + offset <= 0 || is_hasty)
+            let offsets = [self.index_offset, (-first).clamp(-1, 1)];
+            let offset = offsets.into_iter().max_by_key(match_count).unwrap_or(0);
+            // If a field with the paper's name starts at the index of a new entry, the leader
+            // reports its whole log as committed. That is a bug and not a numbering convention, so
+            // keep the field.
+            let commits_too_early = Part::Commit.rank(path).is_some()
+                && self.start_positions.iter().any(|(index, _)| *index == first);
+            (offset, first + offset <= 0 || commits_too_early)
         };
-        let countings: HashMap<_, _> =
-            choice.free.iter().map(|path| (*path, counting(path))).collect();
-        let chosen = choice.choose(Part::Commit, |field, at, value| {
-            let (offset, begins_empty) = countings[field.path];
+        let offsets_by_path: HashMap<_, _> =
+            chooser.unassigned_paths.iter().map(|path| (*path, infer_offset(path))).collect();
+        let chosen = chooser.choose(Part::Commit, |field, call_index, value| {
+            let (offset, begins_empty) = offsets_by_path[field.path];
             let commit = (value.number()? + offset).max(0);
             Some(
-                begins_empty && (field.is_proposed || (calls[at].applied..=most).contains(&commit)),
+                begins_empty
+                    && (field.has_matching_name
+                        || (calls[call_index].last_applied..=max_applied).contains(&commit)),
             )
         });
-        choice.reading.commit_offset = chosen.map_or(0, |path| countings[path].0);
+        chooser.reading.commit_offset = chosen.map_or(0, |path| offsets_by_path[path].0);
     }
 
-    /// An entry has a command that was started, and a term no later than its request's.
-    fn entry(&self, entries: Option<&str>, requests: &Requests<'_>) -> Reading {
-        let last = |(call, term): (&&'_ Call<'_>, &Option<i128>)| {
-            let columns = list(&call.request, entries)?.columns.iter().filter_map(|column| {
-                Some(Field { path: column.name.clone(), value: column.values.last()?.kept() })
-            });
+    /// Chooses the fields for the command and the term of a log entry. The evidence is that the
+    /// command was passed to `Start`, and that the entry's term is not later than the request's
+    /// term.
+    fn infer_entry_fields(&self, entries: Option<&str>, requests: &ParsedRequests<'_>) -> Reading {
+        let last_entry = |(call, term): (&&'_ SampledRpc<'_>, &Option<i128>)| {
+            let columns =
+                non_empty_list_at(&call.request, entries)?.columns.iter().filter_map(|column| {
+                    Some(Field { path: column.name.clone(), value: column.values.last()?.kept() })
+                });
             Some((Fields(columns.collect()), *term))
         };
-        let rows: Vec<_> = requests.calls.iter().zip(&requests.terms).filter_map(last).collect();
+        let rows: Vec<_> =
+            requests.calls.iter().zip(&requests.terms).filter_map(last_entry).collect();
         let parts = [Part::Command, Part::EntryTerm];
-        let mut choice =
-            Choice::new(rows.iter().map(|(row, _)| row).collect(), &parts, self.facts.is_whole);
-        choice.choose(Part::Command, |field, _, value| {
-            // An entry may be blank. But an inner field may be a mere piece of the command.
-            let is_started = self.commands.contains_key(&value.hash()?);
-            let is_piece = field.path.contains('.') && *value != Value::Nothing;
-            (is_started || is_piece).then_some(is_started)
+        let mut chooser = FieldChooser::new(
+            rows.iter().map(|(row, _)| row).collect(),
+            &parts,
+            self.facts.is_whole_run,
+        );
+        chooser.choose(Part::Command, |field, _, value| {
+            // An unknown value may be a no-op entry, so it normally gives no evidence. In a nested
+            // field it counts against the field, because the field may be only a part of the
+            // command.
+            let is_started = self.command_indices.contains_key(&value.hash()?);
+            let is_nested_value = field.path.contains('.') && *value != Value::Nothing;
+            (is_started || is_nested_value).then_some(is_started)
         });
-        choice.choose(Part::EntryTerm, |field, at, value| {
+        chooser.choose(Part::EntryTerm, |field, call_index, value| {
             let term = value.number()?;
-            if field.is_of_paper && !field.path.contains('.') {
-                return Some(self.is_about_a_term(term));
+            if field.has_paper_name && !field.path.contains('.') {
+                return Some(self.is_near_known_term(term));
             }
-            Some(term <= rows[at].1? && self.terms.contains(&term))
+            Some(term <= rows[call_index].1? && self.request_terms.contains(&term))
         });
-        choice.reading
+        chooser.reading
     }
 
-    /// Whether there are entries that no client has started, and commands are applied at other
-    /// indices than they are sent with. Testers want their first command at index 1.
-    fn renumbers(
+    /// Returns whether the Raft gives clients different indices than it uses in its log. This is
+    /// the case if the log has entries that no client submitted, and commands are applied at other
+    /// indices than they are replicated at. Rafts do this because testers expect the first command
+    /// at index 1.
+    fn detect_renumbering(
         &self,
-        requests: &Requests<'_>,
+        requests: &ParsedRequests<'_>,
         entries: Option<&str>,
         command: Option<&str>,
     ) -> bool {
         let mut sent = HashSet::new();
         for (call, prev) in requests.calls.iter().zip(&requests.indices) {
-            let columns = list(&call.request, entries).into_iter().flat_map(|list| &list.columns);
+            let columns = non_empty_list_at(&call.request, entries)
+                .into_iter()
+                .flat_map(|list| &list.columns);
             let commands = columns.filter(|column| Some(&*column.name) == command);
             let hashes = commands.flat_map(|column| &column.values).filter_map(Value::hash);
             sent.extend(prev.iter().flat_map(|prev| prev + 1..).zip(hashes));
         }
-        sent.iter().any(|(_, hash)| !self.commands.contains_key(hash))
+        sent.iter().any(|(_, hash)| !self.command_indices.contains_key(hash))
             && !self.facts.applied.is_subset(&sent)
     }
 
-    fn reply(&self, kind: &str, requests: &Requests<'_>) -> Reading {
+    fn infer_reply_format(&self, kind: &str, requests: &ParsedRequests<'_>) -> Reading {
         let answered = requests.calls.iter().enumerate();
-        let (places, replies): (Vec<_>, Vec<_>) =
-            answered.filter_map(|(at, call)| Some((at, call.reply.as_ref()?))).unzip();
-        let mut choice = Choice::new(replies.clone(), &[], self.facts.is_whole);
-        let term = choice.choose(Part::Term, |field, at, value| {
-            let (term, asked) = (value.number()?, requests.terms[places[at]]?);
-            // Some answer with the term that they had before.
-            (term >= asked || !field.is_proposed)
-                .then(|| term >= asked && self.terms.contains(&term))
+        let (call_indices, replies): (Vec<_>, Vec<_>) = answered
+            .filter_map(|(call_index, call)| Some((call_index, call.reply.as_ref()?)))
+            .unzip();
+        let mut chooser = FieldChooser::new(replies.clone(), &[], self.facts.is_whole_run);
+        let term = chooser.choose(Part::Term, |field, call_index, value| {
+            let (term, request_term) = (value.number()?, requests.terms[call_indices[call_index]]?);
+            // Some Rafts reply with the term that they had before the request. A lower term is
+            // therefore not evidence against a field with a matching name.
+            (term >= request_term || !field.has_matching_name)
+                .then(|| term >= request_term && self.request_terms.contains(&term))
         });
-        let (part, shown) = match kind {
-            APPEND_ENTRIES => (Part::Success, requests.accepted(self.facts)),
-            INSTALL_SNAPSHOT => return choice.reading,
-            _ => (Part::Granted, requests.granted(self.facts, &self.asking)),
+        let (part, outcomes) = match kind {
+            APPEND_ENTRIES => (Part::Success, requests.infer_accepted(self.facts)),
+            INSTALL_SNAPSHOT => return chooser.reading,
+            _ => (Part::Granted, requests.infer_granted(self.facts, &self.vote_methods)),
         };
-        let judged = places.iter().zip(replies).map(|(at, reply)| {
-            let is_late = number(reply, term)
-                .zip(requests.terms[*at])
-                .is_some_and(|(now, asked)| now > asked);
-            (reply, if is_late { Some(false) } else { shown[*at] })
+        let labelled_replies = call_indices.iter().zip(replies).map(|(call_index, reply)| {
+            let is_stale = number_at(reply, term)
+                .zip(requests.terms[*call_index])
+                .is_some_and(|(reply_term, request_term)| reply_term > request_term);
+            (reply, if is_stale { Some(false) } else { outcomes[*call_index] })
         });
-        verdicts::choose(&mut choice, part, &judged.collect::<Vec<_>>(), self.facts.is_whole);
-        choice.reading
+        reply_outcomes::choose_outcome_field(
+            &mut chooser,
+            part,
+            &labelled_replies.collect::<Vec<_>>(),
+            self.facts.is_whole_run,
+        );
+        chooser.reading
     }
 }

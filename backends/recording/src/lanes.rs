@@ -1,124 +1,143 @@
-//! The number and the name of each server and client in a trace.
+//! Assigns a lane (a numbered row in the trace) and a name to each server and client.
 //!
-//! All lives of a server share a lane. The servers of a group stand together, and clients last.
-//! Servers are numbered by their `me` and grouped by their `gid`.
+//! All incarnations of a server share one lane. The servers of a group get consecutive lanes, and
+//! clients come last. Servers are numbered by their `me` parameter and grouped by their `gid`
+//! parameter.
 
 use std::collections::{HashMap, HashSet};
 
+use crate::event_log::{EventKind, EventLog};
 use crate::groups::Groups;
 use crate::participants::{NodeId, Participants};
-use crate::story::{Story, What};
 
-/// Further servers are left out, and further clients share the last lane.
-const MOST_SERVERS: usize = 200;
-const MOST_CLIENTS: usize = 50;
+/// Maximum number of server lanes in a trace. Additional servers are left out.
+const MAX_SERVER_LANES: usize = 200;
+/// Maximum number of client lanes in a trace. Additional clients share the last lane.
+const MAX_CLIENT_LANES: usize = 50;
 
 #[derive(Debug, Default)]
 pub(crate) struct Lanes {
-    /// The group and the name of each lane.
+    /// The group number and the display name of each trace lane.
     pub(crate) names: Vec<(usize, String)>,
-    /// How many of them are those of servers.
-    pub(crate) servers: usize,
-    /// The lanes of the nodes, and that of the test if it makes calls itself.
-    of_nodes: HashMap<Option<NodeId>, usize>,
-    /// The first lane of each group of Rafts.
-    of_groups: Vec<usize>,
+    /// Number of trace lanes that belong to servers. These lanes come before the client lanes.
+    pub(crate) server_count: usize,
+    /// The trace lane of each node. The key `None` is used for the test itself, if it makes RPC
+    /// calls.
+    lane_by_node: HashMap<Option<NodeId>, usize>,
+    /// The first trace lane of each Raft cluster.
+    first_lane_by_group: Vec<usize>,
 }
 
 impl Lanes {
-    pub(crate) fn new(story: &Story, who: &Participants, groups: &Groups) -> Self {
+    pub(crate) fn new(event_log: &EventLog, participants: &Participants, groups: &Groups) -> Self {
         let mut lanes = Self::default();
-        let mut known = HashMap::new();
-        for group in &groups.all {
-            let (first, number) = (lanes.names.len(), known.len());
-            let begins = *known.entry((&group.name, group.size())).or_insert(first);
-            if begins == first && first < MOST_SERVERS {
+        let mut first_lanes = HashMap::new();
+        for group in &groups.clusters {
+            let (first, number) = (lanes.names.len(), first_lanes.len());
+            let first_lane = *first_lanes.entry((&group.name, group.size())).or_insert(first);
+            if first_lane == first && first < MAX_SERVER_LANES {
                 let name = |server| (number, format!("{} #{server}", group.name));
                 lanes.names.extend((0..group.size()).map(name));
             }
-            lanes.of_groups.push(begins);
+            lanes.first_lane_by_group.push(first_lane);
         }
-        lanes.servers = lanes.names.len();
+        lanes.server_count = lanes.names.len();
         for raft in groups.rafts.values() {
-            let lane = lanes.of_raft(raft.group, raft.life.server);
-            lanes.of_nodes.extend(lane.map(|lane| (Some(raft.node), lane)));
+            let lane = lanes.raft_lane(raft.group, raft.incarnation.server);
+            lanes.lane_by_node.extend(lane.map(|lane| (Some(raft.node), lane)));
         }
-        lanes.add_servers(story, who, known.len());
-        // The servers of the only group are called by their numbers.
-        if lanes.servers > 1 && lanes.names.iter().all(|(group, _)| *group == 0) {
+        lanes.add_servers(event_log, participants, first_lanes.len());
+        // If there is only one group, clear the lane names, so that the trace shows just the server
+        // numbers.
+        if lanes.server_count > 1 && lanes.names.iter().all(|(group, _)| *group == 0) {
             lanes.names.iter_mut().for_each(|(_, name)| name.clear());
         }
-        for call in &story.calls {
-            if !lanes.of_nodes.contains_key(&call.node) {
-                if lanes.names.len() < lanes.servers + MOST_CLIENTS {
-                    let name = call.node.map_or("the test", |node| &who.nodes[node].service);
+        for call in &event_log.calls {
+            if !lanes.lane_by_node.contains_key(&call.node) {
+                if lanes.names.len() < lanes.server_count + MAX_CLIENT_LANES {
+                    let name =
+                        call.node.map_or("the test", |node| &participants.nodes[node].service);
                     lanes.names.push((0, name.to_owned()));
                 }
-                lanes.of_nodes.insert(call.node, lanes.names.len() - 1);
+                lanes.lane_by_node.insert(call.node, lanes.names.len() - 1);
             }
         }
         lanes
     }
 
-    /// Adds the servers that are no Rafts, after this many `groups`. One whose handlers nobody
-    /// calls may be any object with such a method, unless it was told its number.
-    fn add_servers(&mut self, story: &Story, who: &Participants, groups: usize) {
-        let mut takes_part: Vec<bool> = who.nodes.iter().map(|node| node.me.is_some()).collect();
-        let requests: HashSet<u64> = story.calls.iter().map(|it| it.hash).collect();
-        for event in &story.events {
-            if let (What::Handles(hash), Some(node)) = (&event.what, event.node) {
-                takes_part[node] |= requests.contains(hash);
+    /// Adds lanes for the servers that are not Rafts. Their group numbers start at `group_count`.
+    ///
+    /// An object whose handlers are never called may only look like a server. It gets a lane only
+    /// if its constructor received a server number.
+    fn add_servers(
+        &mut self,
+        event_log: &EventLog,
+        participants: &Participants,
+        group_count: usize,
+    ) {
+        let mut is_active: Vec<bool> =
+            participants.nodes.iter().map(|node| node.me.is_some()).collect();
+        let requests: HashSet<u64> = event_log.calls.iter().map(|call| call.hash).collect();
+        for event in &event_log.events {
+            if let (EventKind::HandlerStarted(hash), Some(node)) = (&event.kind, event.node) {
+                is_active[node] |= requests.contains(hash);
             }
         }
-        // After a restart, a wrapper may still count as a part of the life that it was made for.
-        let senders: HashSet<NodeId> = story.calls.iter().filter_map(|call| call.node).collect();
-        for wrapper in story.wrappers.difference(&senders) {
-            takes_part[*wrapper] = false;
+        // Give no lane to a wrapper that only forwards requests to a Raft. After a restart, the
+        // wrapper may still be attributed to the incarnation that it was created for.
+        let senders: HashSet<NodeId> =
+            event_log.calls.iter().filter_map(|call| call.node).collect();
+        for wrapper in event_log.wrappers.difference(&senders) {
+            is_active[*wrapper] = false;
         }
-        let mut all = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();
-        for (id, node) in who.nodes.iter().enumerate() {
-            if !node.is_server || !takes_part[id] || self.of_nodes.contains_key(&Some(id)) {
+        let mut groups = Vec::<(String, Vec<(Option<&String>, Vec<NodeId>)>)>::new();
+        for (id, node) in participants.nodes.iter().enumerate() {
+            if !node.is_server || !is_active[id] || self.lane_by_node.contains_key(&Some(id)) {
                 continue;
             }
             let service = if node.service.is_empty() { "server" } else { &node.service };
             let name = node.group.iter().fold(service.to_owned(), |name, id| name + " " + id);
-            let group = entry(&mut all, name);
-            // Without a number, nothing says that it is another life of an earlier one.
+            let group = get_or_insert(&mut groups, name);
+            // A server without a number gets its own lane, because it cannot be identified as a
+            // restart of an earlier server.
             match node.me.as_ref() {
                 None => group.push((None, vec![id])),
-                me => entry(group, me).push(id),
+                me => get_or_insert(group, me).push(id),
             }
         }
-        for (number, (name, mut servers)) in all.into_iter().enumerate() {
+        for (number, (name, mut servers)) in groups.into_iter().enumerate() {
             servers.sort_by_key(|(me, _)| me.and_then(|me| me.parse::<u64>().ok()));
-            let is_alone = servers.len() == 1;
-            for (place, (me, nodes)) in servers.into_iter().enumerate() {
-                if self.names.len() < MOST_SERVERS {
-                    self.of_nodes.extend(nodes.into_iter().map(|it| (Some(it), self.names.len())));
-                    let me = me.and_then(|me| me.parse().ok()).unwrap_or(place);
-                    let name = if is_alone { name.clone() } else { format!("{name} #{me}") };
-                    self.names.push((groups + number, name));
+            let is_only_server = servers.len() == 1;
+            for (index, (me, nodes)) in servers.into_iter().enumerate() {
+                if self.names.len() < MAX_SERVER_LANES {
+                    self.lane_by_node
+                        .extend(nodes.into_iter().map(|node| (Some(node), self.names.len())));
+                    let me = me.and_then(|me| me.parse().ok()).unwrap_or(index);
+                    let name = if is_only_server { name.clone() } else { format!("{name} #{me}") };
+                    self.names.push((group_count + number, name));
                 }
             }
         }
-        self.servers = self.names.len();
+        self.server_count = self.names.len();
     }
 
-    /// The lane of `node`, or that of the test's own calls.
-    pub(crate) fn of(&self, node: Option<NodeId>) -> Option<usize> {
-        self.of_nodes.get(&node).copied()
+    /// Returns the trace lane of `node`. If `node` is `None`, returns the lane for the test's own
+    /// calls.
+    pub(crate) fn node_lane(&self, node: Option<NodeId>) -> Option<usize> {
+        self.lane_by_node.get(&node).copied()
     }
 
-    pub(crate) fn of_raft(&self, group: usize, server: usize) -> Option<usize> {
-        Some(self.of_groups[group] + server).filter(|lane| *lane < self.servers)
+    pub(crate) fn raft_lane(&self, group: usize, server: usize) -> Option<usize> {
+        Some(self.first_lane_by_group[group] + server).filter(|lane| *lane < self.server_count)
     }
 }
 
-/// The list of `key` in `all`, which keeps the order in which keys came.
-fn entry<K: PartialEq, V>(all: &mut Vec<(K, Vec<V>)>, key: K) -> &mut Vec<V> {
-    let place = all.iter().position(|(known, _)| *known == key).unwrap_or_else(|| {
-        all.push((key, Vec::new()));
-        all.len() - 1
+/// Returns the list for `key` in `groups`, and appends an empty list if the key is new. The keys
+/// stay in insertion order.
+fn get_or_insert<K: PartialEq, V>(groups: &mut Vec<(K, Vec<V>)>, key: K) -> &mut Vec<V> {
+    let index = groups.iter().position(|(existing, _)| *existing == key).unwrap_or_else(|| {
+        groups.push((key, Vec::new()));
+        groups.len() - 1
     });
-    &mut all[place].1
+    &mut groups[index].1
 }

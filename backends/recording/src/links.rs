@@ -1,21 +1,23 @@
-//! Who reaches whom. A course's network switches single ends, while a trace speaks of servers that
-//! are connected and of links that are cut.
+//! Derives connectivity events for the trace. A course's network enables and disables individual
+//! endpoints, whereas a trace shows connected servers and cut links.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use protocol::trace::TraceEvent;
 
-/// The lanes that run, and the ends between them.
+/// Tracks the running servers and clients by trace lane, and the state of the network endpoints
+/// between them.
 #[derive(Debug, Default)]
 pub(crate) struct Links<'a> {
-    /// For each lane that runs, the names of its ends by the lanes that they lead to. One without
-    /// ends is always connected.
+    /// For each running lane, its network endpoints as pairs of target lane and endpoint name. A
+    /// lane without endpoints is always considered connected.
     running: BTreeMap<usize, Vec<(usize, &'a str)>>,
-    /// The ends that were switched, each with whether it is on.
+    /// Whether each network endpoint is enabled. Contains only the endpoints that the tester has
+    /// switched.
     enabled: HashMap<&'a str, bool>,
-    /// What the trace has said so far.
+    /// The lanes that the trace currently shows as connected.
     connected: BTreeSet<usize>,
-    cut: BTreeSet<(usize, usize)>,
+    cut_pairs: BTreeSet<(usize, usize)>,
 }
 
 impl<'a> Links<'a> {
@@ -29,26 +31,29 @@ impl<'a> Links<'a> {
         self.connected.remove(&lane);
     }
 
-    pub(crate) fn runs(&self, lane: usize) -> bool {
+    pub(crate) fn is_running(&self, lane: usize) -> bool {
         self.running.contains_key(&lane)
     }
 
-    pub(crate) fn enable(&mut self, end: &'a str, is_on: bool) {
+    pub(crate) fn set_enabled(&mut self, end: &'a str, is_on: bool) {
         self.enabled.insert(end, is_on);
     }
 
-    /// Whether calls get through `end`. A new end is off, unless the network has no such switch.
+    /// Returns whether calls can pass through the endpoint `end`. An endpoint that was never
+    /// switched is disabled, unless the tester has not switched any endpoint.
     pub(crate) fn is_enabled(&self, end: &str) -> bool {
         self.enabled.get(end).copied().unwrap_or(self.enabled.is_empty())
     }
 
-    /// The events that tell what has changed since the last call, each with its object and data.
-    pub(crate) fn changes(&mut self) -> Vec<(TraceEvent, usize, usize)> {
+    /// Returns the trace events for the connectivity changes since the last call. Each tuple has
+    /// the event and the `object` and `data` fields of its trace line.
+    pub(crate) fn take_changes(&mut self) -> Vec<(TraceEvent, usize, usize)> {
         let has_link = |ends: &[(usize, &str)]| {
             ends.is_empty() || ends.iter().any(|(_, end)| self.is_enabled(end))
         };
         let running = self.running.iter();
-        let connected: BTreeSet<_> = running.filter(|it| has_link(it.1)).map(|it| *it.0).collect();
+        let connected: BTreeSet<_> =
+            running.filter(|entry| has_link(entry.1)).map(|entry| *entry.0).collect();
         let mut cut = BTreeSet::new();
         for from in &connected {
             let is_cut = |(to, end): &&(usize, &str)| {
@@ -57,17 +62,20 @@ impl<'a> Links<'a> {
             cut.extend(self.running[from].iter().filter(is_cut).map(|(to, _)| (*from, *to)));
         }
         let mut events = Vec::new();
-        if !self.cut.is_subset(&cut) {
-            self.cut.clear();
+        if !self.cut_pairs.is_subset(&cut) {
+            self.cut_pairs.clear();
             events.push((TraceEvent::Mend, 0, 0));
         }
         events.extend(
-            self.connected.difference(&connected).map(|it| (TraceEvent::Disconnect, *it, 0)),
+            self.connected.difference(&connected).map(|lane| (TraceEvent::Disconnect, *lane, 0)),
         );
-        events
-            .extend(connected.difference(&self.connected).map(|it| (TraceEvent::Connect, *it, 0)));
-        events.extend(cut.difference(&self.cut).map(|(from, to)| (TraceEvent::Cut, *from, *to)));
-        (self.connected, self.cut) = (connected, cut);
+        events.extend(
+            connected.difference(&self.connected).map(|lane| (TraceEvent::Connect, *lane, 0)),
+        );
+        events.extend(
+            cut.difference(&self.cut_pairs).map(|(from, to)| (TraceEvent::Cut, *from, *to)),
+        );
+        (self.connected, self.cut_pairs) = (connected, cut);
         events
     }
 }

@@ -1,53 +1,57 @@
-//! Lays the structs inside a message flat, so that the checkers read their fields like any other.
+//! Flattens nested structs in a message, so that the checkers can read their fields like top-level
+//! fields.
 //!
-//! `{"Id": {"Term": 1}}` becomes `{"Id.Term": 1}`, in which the field has the same path. A list of
-//! commands beside a list `Terms` becomes one list of entries.
+//! For example, `{"Id": {"Term": 1}}` becomes `{"Id.Term": 1}`, so the path of the field stays the
+//! same. A list of commands and a parallel list `Terms` are merged into one list of entries.
 
 use std::borrow::Cow;
 
 use raft_checkers::Reading;
 use serde_json::{Map, Value, json};
 
-use crate::values::{normal, read};
+use crate::values::{normalize_name, parse_json};
 
-/// `json` without the structs inside its entries, and without those in which `reading` knows a
-/// field. Any other struct stays, since it may mark another kind of message.
-pub(crate) fn flat<'a>(json: &'a [u8], reading: &Reading) -> Cow<'a, [u8]> {
+/// Returns the message `json` with nested structs flattened. This applies to the structs inside log
+/// entries, and to the structs that contain a field that `reading` uses. Other structs are left
+/// alone, because they may mark a different kind of message.
+pub(crate) fn flatten_message<'a>(json: &'a [u8], reading: &Reading) -> Cow<'a, [u8]> {
     let is_nested = json.windows(3).any(|bytes| bytes == b"\":{")
         || json.windows(7).any(|bytes| bytes == b"erms\":[");
-    let Some(message) = is_nested.then(|| read(json)).flatten() else { return json.into() };
-    let is_read = |outer: &str| {
-        let outer = normal(outer) + ".";
+    let Some(message) = is_nested.then(|| parse_json(json)).flatten() else { return json.into() };
+    let has_used_field = |outer: &str| {
+        let outer = normalize_name(outer) + ".";
         reading.paths.values().flatten().any(|path| path.starts_with(&outer))
     };
-    Value::Object(fields(message, "", &is_read)).to_string().into_bytes().into()
+    Value::Object(flatten_fields(message, "", &has_used_field)).to_string().into_bytes().into()
 }
 
-/// The fields of a struct, each with `prefix`, and those of the inner structs that are `opened`.
-fn fields(
-    mut of: Map<String, Value>,
+/// Returns the fields of `object` with `prefix` added to their names. Nested structs for which
+/// `should_flatten` returns true are replaced by their fields.
+fn flatten_fields(
+    mut object: Map<String, Value>,
     prefix: &str,
-    opened: &dyn Fn(&str) -> bool,
+    should_flatten: &dyn Fn(&str) -> bool,
 ) -> Map<String, Value> {
-    join_lists(&mut of);
-    let mut all = Map::new();
-    for (name, value) in of {
+    merge_parallel_lists(&mut object);
+    let mut flattened = Map::new();
+    for (name, value) in object {
         let path = format!("{prefix}{name}");
         match value {
-            Value::Object(inner) if opened(&path) => {
-                all.extend(fields(inner, &(path + "."), opened));
+            Value::Object(inner) if should_flatten(&path) => {
+                flattened.extend(flatten_fields(inner, &(path + "."), should_flatten));
             }
-            other => _ = all.insert(path, with_flat_items(other)),
+            other => _ = flattened.insert(path, flatten_list_items(other)),
         }
     }
-    all
+    flattened
 }
 
-/// Makes entries of the two lists of a `message`, if they are a list of terms and one of commands.
-fn join_lists(message: &mut Map<String, Value>) {
+/// If `message` has one list of terms and one list of commands of the same length, merges them into
+/// a single list of log entries.
+fn merge_parallel_lists(message: &mut Map<String, Value>) {
     let lists = message.iter_mut().filter_map(|(name, value)| Some((name, value.as_array_mut()?)));
     let (mut terms, mut others): (Vec<_>, Vec<_>) =
-        lists.partition(|(name, _)| normal(name).ends_with("terms"));
+        lists.partition(|(name, _)| normalize_name(name).ends_with("terms"));
     if let ([(name, terms)], [(_, commands)]) = (&mut *terms, &mut *others)
         && terms.len() == commands.len()
         && !commands.iter().any(Value::is_object)
@@ -60,14 +64,14 @@ fn join_lists(message: &mut Map<String, Value>) {
     }
 }
 
-fn with_flat_items(value: Value) -> Value {
-    let item = |item| match item {
-        Value::Object(item) => fields(item, "", &|_| true).into(),
+fn flatten_list_items(value: Value) -> Value {
+    let flatten_item = |item| match item {
+        Value::Object(item) => flatten_fields(item, "", &|_| true).into(),
         other => other,
     };
     match value {
-        Value::Array(items) => items.into_iter().map(item).collect(),
-        Value::Object(inner) => fields(inner, "", &|_| false).into(),
+        Value::Array(items) => items.into_iter().map(flatten_item).collect(),
+        Value::Object(inner) => flatten_fields(inner, "", &|_| false).into(),
         other => other,
     }
 }

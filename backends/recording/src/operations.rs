@@ -1,7 +1,9 @@
-//! Explains a history that the course's tester has found not to be linearizable.
+//! Explains why a history of key/value operations is not linearizable, after the course's tester
+//! has rejected it.
 //!
-//! `backends/go/judge/history` records the tester's own list of operations. The clerks' recorded
-//! methods would not do, since long values are cut there.
+//! The history is the tester's own list of operations, which `backends/go/judge/history` records.
+//! The recorded method calls of the clients cannot be used instead, because long values are
+//! truncated in those records.
 
 mod versioned;
 
@@ -12,26 +14,29 @@ use linearizability::kv::{self, Kv};
 use linearizability::{CheckResult, History, Model, Unit};
 use serde::Deserialize;
 
-use self::versioned::Versioned;
+use self::versioned::VersionedKv;
+use crate::event_log::{EventKind, EventLog};
 use crate::record::Record;
-use crate::story::{Story, What};
-use crate::values::read;
+use crate::values::parse_json;
 
-/// The budget of the search: about a second.
-const STEPS: u64 = 20_000_000;
-/// The most bytes of operations that are kept.
-const ROOM: usize = 128 << 20;
+/// Maximum number of steps for the linearizability search, which corresponds to about one second.
+const MAX_SEARCH_STEPS: u64 = 20_000_000;
+/// Maximum total size of the stored operations, in bytes.
+const MAX_HISTORY_BYTES: usize = 128 << 20;
 
-/// The values of `Op` in MIT's models.
+/// Value of the `Op` field for a get in MIT's key/value models. The next two constants are other
+/// values of that field.
 const GET: u8 = 0;
 const PUT: u8 = 1;
 const APPEND_AND_GET: u8 = 3;
 
-/// An operation of Porcupine's, with the input and the output of MIT's models.
+/// An operation as recorded for the Porcupine linearizability checker, with the input and output
+/// types of MIT's key/value models.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Operation {
-    /// The tester of 2018 has none, and later ones give -1 to their own reads.
+    /// The ID of the client. The 2018 tester records no client ID, and later testers use -1 for
+    /// their own reads.
     client_id: Option<i32>,
     input: Input,
     output: Output,
@@ -56,25 +61,26 @@ struct Output {
     err: String,
 }
 
-/// The last history that the tester has rejected.
-pub(crate) struct Rejected {
-    /// The beginning of the run, in nanoseconds since 1970.
+/// The most recent history that the course's tester has rejected as not linearizable.
+pub(crate) struct RejectedHistory {
+    /// The start time of the run, in nanoseconds since the Unix epoch.
     start_ns: u64,
-    /// The operations, or why they are not all there.
+    /// The operations of the history, or the reason why they could not all be stored.
     operations: Result<Vec<Operation>, &'static str>,
     bytes: usize,
 }
 
-/// Why a history is not linearizable.
+/// An explanation of why a history is not linearizable.
 #[derive(Default)]
 pub(crate) struct Explanation {
     pub(crate) lines: Vec<String>,
-    /// The events of the story at which the operations of these lines begin.
-    pub(crate) blamed: Vec<usize>,
+    /// The indices in the `EventLog` of the events that start the operations mentioned in `lines`.
+    pub(crate) blamed_events: Vec<usize>,
 }
 
-impl Rejected {
-    /// Begins a history with the note `rejected`, whose text is the time.
+impl RejectedHistory {
+    /// Creates an empty history from a `rejected` note. The text of the note is the current time in
+    /// nanoseconds since the Unix epoch.
     pub(crate) fn new(note: &Record<'_>) -> Self {
         let start_ns = note.note().1.parse::<u64>().unwrap_or(0).saturating_sub(note.ns);
         Self { start_ns, operations: Ok(Vec::new()), bytes: 0 }
@@ -83,120 +89,144 @@ impl Rejected {
     pub(crate) fn add(&mut self, json: &str) {
         let Ok(operations) = &mut self.operations else { return };
         self.bytes += json.len() + size_of::<Operation>();
-        match read::<Operation>(json.as_bytes()) {
-            _ if self.bytes > ROOM => self.operations = Err("they take more than 128 MiB"),
-            Some(next) if next.input.op <= APPEND_AND_GET && next.call <= next.r#return => {
-                operations.push(next);
+        match parse_json::<Operation>(json.as_bytes()) {
+            _ if self.bytes > MAX_HISTORY_BYTES => {
+                self.operations = Err("they take more than 128 MiB");
+            }
+            Some(operation)
+                if operation.input.op <= APPEND_AND_GET && operation.call <= operation.r#return =>
+            {
+                operations.push(operation);
             }
             _ => self.operations = Err("they are not those of MIT's key/value labs"),
         }
     }
 
-    pub(crate) fn explain(self, story: Option<&Story>) -> Explanation {
-        let explained = self.operations.and_then(|mut all| {
-            all.sort_by_key(|operation| operation.call);
-            // A tester counts from 1970, or from a moment near the beginning of the run.
-            let is_dated = all.first().is_some_and(|first| first.call >= self.start_ns);
-            for operation in all.iter_mut().filter(|_| is_dated) {
+    pub(crate) fn explain(self, event_log: Option<&EventLog>) -> Explanation {
+        let explained = self.operations.and_then(|mut operations| {
+            operations.sort_by_key(|operation| operation.call);
+            // Depending on the tester, timestamps are relative to the Unix epoch or to a moment
+            // near the start of the run. Convert epoch timestamps to run time.
+            let uses_epoch = operations.first().is_some_and(|first| first.call >= self.start_ns);
+            for operation in operations.iter_mut().filter(|_| uses_epoch) {
                 operation.call -= self.start_ns;
                 operation.r#return -= self.start_ns;
             }
-            number_clients(&mut all);
-            let (lines, places) = if all.iter().all(|operation| operation.input.version.is_some()) {
-                let seen = all.iter().map(|operation| &*operation.output.value).collect();
-                check::<Versioned>(&all, |operation| operation.versioned(&seen))
-            } else {
-                check::<Kv>(&all, Operation::plain)
-            }?;
-            let blamed = story.map(|story| events_of(story, &all, &places, is_dated));
-            Ok(Explanation { lines, blamed: blamed.unwrap_or_default() })
+            assign_client_ids(&mut operations);
+            let (lines, indices) =
+                if operations.iter().all(|operation| operation.input.version.is_some()) {
+                    let read_values =
+                        operations.iter().map(|operation| &*operation.output.value).collect();
+                    find_violation::<VersionedKv>(&operations, |operation| {
+                        operation.to_versioned_calls(&read_values)
+                    })
+                } else {
+                    find_violation::<Kv>(&operations, Operation::to_kv_calls)
+                }?;
+            let blamed = event_log
+                .map(|event_log| find_start_events(event_log, &operations, &indices, uses_epoch));
+            Ok(Explanation { lines, blamed_events: blamed.unwrap_or_default() })
         });
-        explained.unwrap_or_else(|why| Explanation {
-            lines: vec![format!("grader cannot say which operations are wrong: {why}")],
-            blamed: Vec::new(),
+        explained.unwrap_or_else(|reason| Explanation {
+            lines: vec![format!("grader cannot say which operations are wrong: {reason}")],
+            blamed_events: Vec::new(),
         })
     }
 }
 
-/// Gives each operation without a client the first new one that is free at its call.
-fn number_clients(operations: &mut [Operation]) {
-    const MOST_CLIENTS: usize = 256;
-    let mut free_from = [0; MOST_CLIENTS];
-    let last = operations.iter().filter_map(|operation| operation.client_id).fold(-1, i32::max);
+/// Assigns a client ID to each operation that has none. The operation gets the first new ID that is
+/// not busy at the time of its call.
+fn assign_client_ids(operations: &mut [Operation]) {
+    const MAX_CLIENTS: usize = 256;
+    let mut free_from = [0; MAX_CLIENTS];
+    let max_client_id =
+        operations.iter().filter_map(|operation| operation.client_id).fold(-1, i32::max);
     for operation in operations.iter_mut().filter(|operation| operation.client_id < Some(0)) {
         let client = free_from.iter().position(|ns| *ns <= operation.call).unwrap_or(0);
         free_from[client] = operation.r#return;
-        operation.client_id = Some(last.saturating_add_unsigned(client as u32 + 1));
+        operation.client_id = Some(max_client_id.saturating_add_unsigned(client as u32 + 1));
     }
 }
 
-/// The calls of the model `M` that one operation stands for, each with its answer.
-type Calls<M> = Vec<(<M as Model>::Call, Arc<str>)>;
+/// The calls of the model `M` that one recorded operation is translated to, each with its answer.
+type ModelCalls<M> = Vec<(<M as Model>::Call, Arc<str>)>;
 
 impl Operation {
-    fn plain(&self) -> Calls<Kv> {
+    fn to_kv_calls(&self) -> ModelCalls<Kv> {
         let Input { op, key, value, .. } = &self.input;
         let get = || (kv::Call::get(key), self.output.value.as_str().into());
         let append = || (kv::Call::append(key, value), Arc::default());
         match *op {
             GET => vec![get()],
             PUT => vec![(kv::Call::put(key, value), Arc::default())],
-            // Two calls allow more orders than one, so a violation among them is real.
+            // Model this operation as a separate get and append. Two calls allow more orderings
+            // than one atomic call, so any violation that is found is still real.
             APPEND_AND_GET => vec![get(), append()],
             _ => vec![append()],
         }
     }
 
-    /// `seen` has the values that any operation has read.
-    fn versioned(&self, seen: &HashSet<&str>) -> Calls<Versioned> {
+    /// Converts the operation to a call of the versioned key/value model. `read_values` contains
+    /// every value that any operation has read.
+    fn to_versioned_calls(&self, read_values: &HashSet<&str>) -> ModelCalls<VersionedKv> {
         let Input { op, key, value, version } = &self.input;
         let put = version.filter(|_| *op != GET).map(|version| (value.as_str().into(), version));
         let answer = if *op == GET { &self.output.value } else { &self.output.err };
-        let is_void = answer == "ErrVersion" && !seen.contains(&**value);
-        vec![(versioned::Call { key: key.clone(), put, is_void }, answer.as_str().into())]
+        let is_void = answer == "ErrVersion" && !read_values.contains(&**value);
+        vec![(
+            versioned::Call { key: key.clone(), put, is_rejected_put: is_void },
+            answer.as_str().into(),
+        )]
     }
 
-    /// The places and times of the events at which a clerk begins a call like this one.
-    fn alike<'a>(&self, story: &'a Story) -> impl Iterator<Item = (usize, u64)> + use<'a> {
+    /// Returns the index and time of each event at which a client starts a call with the same
+    /// method and key as this operation.
+    fn matching_events<'a>(
+        &self,
+        event_log: &'a EventLog,
+    ) -> impl Iterator<Item = (usize, u64)> + use<'a> {
         let method = ["Get", "Put"].get(usize::from(self.input.op)).unwrap_or(&"Append");
-        let begins = format!("{method}(\"{}\"", self.input.key);
-        story.events.iter().enumerate().filter_map(move |(place, event)| {
-            let is_alike = matches!(&event.what, What::Invokes(text) if text.starts_with(&begins));
-            is_alike.then_some((place, event.ns))
+        let prefix = format!("{method}(\"{}\"", self.input.key);
+        event_log.events.iter().enumerate().filter_map(move |(index, event)| {
+            let is_match =
+                matches!(&event.kind, EventKind::ClientCall(text) if text.starts_with(&prefix));
+            is_match.then_some((index, event.ns))
         })
     }
 }
 
-/// Returns the violation among `operations` in words, and the places of those that show it.
-fn check<M: Model<Answer = Arc<str>>>(
+/// Checks `operations` against the model `M`. Returns the lines that describe the violation, and
+/// the indices of the operations involved. The error explains why no violation was found.
+fn find_violation<M: Model<Answer = Arc<str>>>(
     operations: &[Operation],
-    calls: impl Fn(&Operation) -> Calls<M>,
+    calls: impl Fn(&Operation) -> ModelCalls<M>,
 ) -> Result<(Vec<String>, Vec<usize>), &'static str> {
-    // Of a call and a return at the same time, the call comes first, so that the two overlap.
-    let events = operations.iter().enumerate().flat_map(|(place, operation)| {
-        [(operation.call, false, place), (operation.r#return, true, place)]
+    // Sort a call before a return with the same timestamp, so that the two operations are treated
+    // as concurrent.
+    let events = operations.iter().enumerate().flat_map(|(index, operation)| {
+        [(operation.call, false, index), (operation.r#return, true, index)]
     });
     let mut events: Vec<_> = events.collect();
     events.sort_unstable();
     let mut history = History::<M>::new(Unit::Nanoseconds);
     let mut answers = vec![Vec::new(); operations.len()];
-    let mut places = Vec::new();
-    for (ns, is_return, place) in events {
+    let mut indices = Vec::new();
+    for (ns, is_return, index) in events {
         if is_return {
-            for (number, answer) in answers[place].drain(..) {
+            for (number, answer) in answers[index].drain(..) {
                 history.complete(number, answer, ns);
             }
             continue;
         }
-        let client = operations[place].client_id.unwrap_or(0) as u64;
-        for (call, answer) in calls(&operations[place]) {
-            answers[place].push((history.invoke(client, call, ns), answer));
-            places.push(place);
+        let client = operations[index].client_id.unwrap_or(0) as u64;
+        for (call, answer) in calls(&operations[index]) {
+            answers[index].push((history.invoke(client, call, ns), answer));
+            indices.push(index);
         }
     }
-    match history.check(STEPS) {
+    match history.check(MAX_SEARCH_STEPS) {
         CheckResult::Violated(violation) => {
-            let blamed = violation.operations.iter().map(|number| places[*number]).collect();
+            let blamed = violation.operations.iter().map(|number| indices[*number]).collect();
             Ok(([vec![violation.sentence], violation.lines].concat(), blamed))
         }
         CheckResult::Linearizable => Err("its own model of the store allows them"),
@@ -204,22 +234,29 @@ fn check<M: Model<Answer = Arc<str>>>(
     }
 }
 
-/// The events of `story` at which the operations at these `places` of `all` begin. Unless the
-/// tester's times are the run's, the first operation shows how they differ.
-fn events_of(story: &Story, all: &[Operation], places: &[usize], is_dated: bool) -> Vec<usize> {
-    let first = all[0].alike(story).next().filter(|_| !is_dated);
-    let offset_ns = first.map_or(0, |(_, ns)| ns.saturating_sub(all[0].call));
-    let mut returns = vec![0; story.events.len()];
-    for event in &story.events {
-        if let What::Completes(begun, _) = event.what {
-            returns[begun] = event.ns;
+/// Returns the events in `event_log` that start the `operations` with the given `indices`. If
+/// `uses_epoch` is false, the offset between the tester's clock and the run's clock is estimated
+/// from the first operation.
+fn find_start_events(
+    event_log: &EventLog,
+    operations: &[Operation],
+    indices: &[usize],
+    uses_epoch: bool,
+) -> Vec<usize> {
+    let first = operations[0].matching_events(event_log).next().filter(|_| !uses_epoch);
+    let offset_ns = first.map_or(0, |(_, ns)| ns.saturating_sub(operations[0].call));
+    let mut return_times = vec![0; event_log.events.len()];
+    for event in &event_log.events {
+        if let EventKind::ClientReturn(start_event, _) = event.kind {
+            return_times[start_event] = event.ns;
         }
     }
     let nearest = |operation: &Operation| {
-        let apart = |ns: u64, told: u64| u128::from(ns.saturating_sub(offset_ns).abs_diff(told));
-        operation.alike(story).min_by_key(|(begun, ns)| {
-            apart(*ns, operation.call) + apart(returns[*begun], operation.r#return)
+        let distance =
+            |ns: u64, tester_ns: u64| u128::from(ns.saturating_sub(offset_ns).abs_diff(tester_ns));
+        operation.matching_events(event_log).min_by_key(|(start_event, ns)| {
+            distance(*ns, operation.call) + distance(return_times[*start_event], operation.r#return)
         })
     };
-    places.iter().filter_map(|place| Some(nearest(&all[*place])?.0)).collect()
+    indices.iter().filter_map(|index| Some(nearest(&operations[*index])?.0)).collect()
 }

@@ -1,4 +1,5 @@
-//! The account of a scenario, from the notes of the player in `backends/go/judge/player`.
+//! Collects the history of an exploration scenario from the notes that the scenario player
+//! (`backends/go/judge/player`) records.
 
 use std::collections::BTreeSet;
 
@@ -6,46 +7,50 @@ use protocol::Lead;
 
 use crate::record::Record;
 
-/// More lines than any scenario has events.
-const MOST_LINES: usize = 2000;
+/// Maximum number of lines in a scenario's history. No scenario has this many events.
+const MAX_HISTORY_LINES: usize = 2000;
 
-/// A scenario as it was played, up to its first violation.
+/// The history and statistics of an executed scenario. The history stops at the first violation.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Played {
-    /// The events and their effects, a line each.
+    /// One line for each event of the scenario, with its time and its effect.
     pub history: Vec<String>,
-    /// The last phase that was reached.
+    /// The last phase of the scenario that was reached.
     pub step: Option<String>,
-    /// The player's message if the servers made no progress in the end.
+    /// The scenario player's error message, if the servers made no progress at the end of the
+    /// scenario.
     pub stuck: Option<String>,
-    /// The second of the violation, if there is one.
+    /// The time of the violation in seconds since the start of the run, if there was a violation.
     pub violated_s: Option<f64>,
-    /// See [`protocol::Record::situations`].
+    /// IDs of the situations that the cluster reached, which guide an exploration. See
+    /// [`protocol::Record::situations`].
     pub situations: Vec<u32>,
-    /// See [`protocol::Record::leads`].
+    /// The warnings of the checkers that an exploration can follow up. See
+    /// [`protocol::Record::leads`].
     pub leads: BTreeSet<Lead>,
-    /// The number of servers.
+    /// Number of servers in the cluster.
     pub servers: u32,
-    /// The number of their calls.
+    /// Number of RPC calls that the servers made.
     pub rpcs: u64,
     /// The highest index that a server has applied.
     pub commits: u64,
 }
 
 impl Played {
-    pub(crate) fn take(&mut self, note: &Record<'_>) {
+    pub(crate) fn process_note(&mut self, note: &Record<'_>) {
         let time = || format!("{:8.3} s  ", note.ns as f64 / 1e9);
         let (kind, text) = note.note();
         match kind {
             "stuck" => self.stuck = Some(protocol::cut(text)),
-            _ if self.violated_s.is_some() || self.history.len() >= MOST_LINES => {}
+            _ if self.violated_s.is_some() || self.history.len() >= MAX_HISTORY_LINES => {}
             "step" => self.step = Some(protocol::cut(text)),
             "begins" => self.history.push(time() + &protocol::cut(text)),
-            // An event that has waited for a server takes effect at its end.
+            // Replace the line for the start of the event with a line at its end time. An event
+            // that had to wait for a server only takes effect when it ends.
             "ends" => {
-                let begun = self.history.pop().unwrap_or_default();
-                let action = begun.split_once(" s  ").unwrap_or_default().1;
+                let start_line = self.history.pop().unwrap_or_default();
+                let action = start_line.split_once(" s  ").unwrap_or_default().1;
                 self.history.push(protocol::cut(&(time() + action + text)));
             }
             _ => {}

@@ -1,53 +1,62 @@
-//! The field that tells a pre-vote from a vote, where one method serves for both.
+//! Finds the field that distinguishes a pre-vote from a real vote, for Rafts that use one RPC
+//! method for both.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use raft_checkers::Value;
 
-use crate::choice::Evidence;
-use crate::sample::{Call, Facts};
+use crate::field_choice::Evidence;
+use crate::sample::{Observations, SampledRpc};
 
-/// The path among `free` of that field in `ballots`, and its value in a vote. It has two values.
-/// Each Raft begins with one, and leads only after it has asked everybody with the other.
-pub(crate) fn real_vote(
-    facts: &Facts<'_>,
-    ballots: &[&Call<'_>],
-    free: &BTreeSet<&str>,
+/// Finds the field that marks a real vote in `vote_calls`, among the `unassigned_paths`. Returns
+/// the field's path and its value in a real vote.
+///
+/// The field must have exactly two values. Each Raft must start with the pre-vote value, and become
+/// leader only after it has sent the other value to every peer that it contacted.
+pub(crate) fn find_real_vote_field(
+    facts: &Observations<'_>,
+    vote_calls: &[&SampledRpc<'_>],
+    unassigned_paths: &BTreeSet<&str>,
 ) -> Option<(String, Value<'static>)> {
-    let campaigns = won(facts, ballots.first()?.method);
-    free.iter().find_map(|path| {
-        let pre = ballots[0].request.get(path)?;
-        let mut values = ballots.iter().filter_map(|call| call.request.get(path));
-        let real = values.find(|value| *value != pre)?;
-        let is_real = |call: &Call<'_>| call.request.get(path) == Some(real);
+    let campaigns = won_elections(facts, vote_calls.first()?.method);
+    unassigned_paths.iter().find_map(|path| {
+        let pre_vote_value = vote_calls[0].request.get(path)?;
+        let mut values = vote_calls.iter().filter_map(|call| call.request.get(path));
+        let vote_value = values.find(|value| *value != pre_vote_value)?;
+        let is_real = |call: &SampledRpc<'_>| call.request.get(path) == Some(vote_value);
         let mut rafts = HashSet::new();
-        let mut firsts = ballots.iter().filter(|call| rafts.insert(call.raft));
-        let asks_all = |campaign: &Vec<&Call<'_>>| {
-            let asked: HashSet<_> =
+        let mut first_calls = vote_calls.iter().filter(|call| rafts.insert(call.raft));
+        let asks_all = |campaign: &Vec<&SampledRpc<'_>>| {
+            let recipients: HashSet<_> =
                 campaign.iter().filter(|call| is_real(call)).map(|call| call.to).collect();
-            campaign.iter().all(|call| asked.contains(&call.to))
+            campaign.iter().all(|call| recipients.contains(&call.to))
         };
-        // A deposed leader's late request looks like the end of a campaign, too.
+        // Allow some counterexamples, because a late request from a deposed leader also looks like
+        // the end of a successful election.
         let evidence: Evidence = campaigns.iter().map(asks_all).collect();
-        let decides =
+        let decides_elections =
             campaigns.first().is_none_or(asks_all) && evidence.disagree <= evidence.agree / 2;
-        let has_two_values = values.all(|value| value == pre || value == real);
-        (has_two_values && decides && !firsts.any(|call| is_real(call)))
-            .then(|| ((*path).to_owned(), real.kept()))
+        let has_two_values = values.all(|value| value == pre_vote_value || value == vote_value);
+        (has_two_values && decides_elections && !first_calls.any(|call| is_real(call)))
+            .then(|| ((*path).to_owned(), vote_value.kept()))
     })
 }
 
-/// The series of calls of `method` that had an answer when their Raft went on to another method.
-fn won<'a>(facts: &'a Facts<'a>, method: &str) -> Vec<Vec<&'a Call<'a>>> {
-    let (mut won, mut open) = (Vec::new(), HashMap::<u64, Vec<&Call<'_>>>::new());
+/// Returns the vote requests of each election that appears to have been won. An election is a
+/// series of calls of `method` by one Raft. It counts as won if a reply arrived before that Raft
+/// called another method.
+fn won_elections<'a>(facts: &'a Observations<'a>, method: &str) -> Vec<Vec<&'a SampledRpc<'a>>> {
+    let (mut elections, mut ongoing) = (Vec::new(), HashMap::<u64, Vec<&SampledRpc<'_>>>::new());
     for call in &facts.calls {
         if call.method == method {
-            open.entry(call.raft).or_default().push(call);
+            ongoing.entry(call.raft).or_default().push(call);
         } else {
-            let is_answered =
-                |own: &&Call<'_>| own.reply.is_some() && own.returned_at < call.sent_at;
-            won.extend(open.remove(&call.raft).filter(|calls| calls.iter().any(is_answered)));
+            let is_answered = |vote_call: &&SampledRpc<'_>| {
+                vote_call.reply.is_some() && vote_call.returned_at < call.sent_at
+            };
+            elections
+                .extend(ongoing.remove(&call.raft).filter(|calls| calls.iter().any(is_answered)));
         }
     }
-    won
+    elections
 }

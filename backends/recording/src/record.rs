@@ -1,64 +1,73 @@
-//! The records of a run, as `backends/go/runtime/record.go` and `tape.go` write them.
+//! Parses the binary records that `backends/go/runtime/record.go` and `tape.go` write during a run.
 
 use std::io::BufRead;
 
-/// A kind of function that is recorded, with the letter of its records.
+/// A kind of Go function whose calls are recorded. The discriminant is the letter that marks its
+/// records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Hook {
-    /// It makes a server or a client. Its name is that of its package and those of its parameters.
+    /// A function that creates a server or a client. The name in its record consists of the package
+    /// name followed by the parameter names.
     Constructor = b'M',
-    /// It answers a request. It begins with the arguments and ends with the reply.
+    /// An RPC handler. Its start record contains the arguments, and its end record contains the
+    /// reply.
     Handler = b'H',
-    /// Any other exported method of a server or a client, with its parameters and results.
+    /// Any other exported method of a server or a client. Its records contain the parameters and
+    /// the return values.
     Method = b'X',
-    /// It sends a request. It begins with the method and the arguments, and ends with the reply and
-    /// the result.
+    /// A function that sends an RPC. Its start record contains the method and the arguments. Its
+    /// end record contains the reply and the return value.
     Call = b'C',
-    /// It makes, connects or switches an end of the network, or sets a mode.
+    /// A network function that creates, connects, enables or disables an endpoint, or that sets a
+    /// network mode.
     Network = b'N',
-    /// It writes to a stable storage. Its values are numbers of bytes.
+    /// A function that writes to persistent storage. Its record contains the sizes of the written
+    /// data in bytes.
     Save = b'S',
-    /// It copies a stable storage, as testers do when they crash its server.
+    /// A function that copies a server's persistent storage. Testers do this when they crash the
+    /// server.
     Copy = b'D',
 }
 
-/// What an object is in its run.
+/// The role of a recorded object in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Class {
-    /// It makes calls.
+    /// An object that makes RPC calls.
     Client,
-    /// It has handlers.
+    /// An object that has RPC handlers.
     Server,
-    /// It has a handler for votes.
+    /// An object that has a handler for vote requests, and is therefore assumed to be a Raft.
     Raft,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// A function begins. The first field is its name.
+pub(crate) enum RecordKind {
+    /// A recorded function is called. The first field of the record is the function's name.
     Begin(Hook),
-    /// That function returns.
+    /// A recorded function returns.
     End(Hook),
-    /// Somebody has received the only field from a channel of the caller's.
+    /// A value was received from a channel that belongs to the record's `caller`. The only field is
+    /// the value.
     Receive,
-    /// The caller prints the only field.
+    /// The record's `caller` prints text. The only field is the text.
     Print,
-    /// A process begins. The only field is its program.
+    /// A process starts. The only field is the path of its program.
     Program,
-    /// The process has ended whose id is the object.
+    /// A process has exited. The address in the record's `object` is the process ID.
     Exit,
-    /// The test starts, for the first time or again.
+    /// An attempt at the test starts. This is either the first attempt or a retry.
     Attempt,
-    /// Our own code in the test's process says something: see [`Record::note`].
+    /// A message from the grader's own code in the test process. See [`Record::note`].
     Note,
-    /// A goroutine locks or waits. The fields are its function and file, the number is the line.
+    /// A goroutine takes a lock or waits. The fields are the function and the file, and `call_id`
+    /// contains the line number.
     Step,
 }
 
-impl Kind {
-    fn of(letter: u8) -> Option<Self> {
+impl RecordKind {
+    fn from_letter(letter: u8) -> Option<Self> {
         use Hook::{Call, Constructor, Copy, Handler, Method, Network, Save};
         let mut hooks = [Call, Handler, Save, Method, Constructor, Network, Copy].into_iter();
         Some(match hooks.find(|hook| *hook as u8 == letter.to_ascii_uppercase()) {
@@ -78,37 +87,40 @@ impl Kind {
     }
 }
 
-/// An object of a process, by its address or by the number of its constructor's call.
+/// Identifies an object in a Go process, either by its address or by the call ID of its
+/// constructor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Object {
+pub(crate) struct ObjectId {
     pub(crate) process: u32,
-    /// 0 is no object.
+    /// The object's address or its constructor's call ID. The value 0 means no object.
     pub(crate) address: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Record<'a> {
-    pub(crate) kind: Kind,
+    pub(crate) kind: RecordKind,
     pub(crate) class: Class,
-    /// Nanoseconds since the run began.
+    /// The time of the record, in nanoseconds since the start of the run.
     pub(crate) ns: u64,
-    /// Whom the goroutine worked for.
-    pub(crate) caller: Object,
-    /// The receiver of a method, or the object that a constructor makes.
-    pub(crate) object: Object,
-    /// The number that the beginning and the end of a function's call share.
-    pub(crate) number: u64,
-    /// Each field after its length.
+    /// The object on whose behalf the current goroutine was running.
+    pub(crate) caller: ObjectId,
+    /// The receiver of the method, or the object that the constructor creates.
+    pub(crate) object: ObjectId,
+    /// An ID that is shared by the start record and the end record of one function call.
+    pub(crate) call_id: u64,
+    /// The encoded fields of the record. Each field is preceded by its length as a little-endian
+    /// `u32`.
     fields: &'a [u8],
 }
 
 pub(crate) const HEADER_BYTES: usize = 48;
-/// A longer record would not fit on the tape.
-const MOST_BYTES: usize = 4 << 20;
-/// The bit by which the runtime knows a Raft.
-const IS_RAFT: u64 = 1 << 62;
-/// The caller of a channel that several objects were given.
-pub(crate) const MANY: u64 = !IS_RAFT;
+/// Upper bound for the size of a record's fields, in bytes. A longer record would not fit into the
+/// Go runtime's record buffer.
+const MAX_RECORD_BYTES: usize = 4 << 20;
+/// The bit that the Go runtime sets in an object's address to mark the object as a Raft.
+const RAFT_FLAG: u64 = 1 << 62;
+/// The `caller` address in a `Receive` record for a channel that was passed to several objects.
+pub(crate) const SHARED_CHANNEL_OWNER: u64 = !RAFT_FLAG;
 
 impl<'a> Record<'a> {
     pub(crate) fn fields(&self) -> impl Iterator<Item = &'a [u8]> + use<'a> {
@@ -121,52 +133,55 @@ impl<'a> Record<'a> {
         })
     }
 
-    /// The field at this place, from 0; empty if there is none.
-    pub(crate) fn field(&self, place: usize) -> &'a [u8] {
-        self.fields().nth(place).unwrap_or_default()
+    /// Returns the field at the zero-based `index`, or an empty slice if there is no such field.
+    pub(crate) fn field(&self, index: usize) -> &'a [u8] {
+        self.fields().nth(index).unwrap_or_default()
     }
 
-    /// The name of the function that begins.
+    /// Returns the first field as a string. In a `Begin` record, this is the name of the called
+    /// function.
     pub(crate) fn name(&self) -> &'a str {
         str::from_utf8(self.field(0)).unwrap_or_default()
     }
 
-    /// The kind and the text of a note.
+    /// Returns the kind and the text of a `Note` record, which has the form `kind:text`.
     pub(crate) fn note(&self) -> (&'a str, &'a str) {
         self.name().split_once(':').unwrap_or((self.name(), ""))
     }
 
-    /// A copy in which `change` has replaced each field. It gets the field's place, too.
-    pub(crate) fn with_fields(&self, change: impl Fn(usize, &[u8]) -> Vec<u8>) -> OwnedRecord {
+    /// Returns a copy of the record in which each field is replaced by the result of `transform`.
+    /// `transform` receives the index and the content of the field.
+    pub(crate) fn map_fields(&self, transform: impl Fn(usize, &[u8]) -> Vec<u8>) -> OwnedRecord {
         let mut fields = Vec::new();
-        for field in self.fields().enumerate().map(|(place, field)| change(place, field)) {
+        for field in self.fields().enumerate().map(|(index, field)| transform(index, field)) {
             fields.extend((field.len() as u32).to_le_bytes());
             fields.extend(field);
         }
         OwnedRecord { head: Record { fields: &[], ..*self }, fields: fields.into() }
     }
 
-    /// The method and the arguments of a call or a handler that begins.
+    /// Returns the RPC method and the JSON arguments from the start record of a call or a handler.
     pub(crate) fn request(&self) -> (&'a str, &'a [u8]) {
-        if self.kind == Kind::Begin(Hook::Handler) {
+        if self.kind == RecordKind::Begin(Hook::Handler) {
             return (self.name(), self.field(1));
         }
         let method = str::from_utf8(self.field(1)).unwrap_or_default().trim_matches('"');
         (method, self.field(2))
     }
 
-    /// The reply of a call or a handler that ends; none where its result says that it has failed.
+    /// Returns the JSON reply from the end record of a call or a handler, or `None` if the return
+    /// value indicates a failure.
     pub(crate) fn reply(&self) -> Option<&'a [u8]> {
         matches!(self.field(1), b"" | b"true" | b"null").then(|| self.field(0))
     }
 
-    /// The object at `address` in the record's process.
-    pub(crate) fn at(&self, address: u64) -> Object {
-        Object { address, ..self.object }
+    /// Returns the ID of the object at `address` in this record's process.
+    pub(crate) fn object_at(&self, address: u64) -> ObjectId {
+        ObjectId { address, ..self.object }
     }
 }
 
-/// A record that outlives its reader.
+/// A record that owns its fields, so that it can be stored after the reader has moved on.
 pub(crate) struct OwnedRecord {
     head: Record<'static>,
     fields: Box<[u8]>,
@@ -179,45 +194,48 @@ impl From<&Record<'_>> for OwnedRecord {
 }
 
 impl OwnedRecord {
-    pub(crate) fn get(&self) -> Record<'_> {
+    pub(crate) fn as_record(&self) -> Record<'_> {
         Record { fields: &self.fields, ..self.head }
     }
 }
 
-/// Reads one record after the other.
-pub(crate) struct Records<'a> {
-    from: &'a mut dyn BufRead,
+/// Reads records one at a time from a recording.
+pub(crate) struct RecordReader<'a> {
+    input: &'a mut dyn BufRead,
     fields: Vec<u8>,
-    is_whole: bool,
+    is_complete: bool,
 }
 
-impl<'a> Records<'a> {
-    pub(crate) fn new(from: &'a mut dyn BufRead) -> Self {
-        Self { from, fields: Vec::new(), is_whole: false }
+impl<'a> RecordReader<'a> {
+    pub(crate) fn new(input: &'a mut dyn BufRead) -> Self {
+        Self { input, fields: Vec::new(), is_complete: false }
     }
 
-    /// The next record; none at the end, and at bytes that are no record.
+    /// Returns the next record, or `None` at the end of the input or at bytes that are not a valid
+    /// record.
     pub(crate) fn next(&mut self) -> Option<Record<'_>> {
-        self.is_whole = self.from.fill_buf().ok()?.is_empty();
+        self.is_complete = self.input.fill_buf().ok()?.is_empty();
         let mut header = [0; HEADER_BYTES];
-        self.from.read_exact(&mut header).ok()?;
-        let word = |place: usize| u64::from_le_bytes(header.as_chunks().0[place]);
+        self.input.read_exact(&mut header).ok()?;
+        let word = |index: usize| u64::from_le_bytes(header.as_chunks().0[index]);
         let (length, process) = (word(0) as u32 as usize, (word(0) >> 32) as u32);
-        self.fields.resize(length.checked_sub(HEADER_BYTES).filter(|it| *it < MOST_BYTES)?, 0);
-        self.from.read_exact(&mut self.fields).ok()?;
+        self.fields
+            .resize(length.checked_sub(HEADER_BYTES).filter(|size| *size < MAX_RECORD_BYTES)?, 0);
+        self.input.read_exact(&mut self.fields).ok()?;
         Some(Record {
-            kind: Kind::of(header[40])?,
+            kind: RecordKind::from_letter(header[40])?,
             class: *[Class::Client, Class::Server, Class::Raft].get(usize::from(header[41]))?,
             ns: word(1),
-            caller: Object { process, address: word(2) & !IS_RAFT },
-            object: Object { process, address: word(3) & !IS_RAFT },
-            number: word(4),
+            caller: ObjectId { process, address: word(2) & !RAFT_FLAG },
+            object: ObjectId { process, address: word(3) & !RAFT_FLAG },
+            call_id: word(4),
             fields: &self.fields,
         })
     }
 
-    /// Whether all bytes were records.
-    pub(crate) fn is_whole(&self) -> bool {
-        self.is_whole
+    /// Returns whether the reader reached the end of the input without finding invalid or truncated
+    /// data.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.is_complete
     }
 }

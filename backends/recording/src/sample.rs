@@ -1,4 +1,5 @@
-//! The beginning of a run, from which its dialect is inferred before anything is checked.
+//! Buffers the first records of a run. The submission's naming and numbering conventions (its
+//! `Dialect`) are inferred from this sample before any check runs.
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -8,36 +9,36 @@ use raft_checkers::{Fields, Reading, ServerId};
 use crate::dialect::Dialect;
 use crate::first_term;
 use crate::groups::Groups;
-use crate::inference::infer;
-use crate::nesting::flat;
+use crate::inference::infer_dialect;
+use crate::nesting::flatten_message;
 use crate::participants::Participants;
-use crate::record::{Hook, Kind, OwnedRecord, Record};
-use crate::values::{Applied, Command, bare, read};
+use crate::record::{Hook, OwnedRecord, Record, RecordKind};
+use crate::values::{ApplyMessage, Command, parse_json, strip_service};
 
-/// Bytes of the Rafts' records at which a sample is full. A run with a trace records more of
-/// others, and must get the same sample.
-const RAFT_BYTES: usize = 4 << 20;
-/// Bytes of all records at which it is full in any case.
-const ALL_BYTES: usize = 32 << 20;
-/// The charge for a record besides its fields.
-const RECORD_BYTES: usize = 200;
+/// The sample is full when its Raft records exceed this many bytes. Other records are not counted,
+/// because a traced run records more of them and must still get the same sample.
+const MAX_RAFT_RECORD_BYTES: usize = 4 << 20;
+/// The sample is also full when all of its records together exceed this many bytes.
+const MAX_TOTAL_BYTES: usize = 32 << 20;
+/// Estimated memory use of a stored record in bytes, not counting its fields.
+const RECORD_OVERHEAD_BYTES: usize = 200;
 
 #[derive(Default)]
 pub(crate) struct Sample {
-    /// All records so far, each with the Raft that it is about.
+    /// All records so far, each with the ID of the Raft that it concerns, if any.
     records: Vec<(OwnedRecord, Option<u64>)>,
-    /// The requests among them that have structs inside, laid flat, by their places.
-    flat: HashMap<usize, Vec<u8>>,
+    /// The flattened JSON of the requests that contain nested structs, keyed by index in `records`.
+    flattened_requests: HashMap<usize, Vec<u8>>,
     participants: Participants,
-    /// They are told only of constructors and notes.
+    /// Identifies the Raft instances in the sample. It receives only constructor records and notes.
     groups: Groups,
     raft_bytes: usize,
-    all_bytes: usize,
+    total_bytes: usize,
 }
 
-/// A request of a Raft. Moments are places among the sample's records.
-pub(crate) struct Call<'a> {
-    /// The sender, by the number of its constructor's call.
+/// An RPC call that a Raft made. `sent_at` and `returned_at` are indices into the sample's records.
+pub(crate) struct SampledRpc<'a> {
+    /// The ID of the sending Raft, which is the call ID of its constructor.
     pub(crate) raft: u64,
     pub(crate) group: usize,
     pub(crate) from: ServerId,
@@ -47,133 +48,147 @@ pub(crate) struct Call<'a> {
     pub(crate) reply: Option<Fields<'a>>,
     pub(crate) sent_at: usize,
     pub(crate) returned_at: usize,
-    /// The last index that the sender had applied.
-    pub(crate) applied: i128,
+    /// The last log index that the sender had applied when it made the call.
+    pub(crate) last_applied: i128,
 }
 
-/// A call of a Raft's method that has returned numbers and one flag, as `Start` and `GetState` do.
-pub(crate) struct Answer<'a> {
+/// A completed call of a Raft's public method, such as `Start` or `GetState`, with its return
+/// values.
+pub(crate) struct MethodResult<'a> {
     pub(crate) raft: u64,
     pub(crate) server: ServerId,
     pub(crate) method: &'a str,
-    /// The hash of its argument, if it has one.
+    /// The hash of the method's first argument, if it has an argument.
     pub(crate) command: Option<u64>,
-    /// Its results; none for one that is no number.
+    /// The method's return values, with `None` for each value that is not a number.
     pub(crate) numbers: Vec<Option<i128>>,
-    pub(crate) leads: bool,
-    pub(crate) at: usize,
+    pub(crate) is_leader: bool,
+    pub(crate) returned_at: usize,
 }
 
-/// What the Rafts of a sample have done.
+/// Observations of the Rafts' behaviour at the start of a run, which are the input for inferring a
+/// `Dialect`.
 #[derive(Default)]
-pub(crate) struct Facts<'a> {
-    pub(crate) calls: Vec<Call<'a>>,
-    pub(crate) answers: Vec<Answer<'a>>,
-    /// The indices that were applied, each with the hash of its command.
+pub(crate) struct Observations<'a> {
+    pub(crate) calls: Vec<SampledRpc<'a>>,
+    pub(crate) method_results: Vec<MethodResult<'a>>,
+    /// The log indices that were applied, each with the hash of the applied command.
     pub(crate) applied: HashSet<(i128, u64)>,
-    /// The indices at which services have taken snapshots.
+    /// The log indices at which services have taken snapshots.
     pub(crate) snapshots: HashSet<i128>,
-    /// Whether the sample is the whole run.
-    pub(crate) is_whole: bool,
+    /// Whether the observations cover the whole run, and the inferred `Dialect` will be used for no
+    /// other run.
+    pub(crate) is_whole_run: bool,
 }
 
 impl Sample {
-    pub(crate) fn take(&mut self, record: &Record<'_>) {
-        self.participants.take(record);
-        if matches!(record.kind, Kind::Begin(Hook::Constructor) | Kind::Note) {
-            self.groups.take(record, &self.participants);
+    pub(crate) fn add_record(&mut self, record: &Record<'_>) {
+        self.participants.process_record(record);
+        if matches!(record.kind, RecordKind::Begin(Hook::Constructor) | RecordKind::Note) {
+            self.groups.process_record(record, &self.participants);
         }
         let raft = self.participants.acting_raft(record);
-        let bytes = RECORD_BYTES + record.fields().map(|field| field.len() + 4).sum::<usize>();
-        self.all_bytes += bytes;
+        let bytes =
+            RECORD_OVERHEAD_BYTES + record.fields().map(|field| field.len() + 4).sum::<usize>();
+        self.total_bytes += bytes;
         self.raft_bytes += raft.map_or(0, |_| bytes);
         if raft.is_some()
-            && record.kind == Kind::Begin(Hook::Call)
-            && let Cow::Owned(json) = flat(record.request().1, &Reading::default())
+            && record.kind == RecordKind::Begin(Hook::Call)
+            && let Cow::Owned(json) = flatten_message(record.request().1, &Reading::default())
         {
-            self.flat.insert(self.records.len(), json);
+            self.flattened_requests.insert(self.records.len(), json);
         }
         self.records.push((record.into(), raft));
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.raft_bytes > RAFT_BYTES || self.all_bytes > ALL_BYTES
+        self.raft_bytes > MAX_RAFT_RECORD_BYTES || self.total_bytes > MAX_TOTAL_BYTES
     }
 
     pub(crate) fn into_records(self) -> impl Iterator<Item = OwnedRecord> {
         self.records.into_iter().map(|(record, _)| record)
     }
 
-    /// Infers the dialect. If that `is_for_others`, it must also fit messages that are not here.
-    pub(crate) fn dialect(&self, is_for_others: bool) -> Dialect {
-        let is_whole = !self.is_full() && !is_for_others;
-        let facts = self.facts(is_whole);
-        let dialect = infer(&facts);
-        if !first_term::is_zero(&facts, &dialect) {
+    /// Infers the submission's `Dialect` from the sample. If `is_dialect_reused` is true, the
+    /// result must also be valid for the messages of other runs.
+    pub(crate) fn infer_dialect(&self, is_dialect_reused: bool) -> Dialect {
+        let is_whole_run = !self.is_full() && !is_dialect_reused;
+        let facts = self.observations(is_whole_run);
+        let dialect = infer_dialect(&facts);
+        if !first_term::is_first_term_zero(&facts, &dialect) {
             return dialect;
         }
-        let mut raised = Self::default();
+        let mut shifted = Self::default();
         for (record, raft) in &self.records {
-            raised.take(
-                &raft.map(|_| first_term::raised(&record.get())).as_ref().unwrap_or(record).get(),
+            shifted.add_record(
+                &raft
+                    .map(|_| first_term::shift_terms(&record.as_record()))
+                    .as_ref()
+                    .unwrap_or(record)
+                    .as_record(),
             );
         }
-        Dialect { is_first_term_zero: true, ..infer(&raised.facts(is_whole)) }
+        Dialect { is_first_term_zero: true, ..infer_dialect(&shifted.observations(is_whole_run)) }
     }
 
-    fn facts(&self, is_whole: bool) -> Facts<'_> {
-        let mut facts = Facts { is_whole, ..Facts::default() };
+    fn observations(&self, is_whole_run: bool) -> Observations<'_> {
+        let mut facts = Observations { is_whole_run, ..Observations::default() };
         let (mut calls, mut methods, mut applied) =
             (HashMap::new(), HashMap::new(), HashMap::new());
-        for (at, (record, raft)) in self.records.iter().enumerate() {
-            let Some((&raft, known)) = raft.and_then(|raft| self.groups.rafts.get_key_value(&raft))
+        for (record_index, (record, raft)) in self.records.iter().enumerate() {
+            let Some((&raft, instance)) =
+                raft.and_then(|raft| self.groups.rafts.get_key_value(&raft))
             else {
                 continue;
             };
-            let (record, server) = (record.get(), known.life.server);
+            let (record, server) = (record.as_record(), instance.incarnation.server);
             match record.kind {
-                Kind::Begin(Hook::Call) => {
+                RecordKind::Begin(Hook::Call) => {
                     let (method, json) = record.request();
-                    let json = self.flat.get(&at).map_or(json, Vec::as_slice);
-                    let to = known.peers.iter().position(|end| *end == record.object);
+                    let json =
+                        self.flattened_requests.get(&record_index).map_or(json, Vec::as_slice);
+                    let to = instance.peers.iter().position(|end| *end == record.object);
                     let Some((to, request)) = to.zip(Fields::parse(json)) else { continue };
-                    calls.insert(record.number, facts.calls.len());
-                    facts.calls.push(Call {
+                    calls.insert(record.call_id, facts.calls.len());
+                    facts.calls.push(SampledRpc {
                         raft,
-                        group: known.group,
+                        group: instance.group,
                         from: server,
                         to,
-                        method: bare(method),
+                        method: strip_service(method),
                         request,
                         reply: None,
-                        sent_at: at,
+                        sent_at: record_index,
                         returned_at: usize::MAX,
-                        applied: applied.get(&raft).copied().unwrap_or(0),
+                        last_applied: applied.get(&raft).copied().unwrap_or(0),
                     });
                 }
-                Kind::End(Hook::Call) => {
-                    let Some(place) = calls.remove(&record.number) else { continue };
-                    let call = &mut facts.calls[place];
-                    (call.reply, call.returned_at) = (record.reply().and_then(Fields::parse), at);
+                RecordKind::End(Hook::Call) => {
+                    let Some(call_index) = calls.remove(&record.call_id) else { continue };
+                    let call = &mut facts.calls[call_index];
+                    (call.reply, call.returned_at) =
+                        (record.reply().and_then(Fields::parse), record_index);
                 }
-                Kind::Begin(Hook::Method) if record.name() == "Snapshot" => {
-                    facts.snapshots.extend(read::<i64>(record.field(1)).map(i128::from));
+                RecordKind::Begin(Hook::Method) if record.name() == "Snapshot" => {
+                    facts.snapshots.extend(parse_json::<i64>(record.field(1)).map(i128::from));
                 }
-                Kind::Begin(Hook::Method) => _ = methods.insert(record.number, record),
-                Kind::End(Hook::Method) => {
-                    let Some(begun) = methods.remove(&record.number) else { continue };
-                    facts.answers.push(Answer {
+                RecordKind::Begin(Hook::Method) => _ = methods.insert(record.call_id, record),
+                RecordKind::End(Hook::Method) => {
+                    let Some(begin_record) = methods.remove(&record.call_id) else { continue };
+                    facts.method_results.push(MethodResult {
                         raft,
                         server,
-                        method: begun.name(),
-                        command: Command::read(begun.field(1)).map(|command| command.hash),
-                        numbers: record.fields().take(8).map(read).collect(),
-                        leads: record.fields().any(|result| result == b"true"),
-                        at,
+                        method: begin_record.name(),
+                        command: Command::parse(begin_record.field(1)).map(|command| command.hash),
+                        numbers: record.fields().take(8).map(parse_json).collect(),
+                        is_leader: record.fields().any(|result| result == b"true"),
+                        returned_at: record_index,
                     });
                 }
-                Kind::Receive => {
-                    if let Applied::Command(index, command) = Applied::read(record.field(0)) {
+                RecordKind::Receive => {
+                    if let ApplyMessage::Command(index, command) =
+                        ApplyMessage::parse(record.field(0))
+                    {
                         applied.insert(raft, index.into());
                         facts.applied.insert((index.into(), command.hash));
                     }

@@ -1,38 +1,40 @@
-//! Who has sent the requests whose calls are over.
+//! Remembers which servers sent a request, even after the RPC call has returned.
 
 use std::collections::HashMap;
 
 use raft_checkers::ServerId;
 
-/// So many different requests are remembered at least, and twice as many at most.
-const REQUESTS: usize = 1 << 14;
+/// Number of distinct requests in one generation of the table. `Senders` remembers at least this
+/// many recent requests, and at most twice as many.
+const REQUESTS_PER_GENERATION: usize = 1 << 14;
 
-/// A request by its receiver and its hash.
-type Key = (ServerId, u64);
+/// Identifies a request by its receiver and its hash.
+type RequestKey = (ServerId, u64);
 
-/// A bit for each sender of a request.
+/// Maps recent requests to a bit set of the servers that sent them.
 #[derive(Default)]
 pub(crate) struct Senders {
-    newer: HashMap<Key, u64>,
-    older: HashMap<Key, u64>,
+    newer: HashMap<RequestKey, u64>,
+    older: HashMap<RequestKey, u64>,
 }
 
 impl Senders {
-    pub(crate) fn add(&mut self, request: Key, sender: ServerId) {
-        if self.newer.len() >= REQUESTS {
+    pub(crate) fn add(&mut self, request: RequestKey, sender: ServerId) {
+        if self.newer.len() >= REQUESTS_PER_GENERATION {
             self.older = std::mem::take(&mut self.newer);
         }
         *self.newer.entry(request).or_default() |= 1 << sender;
     }
 
-    pub(crate) fn of(&self, request: Key) -> impl Iterator<Item = ServerId> + use<> {
+    pub(crate) fn senders_of(&self, request: RequestKey) -> impl Iterator<Item = ServerId> + use<> {
         let tables = [&self.newer, &self.older].into_iter();
-        let all = tables.filter_map(|table| table.get(&request)).fold(0, |all, bits| all | bits);
-        (0..(u64::BITS - all.leading_zeros()) as usize).filter(move |sender| all >> sender & 1 == 1)
+        let mask = tables.filter_map(|table| table.get(&request)).fold(0, |mask, bits| mask | bits);
+        (0..(u64::BITS - mask.leading_zeros()) as usize)
+            .filter(move |sender| mask >> sender & 1 == 1)
     }
 
-    /// About how much memory it holds.
-    pub(crate) fn bytes(&self) -> usize {
-        2 * size_of::<(Key, u64)>() * (self.newer.len() + self.older.len())
+    /// Returns the approximate memory use of the table, in bytes.
+    pub(crate) fn memory_bytes(&self) -> usize {
+        2 * size_of::<(RequestKey, u64)>() * (self.newer.len() + self.older.len())
     }
 }

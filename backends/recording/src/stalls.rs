@@ -1,49 +1,60 @@
-//! Why the Rafts of a run made no progress when its test failed.
+//! Explains why the Raft clusters of a run made no progress when its test failed.
 
 use std::time::Duration;
 
 use raft_checkers::Checkers;
 
-use crate::names::OwnNames;
-use crate::reach::Reach;
+use crate::connectivity::Connectivity;
+use crate::method_names::MethodNames;
 
-/// A group that was stopped so long before the end of its run has no part in the failure.
-const LONG_AGO: Duration = Duration::from_secs(1);
+/// A cluster that was stopped more than this long before the end of the run is not considered a
+/// cause of the failure.
+const MAX_TIME_SINCE_STOP: Duration = Duration::from_secs(1);
 
-/// The groups of Rafts that were followed to the end of a run.
+/// The final state of the Raft clusters that the checkers observed until the end of a run. It is
+/// used to diagnose a lack of progress.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Stalls {
-    pub(crate) groups: Vec<Ended>,
-    /// Whether the run has several groups, so that a diagnosis must name its own.
-    pub(crate) are_several: bool,
+    pub(crate) groups: Vec<FinalGroupState>,
+    /// Whether the run has several clusters, in which case a diagnosis must include the cluster's
+    /// name.
+    pub(crate) has_several_groups: bool,
 }
 
-/// A group at the end of its run.
+/// The state of a Raft cluster at the end of a run.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct FinalGroupState {
     pub(crate) name: String,
     pub(crate) checkers: Checkers,
-    pub(crate) reach: Reach,
-    pub(crate) names: OwnNames,
+    pub(crate) connectivity: Connectivity,
+    pub(crate) method_names: MethodNames,
 }
 
 impl Stalls {
-    /// Says since when and why a group made no progress, in a run that ended at the time `end`.
-    /// Returns `None` if no group was stuck with a majority connected, or if no cause was seen.
+    /// Returns a message that states since when and why a cluster made no progress. `end` is the
+    /// time at which the run ended.
+    ///
+    /// Returns `None` if no cluster was stuck while a majority of its servers was connected, or if
+    /// the checkers found no cause.
     pub fn diagnose(self, end: Duration) -> Option<String> {
-        self.groups.into_iter().find_map(|Ended { name, mut checkers, reach, names }| {
-            let connected = reach.connected(end.as_nanos().try_into().ok()?)?;
-            let stopped = connected.stopped_ns.map_or(end, Duration::from_nanos);
-            if end.saturating_sub(stopped) > LONG_AGO {
-                return None;
-            }
-            checkers.set_time(stopped);
-            let stall =
-                checkers.stall(&connected.servers, Duration::from_nanos(connected.since_ns))?;
-            let group = if self.are_several { format!(" in {name}") } else { String::new() };
-            let (since, cause) = (stall.since.as_secs_f64(), names.put_in(&stall.cause));
-            Some(format!("no progress{group} since {since:.2} s: {cause}"))
-        })
+        self.groups.into_iter().find_map(
+            |FinalGroupState { name, mut checkers, connectivity, method_names }| {
+                let connected =
+                    connectivity.largest_connected_set(end.as_nanos().try_into().ok()?)?;
+                let stopped = connected.stopped_ns.map_or(end, Duration::from_nanos);
+                if end.saturating_sub(stopped) > MAX_TIME_SINCE_STOP {
+                    return None;
+                }
+                checkers.set_time(stopped);
+                let stall =
+                    checkers.stall(&connected.servers, Duration::from_nanos(connected.since_ns))?;
+                let group =
+                    if self.has_several_groups { format!(" in {name}") } else { String::new() };
+                let (since, cause) =
+                    (stall.since.as_secs_f64(), method_names.substitute(&stall.cause));
+                Some(format!("no progress{group} since {since:.2} s: {cause}"))
+            },
+        )
     }
 }

@@ -1,4 +1,4 @@
-//! Recordings that are written here, record by record.
+//! Tests that build synthetic recordings, one record at a time.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -6,17 +6,17 @@ use serde_json::{Value, json};
 use crate::record::HEADER_BYTES;
 use crate::{Findings, read};
 
-/// The recording of Rafts in one process. The Raft at the address `raft` has its storage at
-/// `raft + 1`, and its end to the server `peer` at `raft + 2 + peer`.
+/// Builds a recording of Rafts that run in one process. The Raft at address `raft` has its storage
+/// at address `raft + 1`, and its endpoint for server `peer` at address `raft + 2 + peer`.
 #[derive(Default)]
-struct Tape {
+struct RecordingBuilder {
     bytes: Vec<u8>,
     calls: u64,
 }
 
-impl Tape {
+impl RecordingBuilder {
     fn record(&mut self, kind: u8, (caller, object): (u64, u64), number: u64, fields: &[String]) {
-        let length = HEADER_BYTES + fields.iter().map(|it| 4 + it.len()).sum::<usize>();
+        let length = HEADER_BYTES + fields.iter().map(|field| 4 + field.len()).sum::<usize>();
         let first = length as u64 | 5_000_000 << 32;
         for word in [first, self.calls << 27, caller, object, number, u64::from(kind) | 2 << 8] {
             self.bytes.extend(word.to_le_bytes());
@@ -26,29 +26,36 @@ impl Tape {
         }
     }
 
-    fn begin(&mut self, kind: u8, who: (u64, u64), name: &str, values: &[Value]) -> u64 {
+    fn begin(&mut self, kind: u8, addresses: (u64, u64), name: &str, values: &[Value]) -> u64 {
         self.calls += 1;
         let fields = [name.to_owned()].into_iter().chain(values.iter().map(Value::to_string));
-        self.record(kind, who, self.calls, &fields.collect::<Vec<_>>());
+        self.record(kind, addresses, self.calls, &fields.collect::<Vec<_>>());
         self.calls
     }
 
-    fn end(&mut self, kind: u8, who: (u64, u64), number: u64, values: &[Value]) {
-        self.record(kind, who, number, &values.iter().map(Value::to_string).collect::<Vec<_>>());
+    fn end(&mut self, kind: u8, addresses: (u64, u64), number: u64, values: &[Value]) {
+        self.record(
+            kind,
+            addresses,
+            number,
+            &values.iter().map(Value::to_string).collect::<Vec<_>>(),
+        );
     }
 
-    /// Makes server `me` of three in the group `gid`, with so many `bytes` in its storage.
-    fn make(&mut self, raft: u64, (gid, me): (u64, u64), bytes: u64) {
-        let at = |at: u64, bytes: u64| json!({"at": at, "bytes": bytes});
-        let peers: Vec<_> = (0..3).map(|peer| at(raft + 2 + peer, 0)).collect();
-        let values = [json!(peers), json!(me), at(raft + 1, bytes), json!(gid)];
+    /// Records the construction of server `me` of a three-server cluster with the group ID `gid`.
+    /// The server's storage initially contains `bytes` bytes.
+    fn add_server(&mut self, raft: u64, (gid, me): (u64, u64), bytes: u64) {
+        let pointer = |address: u64, bytes: u64| json!({"at": address, "bytes": bytes});
+        let peers: Vec<_> = (0..3).map(|peer| pointer(raft + 2 + peer, 0)).collect();
+        let values = [json!(peers), json!(me), pointer(raft + 1, bytes), json!(gid)];
         let number = self.begin(b'M', (0, raft + 9), "raft peers me storage gid", &values);
-        self.end(b'm', (0, raft + 9), number, &[at(raft, 0)]);
+        self.end(b'm', (0, raft + 9), number, &[pointer(raft, 0)]);
     }
 
-    /// Makes the three servers of a group, at `first`, `first + 10` and `first + 20`.
-    fn cluster(&mut self, first: u64, gid: u64) {
-        (0..3).for_each(|me| self.make(first + 10 * me, (gid, me), 0));
+    /// Records the construction of a three-server cluster, at the addresses `first`, `first + 10`
+    /// and `first + 20`.
+    fn add_cluster(&mut self, first: u64, gid: u64) {
+        (0..3).for_each(|me| self.add_server(first + 10 * me, (gid, me), 0));
     }
 
     fn call(&mut self, (from, to): (u64, u64), method: &str, args: Value, reply: Value) {
@@ -59,9 +66,10 @@ impl Tape {
         self.end(b'c', end, call, &[reply, json!(true)]);
     }
 
-    /// `to` votes for `from` in term 1, where an empty log ends at the index `nothing`.
-    fn vote(&mut self, servers: (u64, u64), nothing: i64) {
-        let args = json!({"Term": 1, "LastLogIdx": nothing, "LastLogTerm": nothing});
+    /// Records a vote request in term 1 from the first to the second of `servers`, which grants the
+    /// vote. `empty_index` is the index that the Raft uses for an empty log.
+    fn vote(&mut self, servers: (u64, u64), empty_index: i64) {
+        let args = json!({"Term": 1, "LastLogIdx": empty_index, "LastLogTerm": empty_index});
         self.call(servers, "HandleVote", args, json!({"Term": 1, "IsGranted": true}));
     }
 
@@ -73,8 +81,8 @@ impl Tape {
         crate::review(&mut &*self.bytes, None).expect("nothing is written").warnings.concat()
     }
 
-    fn violated(&self) -> Option<String> {
-        self.findings().violation.map(|it| format!("{}: {}", it.title(), it.message))
+    fn violation_message(&self) -> Option<String> {
+        self.findings().violation.map(|failure| format!("{}: {}", failure.title(), failure.message))
     }
 }
 
@@ -83,42 +91,42 @@ mod sight;
 
 #[test]
 fn groups_have_checkers_and_lanes_of_their_own() {
-    let mut tape = Tape::default();
+    let mut tape = RecordingBuilder::default();
     for (first, gid, candidate) in [(100, 7, 0), (200, 8, 10)] {
-        tape.cluster(first, gid);
+        tape.add_cluster(first, gid);
         tape.vote((first + candidate, first + 20), 0);
     }
-    assert_eq!(tape.violated(), None);
+    assert_eq!(tape.violation_message(), None);
     tape.vote((200, 220), 0);
-    let violation = tape.violated().expect("two votes");
+    let violation = tape.violation_message().expect("two votes");
     assert!(violation.contains("(one vote a term): in raft 8, server 2 votes"), "{violation}");
     let mut trace = Vec::new();
     read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
     let trace = String::from_utf8(trace).expect("a text");
-    for words in ["group=1 name=raft 8 #2", "to=5 rpc=vote term=1 last=0@0"] {
-        assert!(trace.contains(words), "{trace}");
+    for expected in ["group=1 name=raft 8 #2", "to=5 rpc=vote term=1 last=0@0"] {
+        assert!(trace.contains(expected), "{trace}");
     }
 }
 
 #[test]
 fn a_wrapper_has_no_lane_and_its_raft_answers_once() {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
-    let (door, raft) = (900, 120);
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
+    let (wrapper, raft) = (900, 120);
     let args = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
     let reply = [json!({"Term": 1, "VoteGranted": true})];
     let call = tape.begin(b'C', (100, 104), "Call", &[json!("Door.RequestVote"), args.clone()]);
-    let outer = tape.begin(b'H', (0, door), "RequestVote", std::slice::from_ref(&args));
-    let inner = tape.begin(b'H', (door, raft), "RequestVote", &[args]);
-    tape.end(b'h', (door, raft), inner, &reply);
-    tape.end(b'h', (0, door), outer, &reply);
+    let outer = tape.begin(b'H', (0, wrapper), "RequestVote", std::slice::from_ref(&args));
+    let inner = tape.begin(b'H', (wrapper, raft), "RequestVote", &[args]);
+    tape.end(b'h', (wrapper, raft), inner, &reply);
+    tape.end(b'h', (0, wrapper), outer, &reply);
     tape.end(b'c', (100, 104), call, &[reply[0].clone(), json!(true)]);
     let mut trace = Vec::new();
     read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
     let objects = |event: protocol::trace::TraceEvent| -> Vec<u32> {
         let lines = serde_json::Deserializer::from_slice(&trace).into_iter().flatten();
-        let of_event = |line: &protocol::trace::Line<String>| line.code == event.kind().code;
-        lines.filter(of_event).map(|line| line.object).collect()
+        let has_event = |line: &protocol::trace::Line<String>| line.code == event.kind().code;
+        lines.filter(has_event).map(|line| line.object).collect()
     };
     assert_eq!(objects(protocol::trace::TraceEvent::Start), [0, 1, 2]);
     assert_eq!(objects(protocol::trace::TraceEvent::Answer), [2]);
@@ -127,53 +135,57 @@ fn a_wrapper_has_no_lane_and_its_raft_answers_once() {
 #[test]
 fn a_restart_is_told_from_a_new_cluster_by_its_storage() {
     for is_restart in [true, false] {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
         tape.vote((100, 120), 0);
         for raft in [100, 110, 120] {
             tape.begin(b'X', (0, raft), "Kill", &[]);
         }
-        (0..3).for_each(|me| tape.make(200 + 10 * me, (1, me), is_restart.into()));
+        (0..3).for_each(|me| tape.add_server(200 + 10 * me, (1, me), is_restart.into()));
         tape.vote((210, 220), 0);
-        assert_eq!(tape.violated().is_some(), is_restart);
+        assert_eq!(tape.violation_message().is_some(), is_restart);
     }
 }
 
 #[test]
 fn a_raft_may_count_entries_from_zero_and_name_fields_as_it_likes() {
-    for nothing in [0, -1] {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
-        tape.vote((100, 110), nothing);
-        let append = |tape: &mut Tape, commit: i64| {
+    for empty_index in [0, -1] {
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
+        tape.vote((100, 110), empty_index);
+        let append = |tape: &mut RecordingBuilder, commit: i64| {
             let entries = json!([{"Team": 1, "Cmd": "a"}, {"Team": 1, "Cmd": 2}]);
             let args = json!({
-                "Term": 1, "PreLogIndex": nothing, "PreLogTerm": nothing, "Logs": entries,
-                "LeaderCommitIndex": nothing + commit,
+                "Term": 1, "PreLogIndex": empty_index, "PreLogTerm": empty_index, "Logs": entries,
+                "LeaderCommitIndex": empty_index + commit,
             });
             tape.call((100, 110), "AppendEntry", args, json!({"Term": 1, "Success": true}));
         };
         append(&mut tape, 0);
         append(&mut tape, 2);
-        assert_eq!(tape.violated(), None);
-        assert!(tape.findings().watched.iter().all(|it| it.not_observed.is_none()));
+        assert_eq!(tape.violation_message(), None);
+        assert!(tape.findings().watched.iter().all(|watched| watched.not_observed.is_none()));
         append(&mut tape, 3);
-        assert!(tape.violated().expect("no such entry").contains("(commit rule)"));
+        assert!(tape.violation_message().expect("no such entry").contains("(commit rule)"));
     }
 }
 
 #[test]
 fn what_cannot_be_read_is_not_observed() {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
     for candidate in [100, 110] {
         tape.call((candidate, 120), "RequestVote", json!({"Epoch": 1}), json!({"Yes": true}));
     }
     let Findings { violation, watched } = tape.findings();
     assert_eq!(violation, None);
-    let votes = watched.iter().find(|it| it.property == "one vote a term").expect("watched");
+    let votes =
+        watched.iter().find(|watched| watched.property == "one vote a term").expect("watched");
     assert!(
-        votes.not_observed.as_ref().is_some_and(|why| why.contains("no field that behaves like"))
+        votes
+            .not_observed
+            .as_ref()
+            .is_some_and(|reason| reason.contains("no field that behaves like"))
     );
     assert!(!votes.avoidable, "it must not cost points");
 }
@@ -181,8 +193,8 @@ fn what_cannot_be_read_is_not_observed() {
 #[test]
 fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
     for returns in [true, false] {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
         for number in 0..70_000 {
             let call = tape.begin(b'C', (100, 103), "Call", &[json!("Raft.Own"), json!(number)]);
             if returns {
@@ -191,18 +203,18 @@ fn calls_that_never_return_end_the_checks_and_those_that_return_do_not() {
         }
         let Findings { violation, watched } = tape.findings();
         assert_eq!(violation, None);
-        let why = watched[0].not_observed.as_ref().and_then(|why| why.split(" (").next());
-        assert_eq!(why, (!returns).then_some(crate::budget::SPENT));
+        let reason = watched[0].not_observed.as_ref().and_then(|reason| reason.split(" (").next());
+        assert_eq!(reason, (!returns).then_some(crate::budget::BUDGET_EXCEEDED));
     }
 }
 
 #[test]
 fn a_term_below_zero_is_a_violation() {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
     let args = json!({"Term": u64::MAX, "LastLogIndex": 0, "LastLogTerm": 0});
     tape.call((100, 110), "RequestVote", args, json!({"Term": 1, "VoteGranted": false}));
-    assert!(tape.violated().expect("no such term").contains("server 0 names term 1844"));
+    assert!(tape.violation_message().expect("no such term").contains("server 0 names term 1844"));
 }
 
 proptest! {
@@ -212,11 +224,11 @@ proptest! {
     })]
 
     #[test]
-    fn a_damaged_recording_is_read_without_a_panic(place: prop::sample::Index, byte: u8) {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
+    fn a_damaged_recording_is_read_without_a_panic(position: prop::sample::Index, byte: u8) {
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
         tape.vote((100, 110), 0);
-        *place.get_mut(&mut tape.bytes) = byte;
+        *position.get_mut(&mut tape.bytes) = byte;
         prop_assert!(read(&mut &*tape.bytes, Some(&mut Vec::new())).is_ok());
     }
 }

@@ -1,4 +1,4 @@
-//! The story of a run as the lines of a trace, which read like those of a lab in Rust.
+//! Writes the collected events of a Go run as trace lines, in the same format as for a lab in Rust.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt::Display;
@@ -9,98 +9,102 @@ use protocol::trace::log::{Level, Target};
 use protocol::trace::{self, Accepted, Lane, Line, NetworkMode, ServerName, TraceEvent};
 use raft_checkers::Request;
 
-use crate::calls::Deliveries;
-use crate::groups::{Groups, Raft};
+use crate::deliveries::Deliveries;
+use crate::event_log::{Event, EventKind, EventLog, RpcCall};
+use crate::groups::{Groups, RaftInstance};
 use crate::lanes::Lanes;
 use crate::links::Links;
 use crate::participants::{NodeId, Participants};
-use crate::story::{Call, Event, Story, What};
-use crate::values::shown;
+use crate::values::format_value;
 
-/// A tester switches the ends of one change within so many nanoseconds.
-const TOGETHER_NS: u64 = 1_000_000;
+/// Endpoint switches within this many nanoseconds of each other are treated as one change of the
+/// network.
+const SAME_CHANGE_WINDOW_NS: u64 = 1_000_000;
 
-/// Writes the trace. The operations that begin at the `blamed` events are marked in it.
+/// Writes the trace of `event_log` to `output`. Client operations that start at one of the
+/// `blamed_events` are marked as part of a linearizability violation.
 pub(crate) fn write(
-    story: &Story,
-    who: &Participants,
+    event_log: &EventLog,
+    participants: &Participants,
     groups: &Groups,
-    blamed: &[usize],
-    to: &mut dyn Write,
+    blamed_events: &[usize],
+    output: &mut dyn Write,
 ) -> io::Result<()> {
-    let lanes = Lanes::new(story, who, groups);
-    if lanes.names.is_empty() && story.steps.is_empty() {
+    let lanes = Lanes::new(event_log, participants, groups);
+    if lanes.names.is_empty() && event_log.steps.is_empty() {
         return Ok(());
     }
-    let mut writer = Writer {
-        story,
+    let mut writer = TraceWriter {
+        event_log,
         groups,
-        deliveries: Deliveries::of(story, groups, &lanes),
+        deliveries: Deliveries::from_event_log(event_log, groups, &lanes),
         lanes,
         rafts: groups.rafts.values().map(|raft| (raft.node, raft)).collect(),
         links: Links::default(),
-        lives: HashMap::new(),
-        started: HashSet::new(),
-        fates: HashMap::new(),
-        operations: HashMap::new(),
+        current_nodes: HashMap::new(),
+        started_nodes: HashSet::new(),
+        failure_events: HashMap::new(),
+        operation_numbers: HashMap::new(),
         leaders: HashSet::new(),
-        is_changed: false,
+        has_link_changes: false,
         ns: 0,
-        lines: Vec::new(),
+        buffer: Vec::new(),
     };
-    for (place, event) in story.events.iter().enumerate() {
+    for (event_index, event) in event_log.events.iter().enumerate() {
         writer.ns = event.ns;
-        writer.tell(place, event);
-        writer.tell_links(place);
-        to.write_all(&writer.lines)?;
-        writer.lines.clear();
+        writer.write_event(event_index, event);
+        writer.write_link_changes(event_index);
+        output.write_all(&writer.buffer)?;
+        writer.buffer.clear();
     }
-    for (node, ThreadStep { at_ns, thread, place, .. }) in &story.steps {
-        let lane = node.and_then(|node| writer.lanes.of(Some(node)));
+    for (node, ThreadStep { at_ns, thread, place, .. }) in &event_log.steps {
+        let lane = node.and_then(|node| writer.lanes.node_lane(Some(node)));
         let label = lane.map_or(thread.clone(), |lane| format!("{}/{thread}", ServerName(lane)));
         let trace::Kind { code, name: kind } = TraceEvent::ThreadStep.kind();
         Line { ns: *at_ns, thread: 0, label: &*label, code, kind, object: 0, data: 0, text: place }
-            .write(&mut writer.lines);
+            .write(&mut writer.buffer);
     }
-    for begun in blamed {
-        if let Some(&number) = writer.operations.get(begun) {
-            writer.line(TraceEvent::Blame, 0, number, "");
+    for start_event in blamed_events {
+        if let Some(&number) = writer.operation_numbers.get(start_event) {
+            writer.write_line(TraceEvent::Blame, 0, number, "");
         }
     }
-    to.write_all(&writer.lines)?;
-    // A line that breaks off tells the reader that the run went on.
-    to.write_all(if story.is_cut { b"{" } else { b"" })
+    output.write_all(&writer.buffer)?;
+    // If the event log was truncated, end the trace with an incomplete line. Trace readers take
+    // that as a sign that the run continued.
+    output.write_all(if event_log.is_truncated { b"{" } else { b"" })
 }
 
-struct Writer<'a> {
-    story: &'a Story,
+struct TraceWriter<'a> {
+    event_log: &'a EventLog,
     groups: &'a Groups,
     lanes: Lanes,
     deliveries: Deliveries,
-    rafts: HashMap<NodeId, &'a Raft>,
+    rafts: HashMap<NodeId, &'a RaftInstance>,
     links: Links<'a>,
-    /// The node that is the present life of each server's lane, and all that have started.
-    lives: HashMap<usize, Option<NodeId>>,
-    started: HashSet<Option<NodeId>>,
-    /// The calls that are in the trace and under way, each with its end if it gets no reply.
-    fates: HashMap<usize, TraceEvent>,
-    /// The number of each operation, by the event at which it began.
-    operations: HashMap<usize, usize>,
-    /// The lanes that the trace has shown as leading, each with its term.
+    /// The node that is the current incarnation of the server in each trace lane.
+    current_nodes: HashMap<usize, Option<NodeId>>,
+    started_nodes: HashSet<Option<NodeId>>,
+    /// The RPC calls that are in the trace and have not returned. Each has the event to write if
+    /// the call gets no reply.
+    failure_events: HashMap<usize, TraceEvent>,
+    /// The number of each client operation in the trace, keyed by the index of its start event.
+    operation_numbers: HashMap<usize, usize>,
+    /// The (lane, term) pairs for which the trace has already shown a leader.
     leaders: HashSet<(usize, u64)>,
-    /// Whether links have changed that the trace has not told.
-    is_changed: bool,
+    /// Whether there are connectivity changes that have not been written to the trace yet.
+    has_link_changes: bool,
     ns: u64,
-    lines: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
-impl<'a> Writer<'a> {
-    fn line(&mut self, event: TraceEvent, object: usize, data: usize, text: impl Display) {
-        self.line_of(None, event, (object, data), text);
+impl<'a> TraceWriter<'a> {
+    fn write_line(&mut self, event: TraceEvent, object: usize, data: usize, text: impl Display) {
+        self.write_lane_line(None, event, (object, data), text);
     }
 
-    /// Writes a line for a thread of `lane`, or of the test.
-    fn line_of(
+    /// Writes a trace line that is attributed to `lane`, or to the test if `lane` is `None`.
+    fn write_lane_line(
         &mut self,
         lane: Option<usize>,
         event: TraceEvent,
@@ -113,225 +117,283 @@ impl<'a> Writer<'a> {
             (&label, &kind.name, &text);
         let line =
             Line { ns: self.ns, thread: 0, label, code: kind.code, kind: name, object, data, text };
-        line.write(&mut self.lines);
+        line.write(&mut self.buffer);
     }
 
-    /// The lane of `node` while it lives. One without a constructor starts with its first event.
-    fn lane(&mut self, node: Option<NodeId>) -> Option<usize> {
-        let lane = self.lanes.of(node)?;
-        let is_client = lane >= self.lanes.servers;
-        if self.started.insert(node) && !(is_client && self.links.runs(lane)) {
-            self.start(node, lane, is_client);
+    /// Returns the trace lane of `node`, or `None` if the node is a server that is no longer
+    /// running. On the node's first event, also writes its start line, so a node needs no recorded
+    /// constructor.
+    fn active_lane(&mut self, node: Option<NodeId>) -> Option<usize> {
+        let lane = self.lanes.node_lane(node)?;
+        let is_client = lane >= self.lanes.server_count;
+        if self.started_nodes.insert(node) && !(is_client && self.links.is_running(lane)) {
+            self.write_start(node, lane, is_client);
         }
-        (is_client || self.lives.get(&lane) == Some(&node)).then_some(lane)
+        (is_client || self.current_nodes.get(&lane) == Some(&node)).then_some(lane)
     }
 
-    fn start(&mut self, node: Option<NodeId>, lane: usize, is_client: bool) {
+    fn write_start(&mut self, node: Option<NodeId>, lane: usize, is_client: bool) {
         let (group, name) = self.lanes.names[lane].clone();
-        self.line(TraceEvent::Start, lane, is_client.into(), Lane { group, name: &name });
-        self.lives.insert(lane, node);
-        let (story, lanes) = (self.story, &self.lanes);
+        self.write_line(TraceEvent::Start, lane, is_client.into(), Lane { group, name: &name });
+        self.current_nodes.insert(lane, node);
+        let (event_log, lanes) = (self.event_log, &self.lanes);
         let ends = node.and_then(|node| self.rafts.get(&node)).into_iter().flat_map(|raft| {
-            let named = |(peer, end)| {
-                lanes.of_raft(raft.group, peer).zip(story.ends.get(end).map(|it: &'a String| &**it))
+            let named_endpoint = |(peer, end)| {
+                lanes
+                    .raft_lane(raft.group, peer)
+                    .zip(event_log.endpoint_names.get(end).map(|name: &'a String| &**name))
             };
-            raft.peers.iter().enumerate().filter_map(named)
+            raft.peers.iter().enumerate().filter_map(named_endpoint)
         });
         self.links.start(lane, ends.collect());
-        self.is_changed = true;
+        self.has_link_changes = true;
     }
 
-    fn tell(&mut self, place: usize, event: &'a Event) -> Option<()> {
-        match &event.what {
-            What::Line(event, object, data, text) => self.line(*event, *object, *data, text),
-            What::Fails(call, fate) => *self.fates.get_mut(call)? = *fate,
-            What::Arrives(..) => {}
-            What::Enables(end, is_on) => {
-                self.links.enable(end, *is_on);
-                self.is_changed = true;
+    fn write_event(&mut self, event_index: usize, event: &'a Event) -> Option<()> {
+        match &event.kind {
+            EventKind::TraceLine(event, object, data, text) => {
+                self.write_line(*event, *object, *data, text);
             }
-            What::Sets(method, is_on) => self.line(mode(method)?.event(), 0, (*is_on).into(), ""),
-            What::Prints(text) => {
-                // Text after a zero byte is for the judge.
+            EventKind::RpcFailed(call, failure_event) => {
+                *self.failure_events.get_mut(call)? = *failure_event;
+            }
+            EventKind::RequestArriving(..) => {}
+            EventKind::EndpointSwitched(end, is_on) => {
+                self.links.set_enabled(end, *is_on);
+                self.has_link_changes = true;
+            }
+            EventKind::NetworkModeSet(method, is_on) => {
+                self.write_line(network_mode(method)?.event(), 0, (*is_on).into(), "");
+            }
+            EventKind::PrintedLine(text) => {
+                // Leave out any text after a NUL byte, because that text is meant for the judge.
                 let text =
                     text.split('\0').next().map(str::trim_end).filter(|text| !text.is_empty())?;
-                // A server that was stopped prints on in its lane.
-                let lane =
-                    event.node.and_then(|node| self.lane(Some(node)).or(self.lanes.of(Some(node))));
+                // A server that has been stopped may keep printing. Show that output in the
+                // server's lane as well.
+                let lane = event.node.and_then(|node| {
+                    self.active_lane(Some(node)).or(self.lanes.node_lane(Some(node)))
+                });
                 let level = (Level::Info.number().into(), 0);
-                self.line_of(
+                self.write_lane_line(
                     lane,
                     TraceEvent::Log,
                     level,
                     format_args!("{} {text}", Target("print")),
                 );
             }
-            // The request is still on its way.
-            What::Returns(call) if self.deliveries.late.contains(call) => {}
-            What::Returns(call) => self.returns(*call)?,
-            what => {
-                let lane = self.lane(event.node)?;
-                self.tell_of(lane, place, what)?;
+            // The call has failed, but its request will still be delivered. The return is written
+            // after the handler has replied.
+            EventKind::RpcReturned(call) if self.deliveries.late_calls.contains(call) => {}
+            EventKind::RpcReturned(call) => self.write_return(*call)?,
+            kind => {
+                let lane = self.active_lane(event.node)?;
+                self.write_lane_event(lane, event_index, kind)?;
             }
         }
         Some(())
     }
 
-    /// Tells what a living server or client does.
-    fn tell_of(&mut self, lane: usize, place: usize, what: &What) -> Option<()> {
-        let is_client = lane >= self.lanes.servers;
-        match what {
-            What::Crashes if !is_client => {
-                // Those that are not started again are stopped, if the test does nothing more.
-                let rest = &self.story.events[place..];
-                let goes_on = |it: &Event| {
-                    it.ns > self.ns + 100 * TOGETHER_NS || matches!(it.what, What::Starts)
+    /// Writes the trace lines for an event of the running server or client in `lane`.
+    fn write_lane_event(
+        &mut self,
+        lane: usize,
+        event_index: usize,
+        kind: &EventKind,
+    ) -> Option<()> {
+        let is_client = lane >= self.lanes.server_count;
+        match kind {
+            EventKind::NodeCrashed if !is_client => {
+                // Show a crash only if the test continues afterwards. If the test does nothing more
+                // and starts no server, this is a normal shutdown.
+                let rest = &self.event_log.events[event_index..];
+                let continues_test = |event: &Event| {
+                    event.ns > self.ns + 100 * SAME_CHANGE_WINDOW_NS
+                        || matches!(event.kind, EventKind::NodeStarted)
                 };
-                let event =
-                    if rest.iter().any(goes_on) { TraceEvent::Crash } else { TraceEvent::Stop };
-                self.line(event, lane, 0, "");
-                self.lives.remove(&lane);
+                let event = if rest.iter().any(continues_test) {
+                    TraceEvent::Crash
+                } else {
+                    TraceEvent::Stop
+                };
+                self.write_line(event, lane, 0, "");
+                self.current_nodes.remove(&lane);
                 self.links.crash(lane);
-                self.is_changed = true;
+                self.has_link_changes = true;
             }
-            What::Sends(call) => self.sends(lane, *call),
-            What::Handles(_) => {
-                let call = *self.deliveries.calls.get(&place)?;
-                match self.deliveries.copies.get(&place) {
-                    Some(&way) => self.line(way, self.number_of(call, place), call, ""),
-                    None => *self.fates.get_mut(&call)? = TraceEvent::CutOff,
+            EventKind::RpcSent(call) => self.write_request(lane, *call),
+            EventKind::HandlerStarted(_) => {
+                let call = *self.deliveries.call_by_handler.get(&event_index)?;
+                match self.deliveries.redeliveries.get(&event_index) {
+                    Some(&delivery) => self.write_line(
+                        delivery,
+                        self.trace_call_number(call, event_index),
+                        call,
+                        "",
+                    ),
+                    None => *self.failure_events.get_mut(&call)? = TraceEvent::CutOff,
                 }
             }
-            What::Answers(begun, reply) => {
-                let call = *self.deliveries.calls.get(begun)?;
-                self.answers(lane, call, *begun, reply);
-                if self.deliveries.late.contains(&call) {
-                    self.returns(call);
+            EventKind::HandlerReplied(start_event, reply) => {
+                let call = *self.deliveries.call_by_handler.get(start_event)?;
+                self.write_reply(lane, call, *start_event, reply);
+                if self.deliveries.late_calls.contains(&call) {
+                    self.write_return(call);
                 }
             }
-            What::Leads(term) => self.leads(lane, *term),
-            &What::Accepts { index, term, ref command } => {
-                self.leads(lane, term);
-                self.line(TraceEvent::Accept, lane, 0, Accepted { index, term, command });
+            EventKind::LeaderReported(term) => self.write_leader(lane, *term),
+            &EventKind::CommandAccepted { index, term, ref command } => {
+                self.write_leader(lane, term);
+                self.write_line(TraceEvent::Accept, lane, 0, Accepted { index, term, command });
             }
-            What::Applies(index, command) => {
-                self.line(TraceEvent::Apply, lane, 0, trace::Applied { index: *index, command });
+            EventKind::CommandApplied(index, command) => {
+                self.write_line(
+                    TraceEvent::Apply,
+                    lane,
+                    0,
+                    trace::Applied { index: *index, command },
+                );
             }
-            What::Invokes(text) if is_client => {
-                self.line(TraceEvent::Invoke, lane, self.operations.len(), text);
-                self.operations.insert(place, self.operations.len());
+            EventKind::ClientCall(text) if is_client => {
+                self.write_line(TraceEvent::Invoke, lane, self.operation_numbers.len(), text);
+                self.operation_numbers.insert(event_index, self.operation_numbers.len());
             }
-            What::Completes(begun, results) => {
-                let What::Invokes(text) = &self.story.events[*begun].what else { return None };
-                let is = if results.is_empty() { "" } else { " = " };
-                let number = *self.operations.get(begun)?;
-                self.line(TraceEvent::Return, lane, number, format_args!("{text}{is}{results}"));
+            EventKind::ClientReturn(start_event, results) => {
+                let EventKind::ClientCall(text) = &self.event_log.events[*start_event].kind else {
+                    return None;
+                };
+                let separator = if results.is_empty() { "" } else { " = " };
+                let number = *self.operation_numbers.get(start_event)?;
+                self.write_line(
+                    TraceEvent::Return,
+                    lane,
+                    number,
+                    format_args!("{text}{separator}{results}"),
+                );
             }
-            What::Snapshot(text) => self.line(TraceEvent::Snapshot, lane, 0, text),
-            What::Saves(text) => self.line(TraceEvent::Save, lane, 0, text),
-            What::Tells(text) => self.line(TraceEvent::Told, lane, 0, text),
+            EventKind::Snapshot(text) => self.write_line(TraceEvent::Snapshot, lane, 0, text),
+            EventKind::StateSaved(text) => self.write_line(TraceEvent::Save, lane, 0, text),
+            EventKind::ChannelMessage(text) => self.write_line(TraceEvent::Told, lane, 0, text),
             _ => {}
         }
         Some(())
     }
 
-    fn leads(&mut self, lane: usize, term: u64) {
+    fn write_leader(&mut self, lane: usize, term: u64) {
         if self.leaders.insert((lane, term)) {
-            self.line(TraceEvent::Leader, lane, term as usize, "");
+            self.write_line(TraceEvent::Leader, lane, term as usize, "");
         }
     }
 
-    /// Tells what has changed about the links, unless the tester is still at it.
-    fn tell_links(&mut self, place: usize) {
-        let soon =
-            self.story.events[place + 1..].iter().take_while(|it| it.ns < self.ns + TOGETHER_NS);
-        if self.is_changed && !soon.take(100).any(|it| matches!(it.what, What::Enables(..))) {
-            self.is_changed = false;
-            for (event, object, data) in self.links.changes() {
-                self.line(event, object, data, "");
+    /// Writes pending connectivity changes to the trace. Postpones them if the tester is about to
+    /// switch more endpoints.
+    fn write_link_changes(&mut self, event_index: usize) {
+        let upcoming = self.event_log.events[event_index + 1..]
+            .iter()
+            .take_while(|event| event.ns < self.ns + SAME_CHANGE_WINDOW_NS);
+        if self.has_link_changes
+            && !upcoming
+                .take(100)
+                .any(|event| matches!(event.kind, EventKind::EndpointSwitched(..)))
+        {
+            self.has_link_changes = false;
+            for (event, object, data) in self.links.take_changes() {
+                self.write_line(event, object, data, "");
             }
         }
     }
 
-    /// The request of `call`, if a Raft has made it and the checkers can read it.
-    fn of_raft(&self, call: &'a Call) -> Option<Request<'a>> {
+    /// Returns the parsed request of `call`, if a Raft made the call and it is a `RequestVote`,
+    /// `AppendEntries` or `InstallSnapshot` that the checkers can read.
+    fn raft_request(&self, call: &'a RpcCall) -> Option<Request<'a>> {
         let raft = self.groups.rafts.get(&call.raft?)?;
-        let (request, _) =
-            self.story.dialect.request(&call.method, &call.arguments, raft.life.server);
+        let (request, _) = self.event_log.dialect.parse_request(
+            &call.method,
+            &call.arguments,
+            raft.incarnation.server,
+        );
         (!matches!(request, Request::Other(_) | Request::PreVote)).then_some(request)
     }
 
-    fn sends(&mut self, lane: usize, number: usize) {
-        let call = &self.story.calls[number];
+    fn write_request(&mut self, lane: usize, number: usize) {
+        let call = &self.event_log.calls[number];
         let Some(to) = self.deliveries.receivers[number] else {
-            let end = match &call.returned {
-                Some((_, Some(reply))) if **reply != *b"null" => format!(" = {}", shown(reply)),
+            let outcome = match &call.returned {
+                Some((_, Some(reply))) if **reply != *b"null" => {
+                    format!(" = {}", format_value(reply))
+                }
                 Some((_, None)) => " (no answer)".to_owned(),
                 _ => String::new(),
             };
-            return self.line(
+            return self.write_line(
                 TraceEvent::Told,
                 lane,
                 0,
-                format_args!("→ ?: {}{end}", call.words()),
+                format_args!("→ ?: {}{outcome}", call.describe()),
             );
         };
-        let message = if let Some(request) = self.of_raft(call) {
+        let message = if let Some(request) = self.raft_request(call) {
             (&request).into()
         } else {
-            let dialect = call.raft.map(|_| &self.story.dialect);
+            let dialect = call.raft.map(|_| &self.event_log.dialect);
             if let Some(term) =
-                dialect.and_then(|dialect| dialect.leaders_term(&call.method, &call.arguments))
+                dialect.and_then(|dialect| dialect.leader_term(&call.method, &call.arguments))
             {
-                self.leads(lane, term);
+                self.write_leader(lane, term);
             }
-            raft_trace::Message::Other { method: call.words() }
+            raft_trace::Message::Other { method: call.describe() }
         };
-        self.line(TraceEvent::Request, lane, number, raft_trace::Request { to, message });
-        let gets_through = self.is_open(call) && self.links.runs(to);
-        self.fates.insert(
+        self.write_line(TraceEvent::Request, lane, number, raft_trace::Request { to, message });
+        let gets_through = self.is_endpoint_enabled(call) && self.links.is_running(to);
+        self.failure_events.insert(
             number,
             if gets_through { TraceEvent::RequestLost } else { TraceEvent::Unreachable },
         );
     }
 
-    fn is_open(&self, call: &Call) -> bool {
-        self.story.ends.get(&call.end).is_none_or(|end| self.links.is_enabled(end))
+    fn is_endpoint_enabled(&self, call: &RpcCall) -> bool {
+        self.event_log
+            .endpoint_names
+            .get(&call.endpoint)
+            .is_none_or(|end| self.links.is_enabled(end))
     }
 
-    /// The trace's number for `call` in the handler that has `begun` at this event. A request that
-    /// was held or repeated arrives as a new call.
-    fn number_of(&self, call: usize, begun: usize) -> usize {
-        if self.deliveries.copies.contains_key(&begun) {
-            self.story.calls.len() + begun
+    /// Returns the number that the trace uses for `call` in the handler that starts at
+    /// `start_event`. A request that the network held back or duplicated is shown as a new call.
+    fn trace_call_number(&self, call: usize, start_event: usize) -> usize {
+        if self.deliveries.redeliveries.contains_key(&start_event) {
+            self.event_log.calls.len() + start_event
         } else {
             call
         }
     }
 
-    fn answers(&mut self, lane: usize, call: usize, begun: usize, json: &[u8]) {
-        let number = self.number_of(call, begun);
-        let call = &self.story.calls[call];
-        let read = |request: Request<'_>| {
-            self.story.dialect.reply(&call.method, &(&request).into(), json).0
+    fn write_reply(&mut self, lane: usize, call: usize, start_event: usize, json: &[u8]) {
+        let number = self.trace_call_number(call, start_event);
+        let call = &self.event_log.calls[call];
+        let parse_reply = |request: Request<'_>| {
+            self.event_log.dialect.parse_reply(&call.method, &(&request).into(), json).0
         };
-        let known = self.of_raft(call).map(|request| raft_trace::Reply::from(&read(request)));
-        let known = known.filter(|reply| *reply != raft_trace::Reply::Other);
-        let reply = known.unwrap_or_else(|| raft_trace::Reply::Text(shown(json)));
-        self.line(TraceEvent::Answer, lane, number, reply);
-        self.fates.entry(number).and_modify(|fate| *fate = TraceEvent::ReplyLost);
+        let raft_reply =
+            self.raft_request(call).map(|request| raft_trace::Reply::from(&parse_reply(request)));
+        let raft_reply = raft_reply.filter(|reply| *reply != raft_trace::Reply::Other);
+        let reply = raft_reply.unwrap_or_else(|| raft_trace::Reply::Text(format_value(json)));
+        self.write_line(TraceEvent::Answer, lane, number, reply);
+        self.failure_events
+            .entry(number)
+            .and_modify(|failure_event| *failure_event = TraceEvent::ReplyLost);
     }
 
-    fn returns(&mut self, number: usize) -> Option<()> {
-        let has_reply = matches!(self.story.calls[number].returned, Some((_, Some(_))));
-        let fate = self.fates.remove(&number)?;
-        self.line(if has_reply { TraceEvent::Receive } else { fate }, number, 0, "");
+    fn write_return(&mut self, number: usize) -> Option<()> {
+        let has_reply = matches!(self.event_log.calls[number].returned, Some((_, Some(_))));
+        let failure_event = self.failure_events.remove(&number)?;
+        self.write_line(if has_reply { TraceEvent::Receive } else { failure_event }, number, 0, "");
         Some(())
     }
 }
 
-/// The mode that a network's method of this name sets.
-fn mode(method: &str) -> Option<NetworkMode> {
+/// Returns the network mode that the network method with the name `method` sets, if any.
+fn network_mode(method: &str) -> Option<NetworkMode> {
     match method.strip_prefix("Set").unwrap_or(method) {
         "Reliable" => Some(NetworkMode::Reliable),
         "LongDelays" | "LongTimeout" => Some(NetworkMode::LongDelays),

@@ -1,9 +1,9 @@
-//! The processes that this one started, and orphans that come to it.
+//! Tracks the children of this process, and kills the orphaned processes that it adopts.
 //!
-//! A process whose parent has ended is an orphan. It goes to the nearest ancestor that *adopts*, or
-//! else to the first process of the machine, out of reach. So a program that is to leave nothing
-//! behind adopts orphans, and ends them after each job. What it started itself it must not end;
-//! that is registered here.
+//! An orphan is a process whose parent has exited. The kernel reparents an orphan to the nearest
+//! ancestor that is a subreaper, or else to the init process. To leave no processes behind, a
+//! program becomes a subreaper and kills its orphans after each job. The children that the program
+//! started itself are registered in this module, so that they are not killed as orphans.
 
 use std::collections::HashSet;
 use std::fs;
@@ -15,22 +15,24 @@ use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
 use rustix::process::{Pid, Signal, WaitOptions, getpgid, kill_process, waitpid};
 
-/// Whether orphans come here.
-static ADOPTS: AtomicBool = AtomicBool::new(false);
+/// Whether this process is a subreaper, which means that it adopts orphaned descendants.
+static IS_SUBREAPER: AtomicBool = AtomicBool::new(false);
 
-/// Children that are not orphans.
-static OURS: Mutex<Option<HashSet<Pid>>> = Mutex::new(None);
+/// IDs of the registered child processes, which must not be killed as orphans.
+static REGISTERED_PIDS: Mutex<Option<HashSet<Pid>>> = Mutex::new(None);
 
-/// Held for reading from the start of a child until it is registered. Whoever ends orphans holds it
-/// for writing, and so never sees a child that is not registered yet.
-static STARTING: RwLock<()> = RwLock::new(());
+/// Prevents a new child process from being mistaken for an orphan. `register` holds a read lock
+/// until the child is registered. `end_orphans` holds the write lock.
+static SPAWN_LOCK: RwLock<()> = RwLock::new(());
 
-fn ours<T>(of: impl FnOnce(&mut HashSet<Pid>) -> T) -> T {
-    let mut ours: MutexGuard<'_, _> = OURS.lock().unwrap_or_else(PoisonError::into_inner);
-    of(ours.get_or_insert_default())
+fn with_registered_pids<T>(action: impl FnOnce(&mut HashSet<Pid>) -> T) -> T {
+    let mut pids: MutexGuard<'_, _> =
+        REGISTERED_PIDS.lock().unwrap_or_else(PoisonError::into_inner);
+    action(pids.get_or_insert_default())
 }
 
-/// A child that is registered until this is dropped. Wait for it before.
+/// A registered child process, which `end_orphans` does not kill until this value is dropped. Wait
+/// for the child before dropping this value.
 #[derive(Debug)]
 pub struct Registered {
     child: Child,
@@ -51,12 +53,13 @@ impl DerefMut for Registered {
     }
 }
 
-/// Keeps a child from being taken for an orphan, until this is dropped.
+/// A guard that prevents a child process from being killed as an orphan, until the guard is
+/// dropped.
 #[derive(Debug)]
 pub struct Registration(Pid);
 
 impl Registration {
-    /// The child's id.
+    /// Returns the process ID of the child.
     pub fn pid(&self) -> Pid {
         self.0
     }
@@ -64,86 +67,90 @@ impl Registration {
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        ours(|ours| ours.remove(&self.0));
+        with_registered_pids(|pids| pids.remove(&self.0));
     }
 }
 
-/// Starts a child. A program that adopts orphans starts all of its children so.
+/// Spawns and registers a child process. A program that adopts orphans must register all of its
+/// children, or they are killed as orphans.
 ///
 /// # Errors
-/// Those of [`Command::spawn`].
+/// Fails if [`Command::spawn`] fails.
 pub fn spawn(command: &mut Command) -> io::Result<Registered> {
     let mut child = None;
     let registration = register(|| Ok(Pid::from_child(child.insert(command.spawn()?))))?;
     Ok(Registered { child: child.expect("it has started"), _registration: registration })
 }
 
-/// Like [`spawn`], for a child that `start` makes in any way.
+/// Calls `start` to create a child process, and registers the process ID that it returns. Use this
+/// instead of [`spawn`] if the child is not created from a `Command`.
 ///
 /// # Errors
-/// When `start` fails.
+/// Fails if `start` fails.
 pub fn register(start: impl FnOnce() -> io::Result<Pid>) -> io::Result<Registration> {
-    let _starting = STARTING.read().unwrap_or_else(PoisonError::into_inner);
+    let _spawn_guard = SPAWN_LOCK.read().unwrap_or_else(PoisonError::into_inner);
     let pid = start()?;
-    ours(|ours| ours.insert(pid));
+    with_registered_pids(|pids| pids.insert(pid));
     Ok(Registration(pid))
 }
 
-/// Starts a child, waits for its end, and gives what it wrote to its standard output.
-pub(crate) fn output(command: &mut Command) -> io::Result<Vec<u8>> {
+/// Runs `command` to completion and returns its standard output. Fails if the exit status is not 0.
+pub(crate) fn capture_stdout(command: &mut Command) -> io::Result<Vec<u8>> {
     let mut child = spawn(command.stdout(Stdio::piped()))?;
     let mut output = Vec::new();
-    let read = child.stdout.take().map_or(Ok(0), |mut pipe| pipe.read_to_end(&mut output));
+    let read_result = child.stdout.take().map_or(Ok(0), |mut pipe| pipe.read_to_end(&mut output));
     let status = child.wait()?;
-    read?;
+    read_result?;
     if status.success() { Ok(output) } else { Err(io::Error::other(status.to_string())) }
 }
 
-/// Adopts orphans from now on. Children that there are already are nobody's orphans.
+/// Makes this process a subreaper, so that it adopts its orphaned descendants. Existing children
+/// are registered, so they are not treated as orphans.
 ///
 /// # Errors
-/// Where the system has no such thing: only Linux does.
+/// Fails if the system does not support subreapers. Only Linux supports them.
 #[cfg(target_os = "linux")]
 pub fn adopt_orphans() -> io::Result<()> {
-    let _none_starts = STARTING.write().unwrap_or_else(PoisonError::into_inner);
+    let _spawn_guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
     if !adopts_orphans() {
-        let present = children();
-        ours(|ours| ours.extend(present));
+        let existing_pids = child_pids();
+        with_registered_pids(|pids| pids.extend(existing_pids));
         rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
-        ADOPTS.store(true, Ordering::Release);
+        IS_SUBREAPER.store(true, Ordering::Release);
     }
     Ok(())
 }
 
-/// Adopts orphans from now on.
+/// Would make this process adopt its orphaned descendants, which only Linux supports.
 ///
 /// # Errors
-/// Always: this system has no such thing.
+/// Always fails on this platform.
 #[cfg(not(target_os = "linux"))]
 pub fn adopt_orphans() -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Whether orphans come here.
+/// Returns whether this process adopts its orphaned descendants.
 pub fn adopts_orphans() -> bool {
-    ADOPTS.load(Ordering::Acquire)
+    IS_SUBREAPER.load(Ordering::Acquire)
 }
 
-/// Ends all orphans that have come, and what these leave in turn; but none that is in the process
-/// group of a child which still runs. Does nothing unless [orphans are adopted](adopt_orphans).
+/// Kills all adopted orphans and their descendants. Skips orphans that are in the process group of
+/// a registered child. Does nothing unless [orphans are adopted](adopt_orphans).
 pub fn end_orphans() {
     if !adopts_orphans() {
         return;
     }
-    let _none_starts = STARTING.write().unwrap_or_else(PoisonError::into_inner);
+    let _spawn_guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
     loop {
-        let orphans: Vec<_> = children().into_iter().filter(|&pid| is_orphan(pid)).collect();
+        let orphans: Vec<_> = child_pids().into_iter().filter(|&pid| is_orphan(pid)).collect();
         if orphans.is_empty() {
             return;
         }
         for pid in orphans {
             let _ = kill_process(pid, Signal::KILL);
-            // When it has ended, its own children have come to us.
+            // Wait for the killed process, because this process adopts its children only after it
+            // has exited.
             let _ = waitpid(Some(pid), WaitOptions::empty());
         }
     }
@@ -151,43 +158,46 @@ pub fn end_orphans() {
 
 fn is_orphan(pid: Pid) -> bool {
     let group = getpgid(Some(pid)).ok();
-    ours(|ours| !ours.contains(&pid) && !group.is_some_and(|group| ours.contains(&group)))
+    with_registered_pids(|pids| {
+        !pids.contains(&pid) && !group.is_some_and(|group| pids.contains(&group))
+    })
 }
 
-/// The children of all threads of this process, dead ones included that nobody has waited for.
-fn children() -> Vec<Pid> {
+/// Returns the IDs of the children of all threads of this process, including zombie processes.
+fn child_pids() -> Vec<Pid> {
     let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let lists: io::Result<Vec<String>> = threads
         .filter_map(|thread| match fs::read_to_string(thread.path().join("children")) {
-            // A thread that has ended meanwhile has none.
+            // Skip a thread that has exited since the listing, because it has no children.
             Err(_) if !thread.path().exists() => None,
-            read => Some(read),
+            result => Some(result),
         })
         .collect();
     match lists {
         Ok(lists) => {
-            lists.iter().flat_map(|list| list.split_whitespace()).filter_map(pid).collect()
+            lists.iter().flat_map(|list| list.split_whitespace()).filter_map(parse_pid).collect()
         }
-        // A kernel without these lists.
-        Err(_) => children_by_parent(),
+        // Some kernels do not provide the `children` files, so scan all processes instead.
+        Err(_) => scan_proc_for_children(),
     }
 }
 
-/// The same, by looking at every process of the machine.
-fn children_by_parent() -> Vec<Pid> {
-    let own = std::process::id().to_string();
+/// Returns the IDs of this process's children by reading the parent ID of every process in `/proc`.
+fn scan_proc_for_children() -> Vec<Pid> {
+    let own_pid = std::process::id().to_string();
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let children = entries.filter_map(|entry| {
-        let pid = pid(entry.file_name().to_str()?)?;
+        let pid = parse_pid(entry.file_name().to_str()?)?;
         let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
-        // `PID (NAME) STATE PARENT …`, and a name may hold anything.
+        // The format is `PID (NAME) STATE PARENT …`. Split at the last `)`, because the name may
+        // contain any character.
         let parent = stat.rsplit_once(')')?.1.split_whitespace().nth(1)?;
-        (parent == own).then_some(pid)
+        (parent == own_pid).then_some(pid)
     });
     children.collect()
 }
 
-fn pid(text: &str) -> Option<Pid> {
+fn parse_pid(text: &str) -> Option<Pid> {
     text.parse().ok().and_then(Pid::from_raw)
 }
 
@@ -199,10 +209,10 @@ mod tests {
     fn both_ways_of_finding_children_agree() {
         let mut child = spawn(Command::new("/bin/sleep").arg("1000")).unwrap();
         let pid = Pid::from_child(&child);
-        assert!(children().contains(&pid));
-        assert!(children_by_parent().contains(&pid));
+        assert!(child_pids().contains(&pid));
+        assert!(scan_proc_for_children().contains(&pid));
         child.kill().unwrap();
         child.wait().unwrap();
-        assert!(!children().contains(&pid));
+        assert!(!child_pids().contains(&pid));
     }
 }

@@ -1,20 +1,21 @@
-//! A confined program's own entry in `/proc`.
+//! Keeps `/proc/self` readable for a confined program.
 
 use std::fs::File;
 use std::io;
 use std::sync::Mutex;
 
-/// Keeps `/proc/self`, or a file in it, readable as long as this process runs. A confined program
-/// that reads it calls this first.
+/// Keeps `/proc/self`, or a file in it, readable until this process exits. A confined program must
+/// call this function before it reads such a path.
 ///
-/// Landlock grants access to files, not to names; and of a file in `/proc` the kernel makes another
-/// one when it is short of memory and has forgotten the first. It forgets none that is open.
+/// Landlock grants access to inodes, not to paths. When memory is low, the kernel may evict an
+/// inode of `/proc` and later create a new inode that landlock does not recognize. This function
+/// keeps the file open, which prevents the eviction.
 ///
 /// # Errors
-/// When there is no such entry, or it must not be read.
+/// Fails if `path` does not exist or is not readable.
 pub fn hold(path: &str) -> io::Result<()> {
-    static HELD: Mutex<Vec<File>> = Mutex::new(Vec::new());
+    static OPEN_FILES: Mutex<Vec<File>> = Mutex::new(Vec::new());
     let file = File::open(path)?;
-    HELD.lock().unwrap_or_else(std::sync::PoisonError::into_inner).push(file);
+    OPEN_FILES.lock().unwrap_or_else(std::sync::PoisonError::into_inner).push(file);
     Ok(())
 }

@@ -1,73 +1,73 @@
-//! Why a process could not be confined.
+//! Errors that occur while a process is being confined.
 
 use std::ffi::OsString;
 use std::io;
 
-/// An error of a library that this crate uses.
-type Foreign = Box<dyn std::error::Error + Send + Sync>;
+/// An error from a dependency of this crate.
+type LibraryError = Box<dyn std::error::Error + Send + Sync>;
 
-/// A step of confining a process that the machine refuses.
+/// An error in one of the steps that confine a process.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The process could gain new privileges.
+    /// The `no_new_privs` flag could not be set, so the process could gain new privileges.
     #[error("cannot forgo new privileges: {0}")]
     Privileges(io::Error),
-    /// Root would keep its own.
+    /// The process runs as root and could not drop its capabilities.
     #[error("cannot give up root's privileges: {0}")]
     Root(io::Error),
-    /// It would not become another user.
+    /// The process could not switch to another user.
     #[error("cannot become the user {id}: {error}")]
     User {
-        /// The user's id.
+        /// The user ID that the process tried to switch to.
         id: u32,
-        /// Why.
+        /// The error from the system call that changes the user or group.
         error: io::Error,
     },
-    /// One of its resources would have no limit.
+    /// A resource limit could not be set.
     #[error("cannot limit {resource}: {error}")]
     Limit {
-        /// The resource, as the kernel's interface names it.
+        /// Name of the rlimit resource, such as `Nofile`.
         resource: String,
-        /// Why.
+        /// The error from `setrlimit`.
         error: io::Error,
     },
-    /// It would have the machine's network.
+    /// A private network namespace could not be set up.
     #[error("this machine gives a program no network of its own: {0}")]
     Network(io::Error),
-    /// It would have the machine's `/tmp`.
+    /// A private `/tmp` could not be mounted.
     #[error("this machine gives a program no /tmp of its own: {0}")]
     Temp(io::Error),
-    /// It would outlive whoever started it.
+    /// The parent-death signal could not be set, so the process could outlive its parent.
     #[error("cannot ask to end with whoever started it: {0}")]
     Parent(io::Error),
-    /// It has outlived them already.
+    /// The parent process has already exited.
     #[error("whoever started it has ended")]
     Orphan,
-    /// All files would be open to it.
+    /// The landlock rules, which restrict file access, could not be created or enforced.
     #[error("landlock: {0}")]
-    Landlock(Foreign),
-    /// The same, because the kernel has no such protection.
+    Landlock(LibraryError),
+    /// Landlock is unavailable in this kernel, so file access cannot be restricted.
     #[error("{0}")]
     NoLandlock(&'static str),
-    /// All system calls would be open to it.
+    /// A seccomp filter, which restricts system calls, could not be built or installed.
     #[error("seccomp: {0}")]
-    Seccomp(Foreign),
-    /// It could read a clock.
+    Seccomp(LibraryError),
+    /// The process could not be prevented from reading the machine's clocks.
     #[error("this machine cannot keep a clock from a program: {0}")]
     Clocks(io::Error),
-    /// It could not read its own memory map, as some runtimes must.
+    /// The process could not open its own memory map in `/proc`, which some runtimes need to read.
     #[error("its own entry in /proc cannot be read: {0}")]
     Entry(io::Error),
-    /// It does not know its own executable.
+    /// The path of the current executable could not be determined.
     #[error("no executable: {0}")]
     Executable(io::Error),
-    /// The program that it was to become does not start.
+    /// The launcher could not execute the target program.
     #[error("cannot start {}: {error}", program.display())]
     Program {
-        /// The program.
+        /// Path of the program that could not be executed.
         program: OsString,
-        /// Why.
+        /// The error from `exec`.
         error: io::Error,
     },
 }

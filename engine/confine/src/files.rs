@@ -1,8 +1,8 @@
-//! Reads files that others may have made, or write at the same time.
+//! Reads files that untrusted users may have created, or may be writing concurrently.
 //!
-//! A name is no promise. What stands at it may be a pipe that nobody writes to, a link to a device
-//! without an end, or a file that claims three gigabytes and takes no room on the disk. So only
-//! regular files are read, never more than a cap that fits what is read, and nothing here waits.
+//! An untrusted path may refer to a named pipe that has no writer, a symlink to an endless device,
+//! or a sparse file of several gigabytes. This module therefore reads only regular files, enforces
+//! a size limit that the caller chooses, and opens files in non-blocking mode.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -11,64 +11,65 @@ use std::path::Path;
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 
-/// Why a file cannot be read: a message that goes on after its name.
+/// The reason why a file cannot be read. The error message is meant to follow the file's name.
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
-    /// It is a folder, a device, a pipe or a socket.
+    /// The path refers to a folder, a device, a pipe or a socket.
     #[error("is not a regular file")]
     NoFile,
-    /// It is a link where none is followed.
+    /// The path is a symlink, and the caller does not allow symlinks.
     #[error("is a symbolic link; hand in the file itself")]
     Link,
-    /// It has more bytes than the cap.
-    #[error("is longer than {}", shown(*.0))]
+    /// The file is larger than the size limit. The value is that limit, in bytes.
+    #[error("is longer than {}", format_size(*.0))]
     TooLong(u64),
-    /// It has bytes that are no text.
+    /// The file is not valid UTF-8.
     #[error("is not UTF-8 text")]
     NoText,
-    /// The system refuses it.
+    /// The operating system returned an I/O error.
     #[error("cannot be read: {0}")]
     Refused(#[from] io::Error),
 }
 
-/// Whether a symbolic link may lead to the file.
+/// Specifies whether symbolic links are followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Links {
-    /// It is a submission's: a link is refused, since it may lead to what is not the submission's.
+    /// Symlinks are not followed. This is for the files of a submission, because a symlink could
+    /// point outside the submission.
     Refused,
-    /// A person named it: a link is theirs.
+    /// Symlinks are followed. This is for paths that the user specified.
     Followed,
 }
 
-/// Returns the text of the regular file at `path`, which has at most `cap` bytes.
+/// Reads the regular file at `path` as a UTF-8 string of at most `max_bytes` bytes.
 ///
 /// # Errors
-/// When there is no such file, or it is [unreadable](Unreadable).
-pub fn text(path: &Path, cap: u64, links: Links) -> Result<String, Unreadable> {
-    String::from_utf8(bytes(path, cap, links)?).map_err(|_| Unreadable::NoText)
+/// Fails if the file does not exist or is [unreadable](Unreadable).
+pub fn text(path: &Path, max_bytes: u64, links: Links) -> Result<String, Unreadable> {
+    String::from_utf8(bytes(path, max_bytes, links)?).map_err(|_| Unreadable::NoText)
 }
 
-/// Returns the bytes of the regular file at `path`, which has at most `cap` bytes.
+/// Reads the regular file at `path`, which must not be larger than `max_bytes`.
 ///
 /// # Errors
-/// As [`text`], except that any bytes will do.
-pub fn bytes(path: &Path, cap: u64, links: Links) -> Result<Vec<u8>, Unreadable> {
-    let file = open(path, links)?;
-    let found = file.metadata()?;
-    if !found.is_file() {
+/// Fails if the file does not exist or is [unreadable](Unreadable). The content need not be UTF-8.
+pub fn bytes(path: &Path, max_bytes: u64, links: Links) -> Result<Vec<u8>, Unreadable> {
+    let file = open_nonblocking(path, links)?;
+    let metadata = file.metadata()?;
+    if !metadata.is_file() {
         return Err(Unreadable::NoFile);
     }
-    if found.len() > cap {
-        return Err(Unreadable::TooLong(cap));
+    if metadata.len() > max_bytes {
+        return Err(Unreadable::TooLong(max_bytes));
     }
     let mut bytes = Vec::new();
-    // It may grow while it is read.
-    file.take(cap + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > cap { Err(Unreadable::TooLong(cap)) } else { Ok(bytes) }
+    // Limit the read as well, because the file may grow after the size check.
+    file.take(max_bytes + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > max_bytes { Err(Unreadable::TooLong(max_bytes)) } else { Ok(bytes) }
 }
 
-/// Opens what stands at `path`, without waiting for anybody.
-fn open(path: &Path, links: Links) -> Result<File, Unreadable> {
+/// Opens `path` for reading in non-blocking mode, so that a named pipe cannot block the caller.
+fn open_nonblocking(path: &Path, links: Links) -> Result<File, Unreadable> {
     let mut flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
     if links == Links::Refused {
         flags |= OFlags::NOFOLLOW;
@@ -76,18 +77,18 @@ fn open(path: &Path, links: Links) -> Result<File, Unreadable> {
     match rustix::fs::open(path, flags, Mode::empty()) {
         Ok(file) => Ok(File::from(file)),
         Err(Errno::LOOP) if links == Links::Refused => Err(Unreadable::Link),
-        // A socket, for one.
+        // `open` returns `ENXIO` for some special files, such as sockets.
         Err(Errno::NXIO) => Err(Unreadable::NoFile),
         Err(error) => Err(io::Error::from(error).into()),
     }
 }
 
-/// A cap as people read it; all of them are whole numbers of KiB.
-fn shown(cap: u64) -> String {
-    if cap >= 1 << 20 && cap.is_multiple_of(1 << 20) {
-        format!("{} MiB", cap >> 20)
+/// Formats a size limit in MiB or KiB. All limits in use are multiples of 1 KiB.
+fn format_size(max_bytes: u64) -> String {
+    if max_bytes >= 1 << 20 && max_bytes.is_multiple_of(1 << 20) {
+        format!("{} MiB", max_bytes >> 20)
     } else {
-        format!("{} KiB", cap >> 10)
+        format!("{} KiB", max_bytes >> 10)
     }
 }
 
@@ -100,41 +101,41 @@ mod tests {
 
     use super::*;
 
-    const CAP: u64 = 4 << 10;
+    const MAX_BYTES: u64 = 4 << 10;
 
-    fn refused(path: &Path) -> String {
-        bytes(path, CAP, Links::Refused).expect_err("refused").to_string()
+    fn error_message(path: &Path) -> String {
+        bytes(path, MAX_BYTES, Links::Refused).expect_err("refused").to_string()
     }
 
     #[test]
     fn a_file_is_read_up_to_its_cap() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("file");
-        fs::write(&file, vec![b'x'; CAP as usize]).expect("written");
-        assert_eq!(bytes(&file, CAP, Links::Refused).expect("read").len() as u64, CAP);
-        fs::write(&file, vec![b'x'; CAP as usize + 1]).expect("written");
-        assert_eq!(refused(&file), "is longer than 4 KiB");
-        // No byte of it is on the disk.
+        fs::write(&file, vec![b'x'; MAX_BYTES as usize]).expect("written");
+        assert_eq!(bytes(&file, MAX_BYTES, Links::Refused).expect("read").len() as u64, MAX_BYTES);
+        fs::write(&file, vec![b'x'; MAX_BYTES as usize + 1]).expect("written");
+        assert_eq!(error_message(&file), "is longer than 4 KiB");
+        // Create a sparse file of 3 GiB, which uses no disk space.
         fs::File::create(&file).expect("made").set_len(3 << 30).expect("sparse");
-        assert_eq!(refused(&file), "is longer than 4 KiB");
+        assert_eq!(error_message(&file), "is longer than 4 KiB");
         fs::write(&file, [0xff]).expect("written");
-        assert!(matches!(text(&file, CAP, Links::Refused), Err(Unreadable::NoText)));
+        assert!(matches!(text(&file, MAX_BYTES, Links::Refused), Err(Unreadable::NoText)));
     }
 
     #[test]
     fn what_is_no_file_is_refused_at_once() {
         let folder = tempfile::tempdir().expect("a folder");
-        assert_eq!(refused(folder.path()), "is not a regular file");
+        assert_eq!(error_message(folder.path()), "is not a regular file");
         let pipe = folder.path().join("pipe");
         let mode = Mode::RUSR | Mode::WUSR;
         mknodat(CWD, &pipe, FileType::Fifo, mode, 0).expect("a pipe");
-        assert_eq!(refused(&pipe), "is not a regular file");
+        assert_eq!(error_message(&pipe), "is not a regular file");
         let socket = folder.path().join("socket");
         std::os::unix::net::UnixListener::bind(&socket).expect("a socket");
-        assert_eq!(refused(&socket), "is not a regular file");
-        assert_eq!(refused(Path::new("/dev/zero")), "is not a regular file");
-        let gone = refused(&folder.path().join("gone"));
-        assert!(gone.starts_with("cannot be read: No such file"), "{gone}");
+        assert_eq!(error_message(&socket), "is not a regular file");
+        assert_eq!(error_message(Path::new("/dev/zero")), "is not a regular file");
+        let message = error_message(&folder.path().join("gone"));
+        assert!(message.starts_with("cannot be read: No such file"), "{message}");
     }
 
     #[test]
@@ -143,10 +144,10 @@ mod tests {
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         fs::write(&file, "text").expect("written");
         symlink(&file, &link).expect("linked");
-        assert_eq!(refused(&link), "is a symbolic link; hand in the file itself");
-        assert_eq!(text(&link, CAP, Links::Followed).expect("read"), "text");
-        let endless = folder.path().join("endless");
-        symlink("/dev/zero", &endless).expect("linked");
-        assert!(matches!(bytes(&endless, CAP, Links::Followed), Err(Unreadable::NoFile)));
+        assert_eq!(error_message(&link), "is a symbolic link; hand in the file itself");
+        assert_eq!(text(&link, MAX_BYTES, Links::Followed).expect("read"), "text");
+        let device_link = folder.path().join("endless");
+        symlink("/dev/zero", &device_link).expect("linked");
+        assert!(matches!(bytes(&device_link, MAX_BYTES, Links::Followed), Err(Unreadable::NoFile)));
     }
 }

@@ -1,18 +1,19 @@
-//! Closes descriptors that came with the process.
+//! Closes the file descriptors that this process inherited from its parent.
 
 use std::fs::{self, DirEntry};
 use std::os::fd::RawFd;
 
-/// Closes every descriptor but the standard three: the others lead to whatever started this
-/// process. Must come before it opens any of its own.
+/// Closes all file descriptors except stdin, stdout and stderr, because inherited descriptors give
+/// access to the parent's files and pipes. Call this function before the process opens any file.
 pub fn close() {
     let folders = ["/proc/self/fd", "/dev/fd"];
     let entries = folders.iter().find_map(|path| fs::read_dir(path).ok());
-    let number = |entry: DirEntry| entry.file_name().to_str()?.parse::<RawFd>().ok();
-    // All of them first, so that the folder is closed before anything else is.
-    let open: Vec<_> = entries.into_iter().flatten().flatten().filter_map(number).collect();
-    for fd in open.into_iter().filter(|&fd| fd > 2) {
-        // The one through which they were listed is closed already.
+    let parse_fd = |entry: DirEntry| entry.file_name().to_str()?.parse::<RawFd>().ok();
+    // Collect the descriptors first, so that the directory handle is closed before the loop closes
+    // any descriptor.
+    let open_fds: Vec<_> = entries.into_iter().flatten().flatten().filter_map(parse_fd).collect();
+    for fd in open_fds.into_iter().filter(|&fd| fd > 2) {
+        // Ignore errors, because the descriptor of the directory listing is already closed.
         let _ = nix::unistd::close(fd);
     }
 }

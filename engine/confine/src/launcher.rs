@@ -1,4 +1,4 @@
-//! The process that confines itself and becomes the program.
+//! Implements the launcher, a process that confines itself and then executes the target program.
 
 use std::convert::Infallible;
 use std::env::ArgsOs;
@@ -8,114 +8,121 @@ use std::process::{Command, exit};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::Error;
-use crate::order::{LAUNCH, Order, PROBE};
+use crate::launch_config::{LAUNCH_FLAG, LaunchConfig, PROBE_FLAG};
 
-/// Exit status of a launcher that could not do what it was told. The token in its message is what
-/// tells it from a program's own.
-const REFUSED: i32 = 125;
+/// Exit code of a launcher that could not confine or start the program. The program may use the
+/// same code, so the launcher also prints a secret token before its error message.
+const FAILURE_EXIT_CODE: i32 = 125;
 
-/// Whether this binary can be a launcher.
-static READY: AtomicBool = AtomicBool::new(false);
+/// Whether `launch_if_asked` was called, which means that this binary can act as a launcher.
+static IS_READY: AtomicBool = AtomicBool::new(false);
 
-/// Becomes a confined program if that is what this process was started for. Call it first in
-/// `main`: a binary that does not cannot confine anything ([`Sandbox::new`](crate::Sandbox::new)
-/// says so).
+/// Runs the launcher if this process was started as a launcher, and otherwise returns. Call this
+/// function first in `main`. A binary that does not call it cannot confine programs, which
+/// [`Sandbox::new`](crate::Sandbox::new) detects.
 pub fn launch_if_asked() {
-    READY.store(true, Ordering::Relaxed);
-    let mut words = std::env::args_os();
-    match words.nth(1) {
-        Some(word) if word == LAUNCH => launch(words),
-        Some(word) if word == PROBE => probe(words),
+    IS_READY.store(true, Ordering::Relaxed);
+    let mut args = std::env::args_os();
+    match args.nth(1) {
+        Some(arg) if arg == LAUNCH_FLAG => launch(args),
+        Some(arg) if arg == PROBE_FLAG => probe(args),
         _ => {}
     }
 }
 
-/// Whether [`launch_if_asked`] was called.
+/// Returns whether [`launch_if_asked`] was called.
 pub(crate) fn is_ready() -> bool {
-    READY.load(Ordering::Relaxed)
+    IS_READY.load(Ordering::Relaxed)
 }
 
-fn launch(mut words: ArgsOs) -> ! {
-    let order = read(words.next().unwrap_or_default().as_encoded_bytes());
-    let program = words.next().unwrap_or_default();
-    let Err(why) = become_confined(&order, program, words);
-    refuse(&order, &why)
+fn launch(mut args: ArgsOs) -> ! {
+    let config = parse_config(args.next().unwrap_or_default().as_encoded_bytes());
+    let program = args.next().unwrap_or_default();
+    let Err(error) = confine_and_exec(&config, program, args);
+    exit_with_error(&config, &error)
 }
 
-/// Confines this process for good, as the order that came with its
-/// [command](crate::Job::command_of_ours) says; or ends it. It must have one thread.
-pub fn obey(order: &str) {
-    let order = read(order.as_bytes());
-    if let Err(why) = confine(&order) {
-        refuse(&order, &why);
+/// Permanently confines this process, or exits if that fails. `config_json` is the sandbox
+/// configuration that was created together with the process's
+/// [command](crate::Job::command_of_ours). The process must be single-threaded.
+pub fn obey(config_json: &str) {
+    let config = parse_config(config_json.as_bytes());
+    if let Err(error) = confine(&config) {
+        exit_with_error(&config, &error);
     }
 }
 
-/// Like [`obey`], in a fork of a process that has obeyed the same order with
-/// [a fork server's rules](crate::Rules::for_fork_server). It gives up what only the server needs.
-pub fn obey_in_fork(order: &str) {
-    let order = read(order.as_bytes());
+/// Confines a process that a fork server created, and drops the permissions that only the server
+/// needs. Exits if that fails. The server must have called [`obey`] with the same configuration,
+/// but with [a fork server's rules](crate::Rules::for_fork_server).
+pub fn obey_in_fork(config_json: &str) {
+    let config = parse_config(config_json.as_bytes());
     #[cfg(target_os = "linux")]
-    if let Err(why) = crate::linux::confine_fork(&order) {
-        refuse(&order, &why);
+    if let Err(error) = crate::linux::confine_fork(&config) {
+        exit_with_error(&config, &error);
     }
 }
 
-/// Like [`obey`], for a fork server whose forks only take on limits, which is faster. It can then
-/// start a process only as its own sibling, which the standard library has no function for.
+/// Confines a fork server like [`obey`], and also forbids child processes. Its forks then only need
+/// to apply resource limits, which is faster. The server can start a process only as its own
+/// sibling (`CLONE_PARENT`), which the standard library does not support.
 #[doc(hidden)]
-pub fn obey_for_forks(order: &str) {
-    obey(order);
-    let order = read(order.as_bytes());
+pub fn obey_for_forks(config_json: &str) {
+    obey(config_json);
+    let config = parse_config(config_json.as_bytes());
     #[cfg(target_os = "linux")]
-    if let Err(why) = crate::linux::keep_to_siblings(&order) {
-        refuse(&order, &why);
+    if let Err(error) = crate::linux::deny_child_processes(&config) {
+        exit_with_error(&config, &error);
     }
 }
 
-fn read(order: &[u8]) -> Order {
-    serde_json::from_slice(order).unwrap_or_else(|error| {
+fn parse_config(json: &[u8]) -> LaunchConfig {
+    serde_json::from_slice(json).unwrap_or_else(|error| {
         eprintln!("no order to confine a program: {error}");
-        exit(REFUSED)
+        exit(FAILURE_EXIT_CODE)
     })
 }
 
-fn refuse(order: &Order, why: &Error) -> ! {
-    eprintln!("{} {why}", order.token);
-    exit(REFUSED)
+fn exit_with_error(config: &LaunchConfig, error: &Error) -> ! {
+    eprintln!("{} {error}", config.token);
+    exit(FAILURE_EXIT_CODE)
 }
 
-/// Only returns with why it is impossible.
-fn become_confined(order: &Order, program: OsString, words: ArgsOs) -> Result<Infallible, Error> {
+/// Confines this process and executes `program`. Returns only if one of these steps fails.
+fn confine_and_exec(
+    config: &LaunchConfig,
+    program: OsString,
+    args: ArgsOs,
+) -> Result<Infallible, Error> {
     crate::inherited::close();
-    confine(order)?;
-    let error = Command::new(&program).args(words).exec();
+    confine(config)?;
+    let error = Command::new(&program).args(args).exec();
     Err(Error::Program { program, error })
 }
 
 #[cfg(target_os = "linux")]
-fn confine(order: &Order) -> Result<(), Error> {
-    crate::linux::confine(order)
+fn confine(config: &LaunchConfig) -> Result<(), Error> {
+    crate::linux::confine(config)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn confine(_order: &Order) -> Result<(), Error> {
+fn confine(_config: &LaunchConfig) -> Result<(), Error> {
     Ok(())
 }
 
-fn probe(mut words: ArgsOs) -> ! {
-    let id = words.next().and_then(|word| word.to_str()?.parse().ok());
-    let found = serde_json::to_string(&try_all(id)).expect("always JSON");
-    println!("{found}");
+fn probe(mut args: ArgsOs) -> ! {
+    let id = args.next().and_then(|arg| arg.to_str()?.parse().ok());
+    let json = serde_json::to_string(&probe_features(id)).expect("always JSON");
+    println!("{json}");
     exit(0)
 }
 
 #[cfg(target_os = "linux")]
-fn try_all(id: Option<u32>) -> crate::order::Found {
+fn probe_features(id: Option<u32>) -> crate::launch_config::ProbeResult {
     crate::linux::probe(id)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn try_all(_id: Option<u32>) -> crate::order::Found {
-    crate::order::Found::nothing(crate::protection::NotInForce::OtherSystem)
+fn probe_features(_id: Option<u32>) -> crate::launch_config::ProbeResult {
+    crate::launch_config::ProbeResult::nothing(crate::protection::NotInForce::OtherSystem)
 }

@@ -1,19 +1,19 @@
-//! Whether protections are wanted.
+//! Defines whether the sandbox's protections are required, optional or disabled.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Whether protections are wanted.
+/// Specifies whether the sandbox's protections are required, optional or disabled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Mode {
-    /// All of them, or nothing is run.
+    /// Requires all protections. Nothing runs if a protection is unavailable.
     Require,
-    /// Those that the machine offers.
+    /// Uses all protections that the machine supports.
     #[default]
     Auto,
-    /// None.
+    /// Disables all protections.
     Off,
 }
 

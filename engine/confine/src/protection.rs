@@ -1,29 +1,30 @@
-//! One protection: in force, or why not.
+//! Describes each protection of the sandbox, and whether it is enforced.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// Kind of a protection.
+/// A kind of protection that the sandbox can provide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
-    /// Nothing is read, executed or changed but what the rules name.
+    /// A program can read, execute and modify only the paths that its rules list.
     Files,
-    /// No connection to anywhere, and none from anywhere.
+    /// A program cannot open or accept network connections.
     Network,
-    /// No further processes, no leaving of the group, no looking into other processes and no
-    /// signals to them, no way into a part of the kernel that a program does not need.
+    /// A program cannot start processes, leave its process group, inspect or signal other
+    /// processes, or use kernel features that it does not need.
     SystemCalls,
-    /// Who hosts a [guest](crate::Seal::enforce_on_guest) cannot ask the machine for the time.
+    /// A process that [runs on the simulated clock](crate::Seal::enforce_on_guest) cannot read the
+    /// machine's time.
     Clocks,
-    /// A job runs under a user id of its own. Where there is no privilege to begin with, there is
-    /// no such protection.
+    /// Each job runs under a separate user ID. This protection applies only if the current user is
+    /// root.
     UserId,
-    /// Limits of the kernel: memory that may be reserved, processes, processor time, files.
+    /// The kernel limits a program's address space, processes, CPU time and files.
     Limits,
-    /// The environment is empty but for what the rules name, and no descriptor is inherited but the
-    /// standard three.
+    /// A program gets only the environment variables that its rules list. It inherits no file
+    /// descriptors except stdin, stdout and stderr.
     CleanStart,
 }
 
@@ -41,50 +42,53 @@ impl fmt::Display for Kind {
     }
 }
 
-/// One protection.
+/// One protection of the sandbox, together with its status on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Protection {
-    /// Kind of the protection.
+    /// The kind of protection, such as file access or network access.
     pub kind: Kind,
-    /// By what it is enforced, or why it is not: `landlock, ABI 7`.
+    /// The mechanism that enforces the protection, such as `landlock, ABI 7`, or the reason why the
+    /// protection is not enforced.
     pub standing: Result<String, NotInForce>,
 }
 
-/// Why a protection is not in force.
+/// The reason why a protection is not enforced.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum NotInForce {
-    /// Nobody wants it: [`Mode::Off`](crate::Mode::Off).
+    /// The sandbox is disabled with [`Mode::Off`](crate::Mode::Off).
     #[error("switched off")]
     SwitchedOff,
-    /// This process cannot start others confined.
+    /// This binary has not called `launch_if_asked`, so it cannot start confined programs.
     #[error(
         "this binary cannot be a launcher: its `main` does not begin with \
          `confine::launch_if_asked()`"
     )]
     NoLauncher,
-    /// The launcher has not answered what the machine can do.
+    /// The subprocess that tests the machine's sandbox features did not return a result.
     #[error("the launcher could not test it: {0}")]
     Untested(String),
-    /// There is no such protection on this system.
+    /// The operating system is not Linux.
     #[error("only Linux is supported")]
     OtherSystem,
-    /// The kernel refuses it, with this [`Error`](crate::Error).
+    /// The kernel refused the protection. The string is the message of the [`Error`](crate::Error).
     #[error("{0}")]
     Refused(String),
-    /// Of all connections, only some can be refused.
+    /// Only TCP connections can be blocked, because seccomp is unavailable. The value is the reason
+    /// why seccomp is unavailable.
     #[error("{0}; landlock refuses TCP only")]
     OnlyTcp(Box<NotInForce>),
-    /// Another user would find no place for its files.
+    /// No folder for temporary files is accessible to other users, so a job cannot use a separate
+    /// user ID.
     #[error("no folder for temporary files is open to other users")]
     NoOpenFolder,
-    /// What runs stays root, whom some limits do not stop.
+    /// Programs keep running as root, and some resource limits do not apply to root.
     #[error("the kernel does not count root's processes")]
     StaysRoot,
 }
 
 impl Protection {
-    /// Whether it is in force.
+    /// Returns whether this protection is enforced.
     pub fn in_force(&self) -> bool {
         self.standing.is_ok()
     }

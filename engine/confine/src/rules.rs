@@ -1,79 +1,85 @@
-//! Rules for one program.
+//! Defines the permissions and resource limits of a sandboxed program.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// Rules for one program. What they do not name is refused, as far as the machine can refuse it.
+/// The permissions and resource limits of a sandboxed program. Anything that the rules do not allow
+/// is denied, as far as the machine can enforce that.
 ///
-/// A folder stands for all that is below it. A path that does not exist is left out.
+/// A rule for a folder applies to everything below the folder. Paths that do not exist are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "five permissions, all independent")]
 pub struct Rules {
-    /// Paths that may be read.
+    /// Paths that the program may read.
     #[serde(with = "lossless")]
     pub read: Vec<PathBuf>,
-    /// Paths that may be read and executed. The program itself need not be named.
+    /// Paths that the program may read and execute. The program's own path need not be listed.
     #[serde(with = "lossless")]
     pub execute: Vec<PathBuf>,
-    /// Paths that may be read and changed: written, created, moved, removed. Also, the sockets in
-    /// there may be connected to.
+    /// Paths in which the program may read, write, create, move and remove files. The program may
+    /// also connect to Unix sockets below these paths.
     #[serde(with = "lossless")]
     pub write: Vec<PathBuf>,
-    /// Whether it may start further processes, and signal them. They are confined like itself.
+    /// Whether the program may start other processes and send signals to them. The new processes
+    /// inherit the sandbox.
     pub processes: bool,
     /// Whether it may talk over local sockets, those with a path. Those of a pair, which lead
     /// nowhere else, need no permission. All other sockets are refused in any case.
     pub sockets: bool,
-    /// Whether it may use a network: one that has nothing in it but the program itself, where the
-    /// [machine gives it one](crate::Sandbox::own_network), and else the machine's.
+    /// Whether the program may use a network. The program gets a private network if the [machine
+    /// supports that](crate::Sandbox::own_network), and the machine's network otherwise.
     pub network: bool,
-    /// Whether it may change modes and owners of files by path, as linkers do. Landlock does not
-    /// watch over that, so such a program can do it wherever its user can.
+    /// Whether the program may change file modes and owners by path, as linkers do. Landlock does
+    /// not restrict these changes, so the program can change any file that its user can change.
     pub modes: bool,
-    /// Whether it may change modes and times of its own files by path. Only a user id of its own
-    /// tells these from others; without one, such calls succeed and change nothing.
+    /// Whether the program may change the modes and timestamps of its own files by path. This
+    /// requires a separate user ID, which distinguishes the program's files from other files.
+    /// Without a separate user ID, such calls succeed but have no effect.
     pub own_modes: bool,
-    /// A folder that it finds at [`TEMP`] and at `/var/tmp`, and may change and execute. Other
-    /// paths of these rules stay where they are. It is not started where the
-    /// [machine cannot do that](crate::Sandbox::can_mount_temp).
+    /// A folder to mount at [`TEMP`] and at `/var/tmp`, in which the program may write and execute
+    /// files. The other paths in the rules remain visible. The program does not start if the
+    /// [machine cannot mount the folder](crate::Sandbox::can_mount_temp).
     #[serde(with = "lossless::optional")]
     pub temp: Option<PathBuf>,
     /// Resource limits, which the kernel enforces.
     pub limits: Limits,
-    /// Environment of the program, all of it.
+    /// The complete set of environment variables for the program.
     #[serde(skip)]
     pub environment: Vec<(OsString, OsString)>,
-    /// The folder it starts in; ours when absent.
+    /// Working directory of the program. `None` uses the working directory of this process.
     #[serde(skip)]
     pub folder: Option<PathBuf>,
 }
 
-/// Resource limits of one process. `None` stands for our own limit.
+/// Resource limits of one process. A field that is `None` keeps the limit of the current process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
-    /// Bytes of addresses that it may reserve, used or not.
+    /// Maximum size of the address space in bytes, including memory that is reserved but unused.
     pub address_bytes: Option<u64>,
-    /// Processes and threads, in sum, that its user may have besides those that ran before.
+    /// Maximum total number of processes and threads, in addition to those that the user already
+    /// had.
     pub processes: Option<u64>,
-    /// Bytes of a file that it writes; writing on ends it by SIGXFSZ.
+    /// Maximum size of a written file, in bytes. A process that writes more is killed by SIGXFSZ.
     pub file_bytes: Option<u64>,
-    /// Descriptors that it may have open.
+    /// Maximum number of open file descriptors.
     pub open_files: Option<u64>,
-    /// Seconds of processor time; then it ends by SIGXCPU.
+    /// Maximum CPU time in seconds. A process that exceeds it is killed by SIGXCPU.
     pub cpu_s: Option<u64>,
 }
 
-/// Where a program finds its [own folder for temporary files](Rules::temp).
+/// The path at which a program's [private folder for temporary files](Rules::temp) is mounted.
 pub const TEMP: &str = "/tmp";
 
-/// Programs and libraries of the system. Where they are links, what they lead to is meant.
-const SYSTEM: [&str; 7] = ["/usr", "/bin", "/lib", "/lib32", "/lib64", "/nix/store", "/gnu/store"];
+/// Folders that contain the system's programs and libraries. If a path is a symlink, its target is
+/// used.
+const SYSTEM_FOLDERS: [&str; 7] =
+    ["/usr", "/bin", "/lib", "/lib32", "/lib64", "/nix/store", "/gnu/store"];
 
-/// Where libraries are. Where they are links, what they lead to is meant.
-const LIBRARIES: [&str; 8] = [
+/// Folders that contain the system's libraries. If a path is a symlink, its target is used.
+const LIBRARY_FOLDERS: [&str; 8] = [
     "/lib",
     "/lib32",
     "/lib64",
@@ -84,9 +90,9 @@ const LIBRARIES: [&str; 8] = [
     "/gnu/store",
 ];
 
-/// Paths that the C library and Rust's read: where libraries are, devices that hold nothing, and
-/// how many processors there are to use.
-const READ: [&str; 7] = [
+/// Paths that the C library and Rust's standard library read. These are the dynamic linker's cache,
+/// devices that store no data, and files that give the number of available CPUs.
+const SYSTEM_READ_PATHS: [&str; 7] = [
     "/etc/ld.so.cache",
     "/dev/null",
     "/dev/zero",
@@ -97,27 +103,28 @@ const READ: [&str; 7] = [
 ];
 
 impl Rules {
-    /// Returns the rules for a process whose forks [take on](crate::obey_in_fork) these rules.
+    /// Returns the rules for a fork server whose forks later [apply](crate::obey_in_fork) the rules
+    /// in `self`.
     #[must_use]
     pub fn for_fork_server(mut self) -> Self {
-        // Rights can only shrink, and each fork has another entry there.
+        // Allow reading all of `/proc`, because each fork has a different folder there and cannot
+        // gain permissions that the server lacks.
         self.read.push("/proc".into());
         self.for_forks_without_entry()
     }
 
-    /// Like [`for_fork_server`](Self::for_fork_server), for a server that
-    /// [confines its forks in advance](crate::obey_for_forks). They cannot read their own entry in
-    /// `/proc`.
+    /// Returns the rules for a fork server that [confines its forks in
+    /// advance](crate::obey_for_forks). Unlike with [`for_fork_server`](Self::for_fork_server), the
+    /// forks cannot read `/proc/self`.
     #[doc(hidden)]
     #[must_use]
     pub fn for_forks_without_entry(self) -> Self {
         Self { processes: true, limits: Limits { cpu_s: None, ..self.limits }, ..self }
     }
 
-    /// Returns the rules that `program` needs to be started, and nothing else: access to its
-    /// libraries.
-    pub(crate) fn of_libraries(program: &Path) -> Self {
-        let execute = LIBRARIES.iter().map(PathBuf::from).chain([program.to_owned()]);
+    /// Returns the minimal rules that allow `program` to start and to load the system's libraries.
+    pub(crate) fn minimal_for_program(program: &Path) -> Self {
+        let execute = LIBRARY_FOLDERS.iter().map(PathBuf::from).chain([program.to_owned()]);
         Self {
             read: vec!["/etc/ld.so.cache".into(), "/dev/null".into()],
             execute: execute.collect(),
@@ -126,49 +133,58 @@ impl Rules {
         }
     }
 
-    /// Returns the rules for a server in any language that is kept from all others: access to the
-    /// system's programs and libraries, and to `folders`. Nothing there says how busy the machine
-    /// is.
+    /// Returns the rules for an isolated server that is written in any language. The rules allow
+    /// access to the system's programs and libraries, and to `folders`. They exclude the files that
+    /// reveal the machine's load.
     pub fn of_server(folders: &[PathBuf]) -> Self {
         let devices = ["/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"];
         Self {
             read: ["/etc/ld.so.cache"].iter().chain(&devices).map(PathBuf::from).collect(),
-            execute: SYSTEM.iter().map(PathBuf::from).chain(folders.iter().cloned()).collect(),
+            execute: SYSTEM_FOLDERS
+                .iter()
+                .map(PathBuf::from)
+                .chain(folders.iter().cloned())
+                .collect(),
             write: vec!["/dev/null".into()],
             ..Self::default()
         }
     }
 
-    /// Returns the rules that nearly every program needs: access to the system's libraries and
-    /// programs, to devices that hold nothing, and to its own entry in `/proc`, which is always
-    /// granted; to root, without the way to its memory.
+    /// Returns the rules that nearly every program needs. They allow access to the system's
+    /// libraries and programs, and to devices such as `/dev/null`.
+    ///
+    /// A program can always read `/proc/self`. A program that runs as root can read only the files
+    /// there that do not expose its memory.
     pub fn of_system() -> Self {
         Self {
-            read: READ.map(PathBuf::from).into(),
-            execute: SYSTEM.map(PathBuf::from).into(),
+            read: SYSTEM_READ_PATHS.map(PathBuf::from).into(),
+            execute: SYSTEM_FOLDERS.map(PathBuf::from).into(),
             write: vec!["/dev/null".into()],
             ..Self::default()
         }
     }
 }
 
-/// A path as JSON, whatever its bytes are.
+/// Serializes paths without loss, even if they are not valid UTF-8.
 mod lossless {
     use std::ffi::OsString;
     use std::path::PathBuf;
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    pub(super) fn serialize<S: Serializer>(paths: &[PathBuf], to: S) -> Result<S::Ok, S::Error> {
-        let texts: Vec<OsString> = paths.iter().map(|path| path.clone().into()).collect();
-        texts.serialize(to)
+    pub(super) fn serialize<S: Serializer>(
+        paths: &[PathBuf],
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let os_strings: Vec<OsString> = paths.iter().map(|path| path.clone().into()).collect();
+        os_strings.serialize(serializer)
     }
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        from: D,
+        deserializer: D,
     ) -> Result<Vec<PathBuf>, D::Error> {
-        let texts = Vec::<OsString>::deserialize(from)?;
-        Ok(texts.into_iter().map(PathBuf::from).collect())
+        let os_strings = Vec::<OsString>::deserialize(deserializer)?;
+        Ok(os_strings.into_iter().map(PathBuf::from).collect())
     }
 
     pub(super) mod optional {
@@ -177,15 +193,15 @@ mod lossless {
         #[expect(clippy::ref_option, reason = "serde calls it so")]
         pub(crate) fn serialize<S: Serializer>(
             path: &Option<PathBuf>,
-            to: S,
+            serializer: S,
         ) -> Result<S::Ok, S::Error> {
-            super::serialize(path.as_slice(), to)
+            super::serialize(path.as_slice(), serializer)
         }
 
         pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-            from: D,
+            deserializer: D,
         ) -> Result<Option<PathBuf>, D::Error> {
-            Ok(super::deserialize(from)?.pop())
+            Ok(super::deserialize(deserializer)?.pop())
         }
     }
 }
@@ -198,8 +214,8 @@ mod tests {
 
     #[test]
     fn a_path_survives_as_it_is() {
-        let odd = PathBuf::from(OsString::from_vec(b"/caf\xe9/ \"\n".to_vec()));
-        let rules = Rules { write: vec![odd], processes: true, ..Rules::of_system() };
+        let non_utf8_path = PathBuf::from(OsString::from_vec(b"/caf\xe9/ \"\n".to_vec()));
+        let rules = Rules { write: vec![non_utf8_path], processes: true, ..Rules::of_system() };
         let text = serde_json::to_string(&rules).unwrap();
         assert_eq!(serde_json::from_str::<Rules>(&text).unwrap(), rules);
     }

@@ -1,4 +1,5 @@
-//! Protections that this machine can enforce; jobs and their commands.
+//! Detects the protections that this machine can enforce, and creates sandboxed jobs and their
+//! commands.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -10,195 +11,210 @@ use rustix::fs::{Gid, Uid, chown};
 use thiserror::Error;
 
 use crate::children;
-use crate::ids::{IDS, UserId};
-use crate::order::{Found, LAUNCH, Order, PROBE};
+use crate::launch_config::{LAUNCH_FLAG, LaunchConfig, PROBE_FLAG, ProbeResult};
 use crate::place::{self, Placed};
 use crate::protection::{Kind, NotInForce, Protection};
+use crate::user_ids::{JOB_USER_IDS, UserId};
 use crate::{Limits, Mode, Rules, launcher};
 
-/// A launcher is this very binary, also when its file was replaced meanwhile.
+/// Path of the current binary, which is also the launcher. This path still works if the binary's
+/// file has been replaced.
 const OWN_BINARY: &str = "/proc/self/exe";
 
-/// The oldest version of landlock's interface that lets a file be moved to another folder.
-const MOVES: u32 = 2;
+/// The oldest landlock ABI version that allows moving a file to another folder.
+const MIN_ABI_FOR_RENAME: u32 = 2;
 
-/// The oldest version that lets nobody connect over TCP.
-const TCP: u32 = 4;
+/// The oldest landlock ABI version that can block TCP connections.
+const MIN_ABI_FOR_TCP: u32 = 4;
 
-/// All protections were required, and this machine lacks some.
+/// The error for a machine that lacks some protections when all protections are required.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("this machine cannot confine a submission as required: {}", .0.join("; "))]
 pub struct Unavailable(Vec<String>);
 
-/// Protections that this machine can enforce, found out once by trying them.
+/// The protections that this machine can enforce. They are detected once, by trying each of them.
 #[derive(Clone, Debug)]
 pub struct Sandbox(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
     mode: Mode,
-    found: Found,
-    /// For programs and jobs; open to all where jobs have user ids of their own.
+    features: ProbeResult,
+    /// The temporary folder for programs and job files. If jobs have separate user IDs, the folder
+    /// is accessible to all users.
     temp: PathBuf,
 }
 
 impl Sandbox {
-    /// Finds out what this machine can enforce. It takes a few milliseconds.
+    /// Detects the protections that this machine can enforce. This takes a few milliseconds.
     ///
     /// # Errors
-    /// With [`Mode::Require`], when a protection is missing: one line that names each, and why.
+    /// Fails if `mode` is [`Mode::Require`] and a protection is missing. The error is one line that
+    /// lists each missing protection with the reason.
     pub fn new(mode: Mode) -> Result<Self, Unavailable> {
         if mode == Mode::Off {
             return Ok(Self::off());
         }
-        let mut inner = Inner { mode, found: probe(), temp: std::env::temp_dir() };
-        if let Some(id @ Ok(())) = &mut inner.found.id {
-            match place::open_temp() {
-                Some(open) => inner.temp = open,
+        let mut inner = Inner { mode, features: probe_features(), temp: std::env::temp_dir() };
+        if let Some(id @ Ok(())) = &mut inner.features.id {
+            match place::find_public_temp() {
+                Some(folder) => inner.temp = folder,
                 None => *id = Err(NotInForce::NoOpenFolder),
             }
         }
         let sandbox = Self(Arc::new(inner));
         let missing: Vec<_> =
-            sandbox.protections().into_iter().filter_map(Protection::missing).collect();
+            sandbox.protections().into_iter().filter_map(Protection::describe_if_missing).collect();
         match mode {
             Mode::Require if !missing.is_empty() => Err(Unavailable(missing)),
             _ => Ok(sandbox),
         }
     }
 
-    /// No protection at all.
+    /// Returns a sandbox with all protections disabled.
     pub fn off() -> Self {
-        let found = Found::nothing(NotInForce::SwitchedOff);
-        Self(Arc::new(Inner { mode: Mode::Off, found, temp: std::env::temp_dir() }))
+        let features = ProbeResult::unavailable(NotInForce::SwitchedOff);
+        Self(Arc::new(Inner { mode: Mode::Off, features, temp: std::env::temp_dir() }))
     }
 
-    /// Returns the mode that was asked for.
+    /// Returns the mode with which this sandbox was created.
     pub fn mode(&self) -> Mode {
         self.0.mode
     }
 
-    /// Each protection, and whether it is in force. That of user ids is left out where we are no
-    /// root: a job then has our own.
+    /// Returns each protection with its status. The user ID protection is omitted if the current
+    /// user is not root, because jobs then run as the current user.
     pub fn protections(&self) -> Vec<Protection> {
-        let Inner { mode, found, .. } = &*self.0;
-        let launched = match mode {
+        let Inner { mode, features, .. } = &*self.0;
+        let launcher_status = match mode {
             Mode::Off => Err(NotInForce::SwitchedOff),
             _ if !launcher::is_ready() => Err(NotInForce::NoLauncher),
             _ => Ok("the launcher".to_owned()),
         };
-        let files = found.landlock.as_ref().map(|abi| files(*abi)).map_err(Clone::clone);
-        let calls = found.seccomp.clone().map(|()| "seccomp".to_owned());
-        let network = match (&found.landlock, &found.seccomp) {
-            (Ok(abi), Ok(())) if *abi >= TCP => Ok("seccomp and landlock".to_owned()),
+        let files =
+            features.landlock.as_ref().map(|abi| describe_landlock(*abi)).map_err(Clone::clone);
+        let calls = features.seccomp.clone().map(|()| "seccomp".to_owned());
+        let network = match (&features.landlock, &features.seccomp) {
+            (Ok(abi), Ok(())) if *abi >= MIN_ABI_FOR_TCP => Ok("seccomp and landlock".to_owned()),
             (_, Ok(())) => Ok("seccomp".to_owned()),
-            (Ok(abi), Err(why)) if *abi >= TCP => Err(NotInForce::OnlyTcp(why.clone().into())),
-            (_, Err(why)) => Err(why.clone()),
+            (Ok(abi), Err(reason)) if *abi >= MIN_ABI_FOR_TCP => {
+                Err(NotInForce::OnlyTcp(reason.clone().into()))
+            }
+            (_, Err(reason)) => Err(reason.clone()),
         };
-        let clocks = found.seccomp.clone().and_then(|()| found.clocks.clone());
-        let id = found.id.clone();
-        let id = id.map(|id| id.map(|()| format!("from {} to {}", IDS.start(), IDS.end())));
-        let limits = launched.clone().and_then(|_| match id {
+        let clocks = features.seccomp.clone().and_then(|()| features.clocks.clone());
+        let id = features.id.clone();
+        let id = id.map(|id| {
+            id.map(|()| format!("from {} to {}", JOB_USER_IDS.start(), JOB_USER_IDS.end()))
+        });
+        let limits = launcher_status.clone().and_then(|_| match id {
             Some(Err(_)) => Err(NotInForce::StaysRoot),
             _ => Ok("rlimits".to_owned()),
         });
-        let all = [
+        let statuses = [
             (Kind::Files, Some(files)),
             (Kind::Network, Some(network)),
             (Kind::SystemCalls, Some(calls)),
             (Kind::Clocks, Some(clocks.map(|()| "seccomp and the processor".to_owned()))),
             (Kind::UserId, id),
             (Kind::Limits, Some(limits)),
-            (Kind::CleanStart, Some(launched)),
+            (Kind::CleanStart, Some(launcher_status)),
         ];
-        let listed = all
-            .into_iter()
-            .filter_map(|(kind, standing)| standing.map(|standing| Protection { kind, standing }));
-        listed.collect()
+        let protections = statuses.into_iter().filter_map(|(kind, status)| {
+            status.map(|status| Protection { kind, standing: status })
+        });
+        protections.collect()
     }
 
-    /// Whether jobs can have a network of their own.
+    /// Checks whether jobs can have a private network namespace.
     ///
     /// # Errors
-    /// When the machine refuses it, or nothing is confined.
+    /// Fails if the machine does not allow the namespace, or if the sandbox is disabled.
     pub fn own_network(&self) -> Result<(), NotInForce> {
-        self.0.found.network.clone()
+        self.0.features.network.clone()
     }
 
-    /// Whether a job under `rules` can have [a `/tmp` of its own](Rules::temp).
+    /// Returns whether a job with `rules` can have [a private `/tmp`](Rules::temp).
     pub fn can_mount_temp(&self, rules: &Rules) -> bool {
-        // A path with `..` may lead through folders that the mount hides.
+        // Reject paths with `..`, because they may pass through folders that the mount hides.
         let is_direct =
             |path: &PathBuf| !path.components().any(|part| part == Component::ParentDir);
         let mut paths = rules.read.iter().chain(&rules.execute).chain(&rules.write);
-        self.0.found.temp.is_ok() && paths.all(is_direct)
+        self.0.features.temp.is_ok() && paths.all(is_direct)
     }
 
-    /// The folder for files of jobs and for programs that jobs start.
+    /// Returns the temporary folder for the files of jobs and for the programs that jobs start.
     pub fn temp(&self) -> &Path {
         &self.0.temp
     }
 
-    /// `program` where jobs reach it: a link or a copy, where their user ids do not reach it
-    /// itself. It goes when what is returned is dropped.
+    /// Makes `program` accessible to jobs. If their user IDs cannot access the original path, this
+    /// creates a hard link or a copy. The link or copy is removed when the returned value is
+    /// dropped.
     ///
     /// # Errors
-    /// Those of making the link or the copy.
+    /// Fails if the link or the copy cannot be created.
     pub fn place(&self, program: &Path) -> io::Result<Placed> {
-        if self.has_ids() { Placed::open(program, &self.0.temp) } else { Ok(Placed::here(program)) }
+        if self.has_ids() {
+            Placed::make_accessible(program, &self.0.temp)
+        } else {
+            Ok(Placed::at_original_path(program))
+        }
     }
 
-    /// A job: what is to run under one user id.
+    /// Creates a job, which runs programs under a separate user ID if the sandbox supports that.
     ///
     /// # Errors
-    /// When there is no user id left for it, or no token can be drawn.
+    /// Fails if no user ID can be reserved, or if the job's random token cannot be generated.
     pub fn job(&self) -> io::Result<Job> {
-        let id = if self.has_ids() { Some(UserId::take()?) } else { None };
-        Ok(Job { sandbox: self.clone(), id, token: token()? })
+        let id = if self.has_ids() { Some(UserId::reserve()?) } else { None };
+        Ok(Job { sandbox: self.clone(), id, token: random_token()? })
     }
 
-    /// A job under our own user id: for a program that only that one reaches, as a compiler in
-    /// root's home.
+    /// Creates a job that runs under the current user ID. Use it for a program that only the
+    /// current user can access, such as a compiler in root's home folder.
     ///
     /// # Errors
-    /// When no token can be drawn.
+    /// Fails if the job's random token cannot be generated.
     pub fn own_job(&self) -> io::Result<Job> {
-        Ok(Job { sandbox: self.clone(), id: None, token: token()? })
+        Ok(Job { sandbox: self.clone(), id: None, token: random_token()? })
     }
 
-    /// Whether every user reaches the file or the folder at `path`.
+    /// Returns whether every user can access the file or folder at `path`.
     pub fn is_open(&self, path: &Path) -> bool {
-        place::is_open(path)
+        place::is_accessible(path)
     }
 
-    /// Whether it runs programs as other users.
+    /// Returns whether this sandbox runs jobs under separate user IDs.
     pub fn has_ids(&self) -> bool {
-        matches!(self.0.found.id, Some(Ok(())))
+        matches!(self.0.features.id, Some(Ok(())))
     }
 
-    /// Whether programs are started by a launcher.
-    fn launches(&self) -> bool {
+    /// Returns whether programs are started through the launcher, which applies the sandbox.
+    fn uses_launcher(&self) -> bool {
         self.0.mode != Mode::Off && launcher::is_ready()
     }
 }
 
 impl Protection {
-    fn missing(self) -> Option<String> {
+    fn describe_if_missing(self) -> Option<String> {
         let Self { kind, standing } = self;
-        standing.err().map(|why| format!("{kind}: {why}"))
+        standing.err().map(|reason| format!("{kind}: {reason}"))
     }
 }
 
-/// By what files are protected.
-fn files(abi: u32) -> String {
+/// Returns a description of the file protection that landlock version `abi` provides.
+fn describe_landlock(abi: u32) -> String {
     match abi {
-        ..MOVES => format!("landlock, ABI {abi}, too old to protect runs that write files"),
+        ..MIN_ABI_FOR_RENAME => {
+            format!("landlock, ABI {abi}, too old to protect runs that write files")
+        }
         _ => format!("landlock, ABI {abi}"),
     }
 }
 
-/// Something to run, under a user id of its own where that is possible. The id is free again when
-/// this is dropped, so it must outlive what it runs.
+/// A group of programs that run in the sandbox, under a separate user ID if possible. Dropping the
+/// job releases the user ID, so the job must outlive its processes.
 #[derive(Debug)]
 pub struct Job {
     sandbox: Sandbox,
@@ -207,78 +223,86 @@ pub struct Job {
 }
 
 impl Job {
-    /// The command that starts `program` under `rules`. Arguments, streams and process group are
-    /// for the caller to add; and variables that do not stand in the rules. It must be spawned by
-    /// this process, from a thread that lives as long as the program is to.
+    /// Returns a command that starts `program` in the sandbox with `rules`. The caller adds the
+    /// arguments, the standard streams, the process group and any further environment variables.
+    ///
+    /// This process must spawn the command itself. The spawning thread must outlive the program,
+    /// because the program is killed when that thread exits.
     pub fn command(&self, program: &Path, rules: &Rules) -> Command {
-        let command = match self.order(program, rules) {
-            Some(order) => {
+        let command = match self.config_for_program(program, rules) {
+            Some(config) => {
                 let mut launcher = Command::new(OWN_BINARY);
-                launcher.arg(LAUNCH).arg(order).arg(program);
+                launcher.arg(LAUNCH_FLAG).arg(config).arg(program);
                 launcher
             }
             None => Command::new(program),
         };
-        surrounded(command, rules)
+        with_env_and_folder(command, rules)
     }
 
-    /// The same for a program of ours, which needs no launcher: started unconfined, it
-    /// [obeys](crate::obey) the order that comes along, before it does anything else. It starts
-    /// sooner so.
+    /// Returns a command that starts one of the toolkit's trusted programs, and the sandbox
+    /// configuration to pass to that program. The program starts unconfined, and must
+    /// [apply](crate::obey) the configuration before it does anything else. This is faster than
+    /// starting a launcher.
     pub fn command_of_ours(&self, program: &Path, rules: &Rules) -> (Command, Option<String>) {
-        (surrounded(Command::new(program), rules), self.order(program, rules))
+        (with_env_and_folder(Command::new(program), rules), self.config_for_program(program, rules))
     }
 
-    /// The order for a fork that has all else from [its server](crate::obey_for_forks).
+    /// Returns a sandbox configuration that sets only resource limits. It is for a forked process
+    /// that inherits all other restrictions from [its fork server](crate::obey_for_forks).
     #[doc(hidden)]
     pub fn order_of_limits(&self, limits: Limits) -> Option<String> {
-        self.order_of(Rules { limits, ..Rules::default() }, false)
+        self.config_json(Rules { limits, ..Rules::default() }, false)
     }
 
-    /// The order to confine `program`; none where nothing is confined.
-    fn order(&self, program: &Path, rules: &Rules) -> Option<String> {
+    /// Returns the JSON configuration that confines `program`, or `None` if programs are not
+    /// confined.
+    fn config_for_program(&self, program: &Path, rules: &Rules) -> Option<String> {
         let mut rules = rules.clone();
         rules.execute.push(program.to_owned());
-        self.order_of(rules, true)
+        self.config_json(rules, true)
     }
 
-    fn order_of(&self, mut rules: Rules, is_whole: bool) -> Option<String> {
-        if !self.sandbox.launches() {
+    fn config_json(&self, mut rules: Rules, with_filters: bool) -> Option<String> {
+        if !self.sandbox.uses_launcher() {
             return None;
         }
-        let Inner { found, .. } = &*self.sandbox.0;
-        let foreign = if self.id.is_some() { 0 } else { found.processes + others() };
-        rules.limits = rules.limits.beside(foreign);
-        let order = Order {
+        let Inner { features, .. } = &*self.sandbox.0;
+        let other_processes =
+            if self.id.is_some() { 0 } else { features.processes + other_jobs_allowance() };
+        rules.limits = rules.limits.plus_processes(other_processes);
+        let config = LaunchConfig {
             token: self.token.clone(),
             parent: std::process::id(),
             id: self.id.as_ref().map(UserId::id),
-            landlock: is_whole && uses_landlock(found, &rules),
-            seccomp: is_whole && found.seccomp.is_ok(),
-            own_network: found.network.is_ok(),
+            landlock: with_filters && uses_landlock(features, &rules),
+            seccomp: with_filters && features.seccomp.is_ok(),
+            own_network: features.network.is_ok(),
             rules,
         };
-        Some(serde_json::to_string(&order).expect("always JSON"))
+        Some(serde_json::to_string(&config).expect("always JSON"))
     }
 
-    /// Gives a file or a folder, not what is in it, to the job's user.
+    /// Makes the job's user the owner of a file or folder. The contents of a folder keep their
+    /// owner.
     ///
     /// # Errors
-    /// Those of `chown`.
+    /// Fails if `chown` fails.
     pub fn give(&self, path: &Path) -> io::Result<()> {
         let Some(id) = self.id.as_ref().map(UserId::id) else { return Ok(()) };
         Ok(chown(path, Some(Uid::from_raw(id)), Some(Gid::from_raw(id)))?)
     }
 
-    /// Why the launcher could not start the program, if that is how it ended: `printed` is all that
-    /// came on standard error. Nobody else can say so.
-    pub fn refusal<'a>(&self, printed: &'a str) -> Option<&'a str> {
-        printed.strip_prefix(&self.token)?.lines().next().map(str::trim)
+    /// Returns the launcher's error message if the launcher failed to start the program. `stderr`
+    /// is the complete standard error output of the process. The program cannot fake this message,
+    /// because the message starts with a secret token.
+    pub fn refusal<'a>(&self, stderr: &'a str) -> Option<&'a str> {
+        stderr.strip_prefix(&self.token)?.lines().next().map(str::trim)
     }
 }
 
-/// `command` with the environment and the folder of `rules`.
-fn surrounded(mut command: Command, rules: &Rules) -> Command {
+/// Sets the environment variables and the working directory of `command` from `rules`.
+fn with_env_and_folder(mut command: Command, rules: &Rules) -> Command {
     command.env_clear().envs(rules.environment.iter().map(|(name, value)| (name, value)));
     if let Some(folder) = &rules.folder {
         command.current_dir(folder);
@@ -286,46 +310,53 @@ fn surrounded(mut command: Command, rules: &Rules) -> Command {
     command
 }
 
-/// Processes and threads that other jobs of the same user may have at the same time: there may be
-/// several jobs for each core.
-fn others() -> u64 {
-    /// For each core, several times what the jobs of any suite have.
-    const PER_CORE: u64 = 1_000;
+/// Returns how many processes and threads to allow for concurrent jobs of the same user. There may
+/// be several such jobs for each core.
+fn other_jobs_allowance() -> u64 {
+    /// Number of processes and threads to allow per core. This is several times the number that the
+    /// jobs of any suite use.
+    const PROCESSES_PER_CORE: u64 = 1_000;
     static CORES: std::sync::LazyLock<usize> =
         std::sync::LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from));
-    PER_CORE * *CORES as u64
+    PROCESSES_PER_CORE * *CORES as u64
 }
 
 impl Limits {
-    /// These, when `foreign` processes that are not meant count as well.
-    fn beside(self, foreign: u64) -> Self {
-        Self { processes: self.processes.map(|own| own.saturating_add(foreign)), ..self }
+    /// Raises the process limit by `other_processes`, because the kernel also counts the user's
+    /// unrelated processes.
+    fn plus_processes(self, other_processes: u64) -> Self {
+        Self {
+            processes: self.processes.map(|limit| limit.saturating_add(other_processes)),
+            ..self
+        }
     }
 }
 
-/// Whether landlock does a program under `rules` no harm.
-fn uses_landlock(found: &Found, rules: &Rules) -> bool {
+/// Returns whether landlock is available and can be used with `rules`. Old landlock versions forbid
+/// moving files, so they are not used for a program that writes to a folder.
+fn uses_landlock(features: &ProbeResult, rules: &Rules) -> bool {
     let writes = rules.write.iter().any(|path| path.is_dir());
-    found.landlock.as_ref().is_ok_and(|abi| *abi >= MOVES || !writes)
+    features.landlock.as_ref().is_ok_and(|abi| *abi >= MIN_ABI_FOR_RENAME || !writes)
 }
 
-/// Lets a launcher try.
-fn probe() -> Found {
+/// Starts this binary as a subprocess that tests which sandbox features the machine supports.
+fn probe_features() -> ProbeResult {
     if !launcher::is_ready() {
-        return Found::nothing(NotInForce::NoLauncher);
+        return ProbeResult::unavailable(NotInForce::NoLauncher);
     }
     let mut command = Command::new(OWN_BINARY);
-    command.arg(PROBE).env_clear().stdin(Stdio::null()).stderr(Stdio::null());
+    command.arg(PROBE_FLAG).env_clear().stdin(Stdio::null()).stderr(Stdio::null());
     if rustix::process::geteuid().is_root() {
-        command.arg(IDS.start().to_string());
+        command.arg(JOB_USER_IDS.start().to_string());
     }
-    let answer = children::output(&mut command);
-    let found = answer.and_then(|answer| Ok(serde_json::from_slice(&answer)?));
-    found.unwrap_or_else(|error| Found::nothing(NotInForce::Untested(error.to_string())))
+    let output = children::capture_stdout(&mut command);
+    let features = output.and_then(|output| Ok(serde_json::from_slice(&output)?));
+    features
+        .unwrap_or_else(|error| ProbeResult::unavailable(NotInForce::Untested(error.to_string())))
 }
 
-/// Draws a token that nobody can guess: 32 hexadecimal digits.
-fn token() -> io::Result<String> {
+/// Generates an unguessable random token of 32 hexadecimal digits.
+fn random_token() -> io::Result<String> {
     let mut bytes = [0; 16];
     File::open("/dev/urandom")?.read_exact(&mut bytes)?;
     Ok(format!("{:032x}", u128::from_ne_bytes(bytes)))
@@ -335,30 +366,31 @@ fn token() -> io::Result<String> {
 mod tests {
     use super::*;
 
-    fn landlock(abi: u32) -> Found {
-        Found { landlock: Ok(abi), ..Found::nothing(NotInForce::SwitchedOff) }
+    fn features_with_landlock(abi: u32) -> ProbeResult {
+        ProbeResult { landlock: Ok(abi), ..ProbeResult::unavailable(NotInForce::SwitchedOff) }
     }
 
     #[test]
     fn a_landlock_that_refuses_moves_is_used_where_nothing_is_written() {
         let reads = Rules::of_system();
         let writes = Rules { write: vec![std::env::temp_dir()], ..Rules::of_system() };
-        assert!(uses_landlock(&landlock(1), &reads));
-        assert!(!uses_landlock(&landlock(1), &writes));
-        assert!(uses_landlock(&landlock(2), &writes));
-        assert!(!uses_landlock(&Found::nothing(NotInForce::SwitchedOff), &reads));
+        assert!(uses_landlock(&features_with_landlock(1), &reads));
+        assert!(!uses_landlock(&features_with_landlock(1), &writes));
+        assert!(uses_landlock(&features_with_landlock(2), &writes));
+        assert!(!uses_landlock(&ProbeResult::unavailable(NotInForce::SwitchedOff), &reads));
     }
 
     #[test]
     fn a_binary_that_is_no_launcher_confines_nothing_and_says_so() {
-        // The tests of this library are one.
-        let why = Sandbox::new(Mode::Require).unwrap_err().to_string();
-        assert!(why.contains("cannot be a launcher"), "{why}");
+        // The test binary of this library does not call `launch_if_asked`, so it cannot be a
+        // launcher.
+        let message = Sandbox::new(Mode::Require).unwrap_err().to_string();
+        assert!(message.contains("cannot be a launcher"), "{message}");
         let sandbox = Sandbox::new(Mode::Auto).unwrap();
         assert!(sandbox.protections().iter().all(|protection| !protection.in_force()));
         let job = sandbox.job().unwrap();
-        let ended = job.command("/bin/true".as_ref(), &Rules::default()).status().unwrap();
-        assert!(ended.success());
+        let status = job.command("/bin/true".as_ref(), &Rules::default()).status().unwrap();
+        assert!(status.success());
     }
 
     #[test]

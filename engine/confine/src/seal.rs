@@ -1,8 +1,8 @@
-//! Parts of a confined program that must not even reach each other.
+//! Isolates the processes of one confined program from each other.
 //!
-//! A program that runs other people's code in several processes starts as one job, under the rules
-//! of all. Each of its processes then seals itself: what it has open it keeps, and everything else
-//! that leads out of it is gone.
+//! A program that runs untrusted code in several processes starts as one job, with the combined
+//! permissions of all its processes. Each process then *seals* itself. A sealed process keeps its
+//! open file descriptors, and loses every other way to communicate.
 
 use std::path::{Path, PathBuf};
 
@@ -11,74 +11,82 @@ use serde::{Deserialize, Serialize};
 use crate::protection::Kind;
 use crate::{Error, Mode, Rules, Sandbox};
 
-/// By what a process seals itself: by all that the job's sandbox uses.
+/// The mechanisms with which a process isolates itself from other processes. These are the
+/// mechanisms that the job's sandbox uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seal {
-    /// Files, by landlock.
+    /// Whether to restrict file access with landlock.
     pub files: bool,
-    /// System calls, by seccomp.
+    /// Whether to restrict system calls with seccomp.
     pub calls: bool,
 }
 
 impl Seal {
-    /// Returns the seal with the protections that `sandbox` has in force.
+    /// Returns a `Seal` that uses the protections that `sandbox` enforces.
     pub fn of(sandbox: &Sandbox) -> Self {
         let protections = sandbox.protections();
-        let has = |kind| protections.iter().any(|of| of.kind == kind && of.in_force());
-        let confines = sandbox.mode() != Mode::Off;
-        Self { files: confines && has(Kind::Files), calls: confines && has(Kind::SystemCalls) }
+        let is_enforced =
+            |kind| protections.iter().any(|entry| entry.kind == kind && entry.in_force());
+        let is_enabled = sandbox.mode() != Mode::Off;
+        Self {
+            files: is_enabled && is_enforced(Kind::Files),
+            calls: is_enabled && is_enforced(Kind::SystemCalls),
+        }
     }
 
-    /// Seals this process for good, and whatever it starts. It must have one thread. It may still
-    /// compute, use what it has open, and read its own executable and where that is in its memory.
+    /// Permanently isolates this process and any process that it starts. The process must be
+    /// single-threaded. It can still compute, use its open file descriptors, and read its own
+    /// executable and memory map.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel rejects a restriction.
     pub fn enforce(self) -> Result<(), Error> {
-        let own = std::env::current_exe().map_err(Error::Executable)?;
-        self.enforce_with(&Rules { read: vec![own], ..Rules::default() }, false)
+        let executable = std::env::current_exe().map_err(Error::Executable)?;
+        self.enforce_with(&Rules { read: vec![executable], ..Rules::default() }, false)
     }
 
-    /// The same for a process that hosts a guest, on a clock that is not the machine's. From now on
-    /// it can compute, and speak over what it has open. It can open no file, start no thread, and
-    /// neither ask for the time nor wait for it.
+    /// Permanently isolates a process that runs on the simulated clock. Afterwards, the process can
+    /// only compute and use its open file descriptors. It cannot open files, start threads, read
+    /// the time or sleep.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel rejects a restriction.
     pub fn enforce_on_guest(self) -> Result<(), Error> {
         #[cfg(target_os = "linux")]
         if self.calls {
-            return crate::linux::seal_guest();
+            return crate::linux::seal_compute_only();
         }
         self.enforce()
     }
 
-    /// The same for a process that is going to become `program`, for which it may also read the
-    /// system's libraries.
+    /// Permanently isolates a process that is about to execute `program`. The process may still
+    /// read `program` and the system's libraries.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel rejects a restriction.
     pub fn enforce_before(self, program: &Path) -> Result<(), Error> {
-        self.enforce_with(&Rules::of_libraries(program), false)
+        self.enforce_with(&Rules::minimal_for_program(program), false)
     }
 
-    /// The same for a process that is going to become a server in any language, which needs what
-    /// is in `folders`. Interpreters look at files by their paths, so this one may do so, too: that
-    /// tells it how many files and threads another process has.
+    /// Permanently isolates a process that is about to execute a server written in any language.
+    /// The server may read and execute the files in `folders`.
+    ///
+    /// The server may also call `stat` on paths, because interpreters need that. This lets the
+    /// server find out how many open files and threads another process has.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel rejects a restriction.
     pub fn enforce_before_server(self, folders: &[PathBuf]) -> Result<(), Error> {
         self.enforce_with(&Rules::of_server(folders), true)
     }
 
     #[cfg(target_os = "linux")]
-    fn enforce_with(self, rules: &Rules, looks: bool) -> Result<(), Error> {
-        crate::linux::seal(self, rules, looks)
+    fn enforce_with(self, rules: &Rules, may_stat_paths: bool) -> Result<(), Error> {
+        crate::linux::seal(self, rules, may_stat_paths)
     }
 
     #[cfg(not(target_os = "linux"))]
-    fn enforce_with(self, _rules: &Rules, _looks: bool) -> Result<(), Error> {
+    fn enforce_with(self, _rules: &Rules, _may_stat_paths: bool) -> Result<(), Error> {
         Ok(())
     }
 }

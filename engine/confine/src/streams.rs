@@ -1,4 +1,5 @@
-//! Passes the three streams of a new process to the template that is to fork it.
+//! Sends stdin, stdout and stderr for a new process over a Unix socket to the process that will
+//! fork it.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;
@@ -10,30 +11,31 @@ use rustix::net::{
     SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
 };
 
-/// Sends `message`, which must not be empty, together with `streams`.
+/// Sends `message` together with the file descriptors in `streams`. `message` must not be empty.
 ///
 /// # Errors
-/// When the other side is gone.
-pub fn send(to: &UnixStream, message: &[u8], streams: [BorrowedFd<'_>; 3]) -> io::Result<()> {
+/// Fails if the peer has closed the socket.
+pub fn send(socket: &UnixStream, message: &[u8], streams: [BorrowedFd<'_>; 3]) -> io::Result<()> {
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
     let mut ancillary = SendAncillaryBuffer::new(&mut space);
     ancillary.push(SendAncillaryMessage::ScmRights(&streams));
-    sendmsg(to, &[IoSlice::new(message)], &mut ancillary, SendFlags::NOSIGNAL)?;
+    sendmsg(socket, &[IoSlice::new(message)], &mut ancillary, SendFlags::NOSIGNAL)?;
     Ok(())
 }
 
-/// Fills `message`, and returns the streams that came with it, if any.
+/// Reads from `socket` until `message` is full. Returns the three file descriptors that were sent
+/// with the message, if any.
 ///
 /// # Errors
-/// When the other side is gone.
-pub fn receive(from: &UnixStream, message: &mut [u8]) -> io::Result<Option<[OwnedFd; 3]>> {
+/// Fails if the peer has closed the socket.
+pub fn receive(socket: &UnixStream, message: &mut [u8]) -> io::Result<Option<[OwnedFd; 3]>> {
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
     let mut ancillary = RecvAncillaryBuffer::new(&mut space);
-    let mut read = 0;
-    while read < message.len() {
-        let mut parts = [IoSliceMut::new(&mut message[read..])];
-        match recvmsg(from, &mut parts, &mut ancillary, RecvFlags::CMSG_CLOEXEC) {
-            Ok(part) if part.bytes > 0 => read += part.bytes,
+    let mut bytes_read = 0;
+    while bytes_read < message.len() {
+        let mut parts = [IoSliceMut::new(&mut message[bytes_read..])];
+        match recvmsg(socket, &mut parts, &mut ancillary, RecvFlags::CMSG_CLOEXEC) {
+            Ok(part) if part.bytes > 0 => bytes_read += part.bytes,
             Ok(_) => return Err(io::ErrorKind::UnexpectedEof.into()),
             Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(error.into()),
@@ -43,8 +45,9 @@ pub fn receive(from: &UnixStream, message: &mut [u8]) -> io::Result<Option<[Owne
         RecvAncillaryMessage::ScmRights(descriptors) => Some(descriptors),
         _ => None,
     });
-    // Without the heap, which a fork server may have lent to a run.
+    // Avoid heap allocation here, because a fork server may be sharing its heap with a running
+    // test.
     let mut descriptors = descriptors.flatten();
-    let mut three = || Some([descriptors.next()?, descriptors.next()?, descriptors.next()?]);
-    Ok(three())
+    let mut take_three = || Some([descriptors.next()?, descriptors.next()?, descriptors.next()?]);
+    Ok(take_three())
 }

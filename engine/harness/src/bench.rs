@@ -1,7 +1,10 @@
-//! Figures of the runtime, measured in this process: the random policy, the hash on, no trace, and
-//! a log that formats every event and shows none, as in a run.
+//! Benchmarks the runtime in this process, with the same settings as a normal run.
 //!
-//! Wall time is read outside the worlds: inside a simulated one even std's clock is virtual.
+//! The scheduling policy is random, trace hashing is on, and no trace file is written. The logger
+//! formats every event but prints nothing.
+//!
+//! Wall-clock time is measured outside the `labrt` worlds, because even the standard library's
+//! clock is virtual inside a simulation.
 
 pub(crate) mod nodes;
 pub(crate) mod round_trip;
@@ -18,10 +21,10 @@ use labrt::world::{self, Config, End, Stats};
 use node::log;
 use node::private::PrivateOutput;
 
-use crate::{Harness, once};
+use crate::{Harness, execute};
 
-/// The role of the process from which nodes are split off that are measured, whatever the
-/// submission.
+/// The role of the process from which the benchmark's nodes are forked. These nodes do not depend
+/// on the submission.
 pub(crate) const ROLE: &str = "bench";
 
 /// The flags of `bench`.
@@ -42,41 +45,42 @@ pub(crate) struct Args {
     seed: u64,
 }
 
-/// Measures, and prints the figures as one line of JSON.
+/// Runs the benchmarks and prints the results as one line of JSON.
 pub(crate) fn main(harness: Harness, args: &Args) -> io::Result<ExitCode> {
     let output = PrivateOutput::take()?;
-    once::log(0);
+    execute::install_logger(0);
     let seeds = (0..args.repeat).map(|i| args.seed.wrapping_add(i.into()));
     let median = |measure: &dyn Fn(u64) -> io::Result<f64>| {
         seeds.clone().map(measure).collect::<io::Result<_>>().map(median)
     };
     let program = args.node.clone().map_or_else(std::env::current_exe, Ok)?;
-    // The real clock first: the other worlds leave their threads behind.
-    let mut figures = BTreeMap::from([
-        // Nanoseconds of a serial RPC on a reliable network, on the real clock and simulated.
+    // Measure on the real clock first, because the simulations leave their threads behind.
+    let mut results = BTreeMap::from([
+        // Nanoseconds per sequential RPC on a reliable network, on the real clock and on the
+        // simulated clock.
         ("rpc_real_ns".to_owned(), median(&|seed| rpc_ns(Config::real(seed), 20_000))?),
         ("rpc_sim_ns".to_owned(), median(&|seed| rpc_ns(Config::sim(seed), 100_000))?),
-        // Of a context switch of a lab thread, simulated.
-        ("switch_sim_ns".to_owned(), median(&switch_ns)?),
-        // Of a message to another process and back.
-        ("round_trip_ns".to_owned(), median(&|_| round_trip::ns())?),
-        // Of a serial RPC between two servers in processes of their own.
+        // Nanoseconds per context switch between `labrt` threads in a simulation.
+        ("switch_sim_ns".to_owned(), median(&context_switch_ns)?),
+        // Nanoseconds for a message to another process and back.
+        ("round_trip_ns".to_owned(), median(&|_| round_trip::measure_ns())?),
+        // Nanoseconds per sequential RPC between two servers in separate processes.
         ("rpc_node_ns".to_owned(), median(&nodes::rpc_ns)?),
-        // Microseconds from the start of such a process to its end.
-        ("node_life_us".to_owned(), median(&nodes::life_us)?),
+        // Microseconds from the start of a node process to its exit.
+        ("node_life_us".to_owned(), median(&nodes::lifetime_us)?),
     ]);
     for suite in &args.suite {
         let speedup = median(&|seed| suites::speedup(harness, &program, suite, seed))?;
-        figures.insert(format!("speedup_{suite}"), speedup);
+        results.insert(format!("speedup_{suite}"), speedup);
         match suites::checkers_cost(harness, suite, seeds.clone()) {
             Ok((percent, noise)) => {
-                figures.insert(format!("checkers_percent_{suite}"), percent);
-                figures.insert(format!("checkers_noise_{suite}"), noise);
+                results.insert(format!("checkers_percent_{suite}"), percent);
+                results.insert(format!("checkers_noise_{suite}"), noise);
             }
-            Err(why) => eprintln!("note: cannot measure the checkers in one process: {why}"),
+            Err(error) => eprintln!("note: cannot measure the checkers in one process: {error}"),
         }
     }
-    output.write((serde_json::to_string(&figures)? + "\n").as_bytes())?;
+    output.write((serde_json::to_string(&results)? + "\n").as_bytes())?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -85,21 +89,22 @@ fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// With this many threads nearly every yield goes to another one, also when the next one is drawn.
+/// Number of threads in the context switch benchmark. With this many threads, almost every yield
+/// switches to a different thread, even if the next thread is chosen at random.
 const SWITCHING_THREADS: u32 = 64;
-const YIELDS_EACH: u32 = 10_000;
+const YIELDS_PER_THREAD: u32 = 10_000;
 
-fn switch_ns(seed: u64) -> io::Result<f64> {
-    let stats = measured(Config::sim(seed), || {
-        let yielding = || (0..YIELDS_EACH).for_each(|_| thread::yield_now());
+fn context_switch_ns(seed: u64) -> io::Result<f64> {
+    let stats = measure_world(Config::sim(seed), || {
+        let yielding = || (0..YIELDS_PER_THREAD).for_each(|_| thread::yield_now());
         let threads: Vec<_> = (0..SWITCHING_THREADS).map(|_| thread::spawn(yielding)).collect();
         threads.into_iter().try_for_each(thread::JoinHandle::join)
     })?;
-    Ok(wall_ns(&stats) / f64::from(SWITCHING_THREADS * YIELDS_EACH))
+    Ok(wall_ns(&stats) / f64::from(SWITCHING_THREADS * YIELDS_PER_THREAD))
 }
 
 fn rpc_ns(config: Config, calls: u32) -> io::Result<f64> {
-    let stats = measured(config, move || {
+    let stats = measure_world(config, move || {
         let network = Network::new();
         let sum = Service::new("Sum").method("Add", |(a, b): (u64, u64)| a + b);
         network.add_server("server", Server::new().service(sum));
@@ -118,8 +123,9 @@ fn rpc_ns(config: Config, calls: u32) -> io::Result<f64> {
     Ok(wall_ns(&stats) / f64::from(calls))
 }
 
-/// Runs `main` in a world, and returns the world's figures if all went well in it.
-fn measured<E: std::fmt::Debug + Send + 'static>(
+/// Runs `main` in a `labrt` world and returns the world's statistics. Returns an error unless
+/// `main` returns `Ok`.
+fn measure_world<E: std::fmt::Debug + Send + 'static>(
     config: Config,
     main: impl FnOnce() -> Result<(), E> + Send + 'static,
 ) -> io::Result<Stats> {

@@ -1,7 +1,8 @@
-//! Tells a mistake of a course's suite from a failure of the submission.
+//! Distinguishes a bug in a course's suite from a failure of the submission.
 //!
-//! Only the judge's own stacks and records count, never what a node says. A test that waits in vain
-//! for an answer, an event or a channel is not blamed: a silent server looks the same.
+//! The decision uses only the judge's own stacks and records, never data from a node. The suite is
+//! not blamed if a test waits forever for a response, an event or a channel, because an
+//! unresponsive server has the same effect.
 
 use std::time::Duration;
 
@@ -9,42 +10,48 @@ use labkit::Context;
 use labrt::world::{End, VerdictKind};
 use protocol::{Failure, FailureKind};
 
-use crate::once::Answer;
+use crate::execute::WorkResult;
 use crate::outcome;
 
-/// The failure of a world that has come to this `end` at `time`; none when the test has passed.
-pub(crate) fn failure(
-    end: End<Answer>,
+/// Returns the failure of a run that finished with `end` at `time`, or `None` if the test passed.
+/// If the suite caused the failure, the result blames the suite.
+pub(crate) fn attribute_failure(
+    end: End<WorkResult>,
     time: Duration,
     context: Option<&Context>,
 ) -> Option<Failure> {
     use FailureKind::{Check, Deadlock, Liveness, TimeLimit};
 
-    let Some(context) = context else { return outcome::failure(end) };
-    if let Some(mistake) = found_in_suite(&end, context) {
+    let Some(context) = context else { return outcome::failure_from_end(end) };
+    if let Some(mistake) = failure_in_suite(&end, context) {
         return Some(mistake);
     }
-    // Where nothing can run, the clock stops, and each wait that is under way lasts for ever.
+    // If no thread can run, the clock stops. Use the maximum time in that case, because every wait
+    // that is in progress would last forever.
     let time = match &end {
-        End::Verdict(it) if it.kind == VerdictKind::Deadlock && it.location.is_none() => {
+        End::Verdict(verdict)
+            if verdict.kind == VerdictKind::Deadlock && verdict.location.is_none() =>
+        {
             Duration::MAX
         }
         _ => time,
     };
-    let failure = outcome::failure(end)?;
-    let may_be_late = matches!(failure.kind, Check | Liveness | TimeLimit | Deadlock);
-    may_be_late.then(|| context.conduct().stall(time)).flatten().or(Some(failure))
+    let failure = outcome::failure_from_end(end)?;
+    let may_be_stall = matches!(failure.kind, Check | Liveness | TimeLimit | Deadlock);
+    may_be_stall.then(|| context.conduct().stall(time)).flatten().or(Some(failure))
 }
 
-/// The runtime's verdict as the suite's mistake, if the suite's code was running.
-fn found_in_suite(end: &End<Answer>, context: &Context) -> Option<Failure> {
+/// Returns a failure that blames the suite, if the runtime stopped the run while the suite's code
+/// was executing.
+fn failure_in_suite(end: &End<WorkResult>, context: &Context) -> Option<Failure> {
     let End::Verdict(verdict) = end else { return None };
-    let place = verdict.place_in_suite()?;
-    // A server that emits events for ever can be caught inside the checker.
+    let location = verdict.place_in_suite()?;
+    // If a server emits events in an endless loop, the runtime may detect the loop while the
+    // suite's checker is executing. The suite is not at fault in that case.
     let is_loop = matches!(verdict.kind, VerdictKind::EndlessLoop | VerdictKind::BusyWait);
     if is_loop && context.conduct().is_flooded() {
         return None;
     }
     let details = verdict.details.clone();
-    Some(Failure { details, ..Failure::of_suite(&verdict.message, Some(place)) })
+    Some(Failure { details, ..Failure::of_suite(&verdict.message, Some(location)) })
 }

@@ -1,4 +1,4 @@
-//! The commands that a person, or the grader, gives to a submission's binary.
+//! Implements the `run`, `list` and `bench` commands of a submission's test binary.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
@@ -13,8 +13,8 @@ use runner::Ending;
 use crate::judge;
 use crate::{Harness, bench, list, serve};
 
-/// Exit status of a run that did not pass.
-const NOT_PASSED: u8 = 100;
+/// Exit code of `run --test` if the test failed or was cancelled.
+const EXIT_NOT_PASSED: u8 = 100;
 
 /// The command line of a submission's binary, apart from what `cargo test` says to it.
 #[derive(Debug, Parser)]
@@ -72,15 +72,15 @@ struct RunArgs {
     time_limit: Option<f64>,
 }
 
-/// Does what the arguments say.
+/// Parses the command line and executes the command.
 pub(crate) fn main(harness: Harness) -> ExitCode {
-    let done = match Cli::parse().command {
+    let result = match Cli::parse().command {
         Command::Run(args) => run(harness, args),
         Command::List { json, suites_only } => print_list(harness, json, suites_only),
         Command::Bench(args) => bench::main(harness, &args),
     };
-    done.unwrap_or_else(|error| {
-        // `list | head -1` has seen enough.
+    result.unwrap_or_else(|error| {
+        // A closed pipe is not an error. It happens with commands such as `list | head -1`.
         if error.kind() == io::ErrorKind::BrokenPipe {
             return ExitCode::SUCCESS;
         }
@@ -92,21 +92,21 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
 fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
     let Some(name) = args.test else {
         if io::stdin().is_terminal() {
-            let what = serve::RUN_IS_A_COMMAND;
-            let error = Cli::command().error(ErrorKind::MissingRequiredArgument, what);
+            let message = serve::RUN_COMMAND_HINT;
+            let error = Cli::command().error(ErrorKind::MissingRequiredArgument, message);
             error.exit();
         }
         serve::serve(harness);
     };
-    let known = |(suite, test): &(&labkit::Suite, &labkit::Test)| {
+    let has_name = |(suite, test): &(&labkit::Suite, &labkit::Test)| {
         name == test.course_name || name == crate::full_id(suite, test)
     };
-    let Some((suite, test)) = harness.tests().find(known) else {
-        let what = format!("there is no test `{name}`; `list` prints all tests");
-        Cli::command().error(ErrorKind::InvalidValue, what).exit();
+    let Some((suite, test)) = harness.tests().find(has_name) else {
+        let message = format!("there is no test `{name}`; `list` prints all tests");
+        Cli::command().error(ErrorKind::InvalidValue, message).exit();
     };
-    if let Err(why) = runner::addresses::fix() {
-        eprintln!("note: {why}");
+    if let Err(reason) = runner::addresses::fix() {
+        eprintln!("note: {reason}");
     }
     let seed = args.seed.map_or_else(runner::secret::seed, Ok)?;
     let request = Request {
@@ -128,26 +128,32 @@ fn run(harness: Harness, args: RunArgs) -> io::Result<ExitCode> {
         Ending::Passed => ExitCode::SUCCESS,
         Ending::Failed(failure) => {
             eprintln!("{failure}");
-            NOT_PASSED.into()
+            EXIT_NOT_PASSED.into()
         }
-        Ending::Cancelled => NOT_PASSED.into(),
+        Ending::Cancelled => EXIT_NOT_PASSED.into(),
     })
 }
 
-/// Code of the submission runs here, so the list goes out the way a record does.
+/// Prints the catalogue of suites and tests.
+///
+/// The submission's code may run here and print something. The catalogue is therefore written to
+/// the private output, like the record of a run.
 fn print_list(harness: Harness, json: bool, suites_only: bool) -> io::Result<ExitCode> {
     let output = PrivateOutput::take()?;
-    let offer = match judge::node() {
+    let offer = match judge::node_program() {
         _ if suites_only => None,
-        Some(node) => judge::offer_of(&node),
+        Some(node) => judge::query_offer(&node),
         None => offer::of(harness.submission),
     };
     if offer.is_none() && !suites_only {
         return Ok(ExitCode::FAILURE);
     }
     let catalogue = list::catalogue(harness, offer.as_ref());
-    let text =
-        if json { serde_json::to_string(&catalogue)? + "\n" } else { list::for_people(&catalogue) };
+    let text = if json {
+        serde_json::to_string(&catalogue)? + "\n"
+    } else {
+        list::format_catalogue(&catalogue)
+    };
     output.write(text.as_bytes())?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,4 +1,5 @@
-//! A run in the calling process, for the toolkit's own tests, which make thousands of them.
+//! Executes a run in the calling process. The toolkit's own tests use this module, because they
+//! need thousands of runs.
 
 use contracts::Submission;
 use labkit::{Context, Tally};
@@ -6,33 +7,35 @@ use labrt::world::{Config, End, Stats};
 use protocol::Failure;
 
 use crate::work::Work;
-use crate::{once, outcome};
+use crate::{execute, outcome};
 
-/// How such a run ended, and what it left.
+/// The result and the statistics of a run in the calling process.
 #[derive(Debug)]
 pub struct Run {
-    /// Whether it passed.
+    /// `Ok` if the run passed, or else the failure.
     pub result: Result<(), Failure>,
-    /// Whether the runtime has ended it, and not the test.
+    /// Whether the runtime stopped the run (for example at a deadlock), rather than the test.
     pub is_verdict: bool,
-    /// The test's own account.
+    /// The data that the test recorded during the run, such as warnings and counters.
     pub tally: Tally,
-    /// The world's figures.
+    /// The runtime's statistics for the run.
     pub stats: Stats,
 }
 
-/// Does `work` as the judge does, in a context that `adapt` may change. The memory of a world is
-/// never freed, so a process makes a few thousand runs at most.
+/// Executes `work` as the judge does. `adapt` can modify the test's context first.
+///
+/// The memory of a `labrt` world is never freed, so a process can execute at most a few thousand
+/// runs.
 pub fn run(
     work: Work,
     submission: Submission,
     config: Config,
     adapt: fn(Context) -> Context,
 ) -> Run {
-    let (outcome, context) = once::in_world(config, move || submission.into(), work, adapt);
+    let (outcome, context) = execute::run_in_world(config, move || submission.into(), work, adapt);
     Run {
         is_verdict: matches!(outcome.end, End::Verdict(_)),
-        result: outcome::failure(outcome.end).map_or(Ok(()), Err),
+        result: outcome::failure_from_end(outcome.end).map_or(Ok(()), Err),
         tally: context.map(Context::tally).unwrap_or_default(),
         stats: outcome.stats,
     }

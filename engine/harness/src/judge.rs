@@ -1,4 +1,5 @@
-//! Starts this binary as a run, for people and for `cargo test`, and judges it as the grader would.
+//! Spawns this binary as a run and judges the result as the grader would. Both `run --test` and the
+//! `cargo test` front end use this module.
 
 use std::io;
 use std::process::{Command, Stdio};
@@ -7,21 +8,22 @@ use labkit::{Suite, Test};
 use protocol::{Isolation, NODE_MARKER, NodeProgram, Offer, Request};
 use runner::{Allowance, CancelToken, Judge, Program, RunResult};
 
-use crate::own_limits;
+use crate::declared_limits;
 
-/// The program that hosts the submission, if that is not this one.
-pub(crate) fn node() -> Option<NodeProgram> {
+/// Returns the separate program that hosts the submission, or `None` if this binary hosts it.
+pub(crate) fn node_program() -> Option<NodeProgram> {
     serde_json::from_str(&std::env::var(NODE_MARKER).ok()?).ok()
 }
 
-/// Asks `node` what its submission implements. `None` if it fails, which it explains itself.
-pub(crate) fn offer_of(node: &NodeProgram) -> Option<Offer> {
-    let answer = Command::new(&node.path).arg("list").stderr(Stdio::inherit()).output().ok()?;
-    serde_json::from_slice(&answer.stdout).ok()
+/// Asks the program `node` which contracts its submission implements. Returns `None` if the program
+/// fails. The program prints its own error message.
+pub(crate) fn query_offer(node: &NodeProgram) -> Option<Offer> {
+    let output = Command::new(&node.path).arg("list").stderr(Stdio::inherit()).output().ok()?;
+    serde_json::from_slice(&output.stdout).ok()
 }
 
-/// Runs `test` of `suite` as `request` says, in a process of its own. With `live_log`, what it
-/// prints is also shown as it comes.
+/// Runs `test` of `suite` in a subprocess, with the settings in `request`. If `live_log` is set,
+/// the output of the subprocess is also shown as it arrives.
 pub(crate) fn run(
     request: &Request,
     suite: &Suite,
@@ -29,7 +31,7 @@ pub(crate) fn run(
     isolation: Isolation,
     live_log: bool,
 ) -> io::Result<RunResult> {
-    let time_limit_s = request.limits.or(own_limits(test)).time_s;
+    let time_limit_s = request.limits.or(declared_limits(test)).time_s;
     let allowance = Allowance {
         live_log,
         nodes: suite.has_nodes(),
@@ -37,11 +39,11 @@ pub(crate) fn run(
         ..Allowance::for_test(request.clock, time_limit_s.unwrap_or(test.time_limit_s))
     };
     let path = std::env::current_exe()?;
-    let program = match node() {
+    let program = match node_program() {
         None => Program::new(path),
         Some(_) if isolation == Isolation::None => {
-            let why = "the suites are not built for one process yet; set LAB_ISOLATION=none";
-            return Err(io::Error::other(why));
+            let message = "the suites are not built for one process yet; set LAB_ISOLATION=none";
+            return Err(io::Error::other(message));
         }
         Some(node) => {
             let locks = node.locks.unwrap_or_default();

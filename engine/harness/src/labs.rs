@@ -1,8 +1,8 @@
-//! The labs that every judge has. A course's own come after them.
+//! Lists the labs that are built into every judge. A course's labs are added after them.
 
 use labkit::{Explorer, Lab, Scenario};
 
-/// The lab, or one without suites if its feature is off.
+/// Expands to `$lab`, or to a lab without suites if the cargo feature `$feature` is disabled.
 macro_rules! lab {
     ($feature:literal, $lab:path) => {{
         #[cfg(feature = $feature)]
@@ -13,7 +13,7 @@ macro_rules! lab {
     }};
 }
 
-/// The labs, in the order in which their suites are run.
+/// The built-in labs, in the order in which their suites are run.
 pub const BUILT_IN: [Lab; 6] = [
     Lab::of(&[labkit::network::SUITE]),
     lab!("raft", raft_suite::LAB),
@@ -23,10 +23,12 @@ pub const BUILT_IN: [Lab; 6] = [
     lab!("mapreduce", mapreduce_suite::LAB),
 ];
 
-/// Whether `explorer` may play a scenario that names no contract. Of ours, the service plays those
-/// with clients, and Raft the others.
-pub(crate) fn fits(explorer: &Explorer, scenario: &Scenario) -> bool {
+/// Returns whether `explorer` may play a scenario that specifies no contract.
+///
+/// Among the built-in labs, the key/value lab plays the scenarios with clients, and the Raft lab
+/// plays the scenarios without clients.
+pub(crate) fn can_play(explorer: &Explorer, scenario: &Scenario) -> bool {
     let [_, raft, kv, ..] = BUILT_IN;
-    let other = if scenario.clients > 0 { raft } else { kv };
-    other.explorer.is_none_or(|other| other.needs != explorer.needs)
+    let excluded_lab = if scenario.clients > 0 { raft } else { kv };
+    excluded_lab.explorer.is_none_or(|excluded| excluded.needs != explorer.needs)
 }

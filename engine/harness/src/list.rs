@@ -1,4 +1,4 @@
-//! The suites and tests that are linked in.
+//! Builds and formats the catalogue of the suites and tests that are linked into this binary.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -7,17 +7,19 @@ use std::path::PathBuf;
 use labkit::{Limit, Suite, Test};
 use protocol::{Catalogue, NamedLimit, Offer, PROTOCOL, SuiteInfo, SuiteKind, TestInfo, Together};
 
-use crate::{Harness, full_id, own_limits};
+use crate::{Harness, declared_limits, full_id};
 
-/// The catalogue of `harness`, seen from `submission`; without one, nothing is implemented, and
-/// nothing of what is said can be the submission's doing.
+/// Builds the catalogue of `harness`, and marks the suites that `submission` implements.
+///
+/// If `submission` is `None`, no suite is marked as implemented, and the submission has no
+/// influence on the catalogue.
 pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalogue {
     let suite_info = |suite: &Suite| SuiteInfo {
         id: suite.id.into(),
         title: suite.title.into(),
         course: suite.course.into(),
         budget_s: suite.budget_s,
-        together: suite.together.map(together),
+        together: suite.together.map(shared_limit_info),
         clock: suite.clock,
         effort: suite.effort,
         kind: SuiteKind::Runs,
@@ -25,22 +27,27 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
         nodes: suite.has_nodes(),
         needs: suite.needs.map(str::to_owned),
         implemented: submission.is_some_and(|submission| {
-            suite.needs.is_none_or(|kind| submission.contracts.iter().any(|own| own == kind))
+            suite
+                .needs
+                .is_none_or(|kind| submission.contracts.iter().any(|contract| contract == kind))
         }),
-        tests: suite.tests.iter().map(|test| info(suite, test)).collect(),
+        tests: suite.tests.iter().map(|test| test_info(suite, test)).collect(),
     };
     let (mut suites, mut limits) = (Vec::<SuiteInfo>::new(), BTreeMap::<_, Vec<_>>::new());
     for suite in harness.suites() {
-        // One of another contract stays apart, and the grader refuses it.
-        let is_same = |it: &&mut SuiteInfo| it.id == suite.id && it.needs.as_deref() == suite.needs;
+        // Merge suites that have the same ID and the same contract. If only the ID is the same, the
+        // suites stay separate, and the grader rejects the duplicate.
+        let is_same = |listed: &&mut SuiteInfo| {
+            listed.id == suite.id && listed.needs.as_deref() == suite.needs
+        };
         match suites.iter_mut().find(is_same) {
             Some(earlier) => earlier.tests.extend(suite_info(suite).tests),
             None => suites.push(suite_info(suite)),
         }
         for &Limit { name, default, about } in suite.limits {
             let limit = NamedLimit { name: name.into(), default, about: about.into() };
-            let known = limits.entry(suite.id.to_owned()).or_default();
-            known.extend(Some(limit).filter(|limit| !known.contains(limit)));
+            let suite_limits = limits.entry(suite.id.to_owned()).or_default();
+            suite_limits.extend(Some(limit).filter(|limit| !suite_limits.contains(limit)));
         }
     }
     let without_run = harness.tests().filter(|(_, test)| !test.has_run());
@@ -52,31 +59,31 @@ pub(crate) fn catalogue(harness: Harness, submission: Option<&Offer>) -> Catalog
         suites,
         limits,
         without_run: without_run.map(|(suite, test)| full_id(suite, test)).collect(),
-        explorers: Some(explorers.map(|it| it.needs.to_owned()).collect()),
+        explorers: Some(explorers.map(|explorer| explorer.needs.to_owned()).collect()),
     }
 }
 
-fn together(of: labkit::SharedTimeLimit) -> Together {
-    Together { name: of.name.into(), limit_s: of.limit_s }
+fn shared_limit_info(limit: labkit::SharedTimeLimit) -> Together {
+    Together { name: limit.name.into(), limit_s: limit.limit_s }
 }
 
-fn info(suite: &Suite, test: &Test) -> TestInfo {
+fn test_info(suite: &Suite, test: &Test) -> TestInfo {
     TestInfo {
         id: full_id(suite, test),
         course_name: test.course_name.into(),
         description: test.description.into(),
         steps: test.steps.iter().map(|&step| step.into()).collect(),
         points: test.points,
-        limits: own_limits(test),
+        limits: declared_limits(test),
     }
 }
 
-/// The catalogue as a person reads it.
-pub(crate) fn for_people(catalogue: &Catalogue) -> String {
+/// Formats the catalogue as human-readable text.
+pub(crate) fn format_catalogue(catalogue: &Catalogue) -> String {
     let mut text = format!("submission: {}\n", catalogue.submission);
     for suite in &catalogue.suites {
         let limit =
-            suite.together.as_ref().map_or_else(String::new, |all| format!(", limit {all}"));
+            suite.together.as_ref().map_or_else(String::new, |shared| format!(", limit {shared}"));
         let clock =
             suite.clock.map_or_else(String::new, |clock| format!(", {} clock only", clock.name()));
         let missing = if suite.implemented { "" } else { ", not implemented" };
@@ -85,15 +92,15 @@ pub(crate) fn for_people(catalogue: &Catalogue) -> String {
             "\n{}: {} ({}; budget {} s{limit}{clock}{missing})",
             suite.id, suite.title, suite.course, suite.budget_s
         );
-        let width = |of: fn(&TestInfo) -> &str| {
-            let lengths = suite.tests.iter().map(|test| of(test).len());
+        let width = |column: fn(&TestInfo) -> &str| {
+            let lengths = suite.tests.iter().map(|test| column(test).len());
             lengths.max().unwrap_or(0)
         };
-        let (ids, names) = (width(|test| &test.id), width(|test| &test.course_name));
+        let (id_width, name_width) = (width(|test| &test.id), width(|test| &test.course_name));
         for test in &suite.tests {
             let _ = writeln!(
                 text,
-                "  {:ids$}  {:names$}  {}",
+                "  {:id_width$}  {:name_width$}  {}",
                 test.id, test.course_name, test.description
             );
         }

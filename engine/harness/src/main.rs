@@ -1,4 +1,5 @@
-//! The judge: the suites in a program without a submission, which lives in processes of another.
+//! The `judge` binary. It contains the suites but no submission, because the submission runs in the
+//! processes of a separate program.
 
 use std::process::ExitCode;
 

@@ -1,54 +1,57 @@
-//! How a world ended, as a failure.
+//! Converts the way in which a `labrt` world ended to a `Failure`.
 
 use std::any::Any;
 
 use labrt::world::{End, RuntimeFailure, VerdictKind};
 use protocol::{Failure, FailureKind};
 
-use crate::once::{Answer, Unmet};
+use crate::execute::{WorkError, WorkResult};
 
-/// The failure that `end` is; none when the test returned that all is well.
-pub(crate) fn failure(end: End<Answer>) -> Option<Failure> {
+/// Converts `end` to a failure. Returns `None` if the test returned successfully.
+pub(crate) fn failure_from_end(end: End<WorkResult>) -> Option<Failure> {
     match end {
         End::Returned(Ok(())) => None,
-        End::Returned(Err(Unmet::Failed(failure))) => Some(failure),
-        End::Returned(Err(Unmet::NotImplemented(name))) => Some(Failure::new(
+        End::Returned(Err(WorkError::Failed(failure))) => Some(failure),
+        End::Returned(Err(WorkError::NotImplemented(name))) => Some(Failure::new(
             FailureKind::NotImplemented,
             format!("`{name}` does not implement the contract that this suite tests"),
         )),
-        End::Ended(payload) => Some(of_payload(payload)),
-        End::Verdict(verdict) => Some(of_verdict(verdict)),
+        End::Ended(payload) => Some(failure_from_payload(payload)),
+        End::Verdict(verdict) => Some(failure_from_verdict(verdict)),
     }
 }
 
-/// Whether a verdict of this kind says that nothing goes on, and so the reader wants to know why.
-pub(crate) fn is_standstill(kind: FailureKind) -> bool {
+/// Returns whether a failure of this kind means that the run made no progress. Such a failure needs
+/// an explanation of what the threads are waiting for.
+pub(crate) fn is_lack_of_progress(kind: FailureKind) -> bool {
     matches!(kind, FailureKind::TimeLimit | FailureKind::Deadlock)
 }
 
-/// Payload that ends a world when something is known to be wrong, but not yet what.
-pub(crate) struct Awaited(pub(crate) Box<dyn FnOnce() -> Failure + Send>);
+/// A payload that ends a run whose failure is certain but not yet described. The closure waits for
+/// the description.
+pub(crate) struct PendingFailure(pub(crate) Box<dyn FnOnce() -> Failure + Send>);
 
-/// Returns the failure of a run that was ended by a check of the test, or because of a node.
-fn of_payload(payload: Box<dyn Any + Send>) -> Failure {
+/// Extracts the failure from the payload of `world::end`. A check of the test or a problem with a
+/// node ends a run in this way.
+fn failure_from_payload(payload: Box<dyn Any + Send>) -> Failure {
     payload
         .downcast::<Failure>()
         .map(|failure| *failure)
-        .or_else(|payload| payload.downcast::<Awaited>().map(|awaited| (awaited.0)()))
+        .or_else(|payload| payload.downcast::<PendingFailure>().map(|pending| (pending.0)()))
         .unwrap_or_else(|_| {
             let message = "the run was ended from inside, but not by the test";
             Failure::new(FailureKind::Check, message)
         })
 }
 
-fn of_verdict(verdict: RuntimeFailure) -> Failure {
+fn failure_from_verdict(verdict: RuntimeFailure) -> Failure {
     let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
-    found_by_runtime(Some(kind), message, location, details)
+    runtime_failure(Some(kind), message, location, details)
 }
 
-/// The failure for a problem that the runtime has found, here or in a node. A node that accuses
-/// itself is believed.
-pub(crate) fn found_by_runtime(
+/// Builds the failure for a problem that the runtime detected in this process or in a node. A node
+/// is trusted when it reports its own failure.
+pub(crate) fn runtime_failure(
     kind: Option<VerdictKind>,
     message: String,
     location: Option<String>,

@@ -1,4 +1,4 @@
-//! The environment variables of the `cargo test` front end.
+//! Reads the environment variables that configure the `cargo test` front end.
 
 use std::env::VarError;
 use std::str::FromStr;
@@ -7,48 +7,49 @@ use protocol::mark::Mark;
 use protocol::{Clock, Isolation, Policy};
 use thiserror::Error;
 
-/// Names of the variables, for help and replay lines.
-pub(crate) const SEED: &str = "LAB_SEED";
-pub(crate) const WAS: &str = "LAB_WAS";
-pub(crate) const CLOCK: &str = "LAB_CLOCK";
-pub(crate) const POLICY: &str = "LAB_POLICY";
-pub(crate) const ISOLATION: &str = "LAB_ISOLATION";
-pub(crate) const COUNT: &str = "LAB_COUNT";
-pub(crate) const VLEVEL: &str = "LAB_VLEVEL";
-pub(crate) const WARNINGS: &str = "LAB_WARNINGS";
+/// The environment variable that sets the seed. The names of the variables also appear in help
+/// texts and replay commands.
+pub(crate) const SEED_VAR: &str = "LAB_SEED";
+pub(crate) const ORIGINAL_RUN_VAR: &str = "LAB_WAS";
+pub(crate) const CLOCK_VAR: &str = "LAB_CLOCK";
+pub(crate) const POLICY_VAR: &str = "LAB_POLICY";
+pub(crate) const ISOLATION_VAR: &str = "LAB_ISOLATION";
+pub(crate) const COUNT_VAR: &str = "LAB_COUNT";
+pub(crate) const VLEVEL_VAR: &str = "LAB_VLEVEL";
+pub(crate) const WARNINGS_VAR: &str = "LAB_WARNINGS";
 
-/// How `cargo test` is to run the tests.
+/// Settings that control how `cargo test` runs the tests.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Settings {
-    /// Seed of the first run of each test; a fresh one for each test when absent.
+    /// Seed of the first run of each test. If `None`, each test gets a new random seed.
     pub(crate) seed: Option<u64>,
-    /// The mark of the failed run that a replay line repeats.
-    pub(crate) was: Option<Mark>,
-    /// The clock.
+    /// The fingerprint of the failed run that is being replayed, from `LAB_WAS`.
+    pub(crate) original_run: Option<Mark>,
+    /// Whether the tests run on the simulated clock or on the real clock.
     pub(crate) clock: Clock,
     /// The scheduling policy.
     pub(crate) policy: Policy,
-    /// Whether servers have processes of their own.
+    /// Whether each server runs in a separate process.
     pub(crate) isolation: Isolation,
-    /// Runs of each test, at least 1.
+    /// Number of runs of each test, at least 1.
     pub(crate) count: u64,
-    /// Verbosity of the log of failing runs.
+    /// Verbosity of the log that is shown for a failed run.
     pub(crate) vlevel: u8,
-    /// Treatment of a run that passes with warnings.
-    pub(crate) warnings: Warnings,
+    /// Whether warnings make a test fail.
+    pub(crate) warnings: WarningPolicy,
 }
 
-/// Treatment of a run that passes with warnings.
+/// Specifies how to treat a run that passes with warnings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Warnings {
-    /// It passes, and they are shown.
+pub(crate) enum WarningPolicy {
+    /// The test passes, and the warnings are printed.
     #[default]
     Allow,
-    /// It fails.
+    /// A warning makes the test fail.
     Deny,
 }
 
-impl FromStr for Warnings {
+impl FromStr for WarningPolicy {
     type Err = ();
 
     fn from_str(text: &str) -> Result<Self, ()> {
@@ -60,55 +61,68 @@ impl FromStr for Warnings {
     }
 }
 
-/// A variable that cannot be read.
+/// The error for an environment variable with an invalid value.
 #[derive(Debug, PartialEq, Eq, Error)]
-pub(crate) enum Invalid {
+pub(crate) enum InvalidVariable {
     #[error("{name}={text}: expected {expected}")]
     Value { name: &'static str, text: String, expected: &'static str },
     #[error("{name} is not valid text: expected {expected}")]
-    NotText { name: &'static str, expected: &'static str },
+    NotUnicode { name: &'static str, expected: &'static str },
 }
 
 impl Settings {
-    /// Reads them with `variable`, which is `std::env::var` outside tests.
+    /// Reads the settings by calling `get_var`, which is `std::env::var` except in tests.
     ///
     /// # Errors
-    /// When one of them has another value than it may have.
+    /// Returns an error if a variable has an invalid value.
     pub(crate) fn read(
-        variable: impl Fn(&str) -> Result<String, VarError>,
-    ) -> Result<Self, Invalid> {
+        get_var: impl Fn(&str) -> Result<String, VarError>,
+    ) -> Result<Self, InvalidVariable> {
         let settings = Self {
-            seed: parse(&variable, SEED, "a number from 0 to 2^64 - 1")?,
-            was: parse(&variable, WAS, "the mark of a replay line, such as 3fa91c:1/50")?,
-            clock: parse(&variable, CLOCK, "`sim` or `real`")?.unwrap_or(Clock::Sim),
-            policy: parse(&variable, POLICY, "`fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`")?
+            seed: parse(&get_var, SEED_VAR, "a number from 0 to 2^64 - 1")?,
+            original_run: parse(
+                &get_var,
+                ORIGINAL_RUN_VAR,
+                "the mark of a replay line, such as 3fa91c:1/50",
+            )?,
+            clock: parse(&get_var, CLOCK_VAR, "`sim` or `real`")?.unwrap_or(Clock::Sim),
+            policy: parse(
+                &get_var,
+                POLICY_VAR,
+                "`fifo`, `random`, `random:N` or `pct:DEPTH:LENGTH`",
+            )?
+            .unwrap_or_default(),
+            isolation: parse(&get_var, ISOLATION_VAR, "`auto`, `full` or `none`")?
                 .unwrap_or_default(),
-            isolation: parse(&variable, ISOLATION, "`auto`, `full` or `none`")?.unwrap_or_default(),
-            count: parse(&variable, COUNT, COUNT_IS)?.unwrap_or(1),
-            vlevel: parse(&variable, VLEVEL, "a number from 0 to 255")?.unwrap_or(0),
-            warnings: parse(&variable, WARNINGS, "`allow` or `deny`")?.unwrap_or_default(),
+            count: parse(&get_var, COUNT_VAR, EXPECTED_COUNT)?.unwrap_or(1),
+            vlevel: parse(&get_var, VLEVEL_VAR, "a number from 0 to 255")?.unwrap_or(0),
+            warnings: parse(&get_var, WARNINGS_VAR, "`allow` or `deny`")?.unwrap_or_default(),
         };
         if settings.count == 0 {
-            return Err(Invalid::Value { name: COUNT, text: "0".into(), expected: COUNT_IS });
+            return Err(InvalidVariable::Value {
+                name: COUNT_VAR,
+                text: "0".into(),
+                expected: EXPECTED_COUNT,
+            });
         }
         Ok(settings)
     }
 }
 
-const COUNT_IS: &str = "a number of runs, at least 1";
+const EXPECTED_COUNT: &str = "a number of runs, at least 1";
 
 fn parse<T: FromStr>(
-    variable: impl Fn(&str) -> Result<String, VarError>,
+    get_var: impl Fn(&str) -> Result<String, VarError>,
     name: &'static str,
     expected: &'static str,
-) -> Result<Option<T>, Invalid> {
-    match variable(name) {
+) -> Result<Option<T>, InvalidVariable> {
+    match get_var(name) {
         Ok(text) => match text.trim().parse() {
             Ok(value) => Ok(Some(value)),
-            Err(_) => Err(Invalid::Value { name, text, expected }),
+            Err(_) => Err(InvalidVariable::Value { name, text, expected }),
         },
         Err(VarError::NotPresent) => Ok(None),
-        Err(VarError::NotUnicode(_)) => Err(Invalid::NotText { name, expected }),
+        Err(VarError::NotUnicode(_)) => Err(InvalidVariable::NotUnicode { name, expected }),
     }
 }
 
@@ -116,10 +130,10 @@ fn parse<T: FromStr>(
 mod tests {
     use super::*;
 
-    fn read(name: &str, value: &str) -> Result<Settings, Invalid> {
+    fn read(name: &str, value: &str) -> Result<Settings, InvalidVariable> {
         Settings::read(
-            |asked| {
-                if asked == name { Ok(value.into()) } else { Err(VarError::NotPresent) }
+            |requested| {
+                if requested == name { Ok(value.into()) } else { Err(VarError::NotPresent) }
             },
         )
     }
@@ -134,21 +148,21 @@ mod tests {
 
     #[test]
     fn each_is_read() {
-        assert_eq!(read(SEED, "12").unwrap().seed, Some(12));
-        assert_eq!(read(CLOCK, "real").unwrap().clock, Clock::Real);
-        assert_eq!(read(POLICY, "fifo").unwrap().policy, Policy::Fifo);
-        assert_eq!(read(COUNT, "50").unwrap().count, 50);
-        assert_eq!(read(VLEVEL, "11").unwrap().vlevel, 11);
-        assert_eq!(read(WARNINGS, "deny").unwrap().warnings, Warnings::Deny);
+        assert_eq!(read(SEED_VAR, "12").unwrap().seed, Some(12));
+        assert_eq!(read(CLOCK_VAR, "real").unwrap().clock, Clock::Real);
+        assert_eq!(read(POLICY_VAR, "fifo").unwrap().policy, Policy::Fifo);
+        assert_eq!(read(COUNT_VAR, "50").unwrap().count, 50);
+        assert_eq!(read(VLEVEL_VAR, "11").unwrap().vlevel, 11);
+        assert_eq!(read(WARNINGS_VAR, "deny").unwrap().warnings, WarningPolicy::Deny);
     }
 
     #[test]
     fn what_is_wrong_is_named() {
-        let error = read(COUNT, "0").unwrap_err().to_string();
+        let error = read(COUNT_VAR, "0").unwrap_err().to_string();
         assert_eq!(error, "LAB_COUNT=0: expected a number of runs, at least 1");
-        let error = read(CLOCK, "virtual").unwrap_err().to_string();
+        let error = read(CLOCK_VAR, "virtual").unwrap_err().to_string();
         assert_eq!(error, "LAB_CLOCK=virtual: expected `sim` or `real`");
-        let error = read(WARNINGS, "1").unwrap_err().to_string();
+        let error = read(WARNINGS_VAR, "1").unwrap_err().to_string();
         assert_eq!(error, "LAB_WARNINGS=1: expected `allow` or `deny`");
     }
 }

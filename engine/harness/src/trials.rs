@@ -1,18 +1,20 @@
-//! The `cargo test` front end: each test of each suite is a test of this binary.
+//! Implements the `cargo test` front end, which presents each test of each suite as a test of this
+//! binary.
 //!
-//! A test is called `part2/consensus-no-failure::TestConsensusNoFailurePart2`, so that any part of
-//! its id and any part of the course's name is a filter. With `--exact`, the id alone or the
-//! course's name alone will do as well.
+//! A test has a name such as `part2/consensus-no-failure::TestConsensusNoFailurePart2`. A filter
+//! can therefore match any part of the test's ID or of the course's name for the test. With
+//! `--exact`, either the ID or the course's name is also accepted alone.
 //!
-//! Only the suites that the submission implements are there, and those that a filter names.
+//! The binary lists only the suites that the submission implements or that a filter specifies.
 //!
-//! With `--nocapture` or `--show-output`, what each run printed goes to standard output. A test
-//! that passed also says on standard error what it took: time, servers, RPCs, bytes and commits.
+//! With `--nocapture` or `--show-output`, the output of each run is copied to standard output. A
+//! test that passed also prints its time and its numbers of servers, RPCs, bytes and commits to
+//! standard error.
 //!
-//! A test that takes a minute is ignored where no filter is given: students run all others after
-//! each change. `--include-ignored` runs it too, and so does nextest's `--run-ignored all`.
+//! Without a filter, tests that take about a minute are ignored, because students run the tests
+//! after each change. `--include-ignored` and nextest's `--run-ignored all` include these tests.
 //!
-//! No code of the submission runs in this process: it only starts runs and judges them.
+//! This process runs no code of the submission. It only spawns runs and judges their results.
 
 use std::fmt::{Display, Write};
 use std::io::{self, Write as _};
@@ -27,62 +29,69 @@ use protocol::{Catalogue, Clock, Failure, FailureKind, Policy, Record, Request};
 use runner::shares::{Load, Shares};
 use runner::{Ending, RunResult};
 
-use crate::settings::{self, Settings, Warnings};
+use crate::settings::{self, Settings, WarningPolicy};
 use crate::{Harness, full_id};
-use crate::{judge, own_tests};
+use crate::{judge, package_scenarios};
 
-/// Exit status for a setting that cannot be read.
-const USAGE: u8 = 2;
+/// Exit code if an environment variable has an invalid value.
+const EXIT_USAGE: u8 = 2;
 
-/// nextest sets it for every test.
-const NEXTEST: &str = "NEXTEST";
+/// The environment variable that nextest sets for every test.
+const NEXTEST_VAR: &str = "NEXTEST";
 
-/// How many of its last lines a failing run's log is shown with at verbosity 0; above, all is
-/// shown.
+/// Number of lines from the end of a failed run's log that are shown at verbosity 0. At a higher
+/// verbosity, the whole log is shown.
 const QUIET_LOG_LINES: usize = 20;
 
-/// Runs the tests that the arguments ask for.
+/// Runs the tests that the command line selects.
 pub(crate) fn main(harness: Harness) -> ExitCode {
-    let (mut arguments, mut filters) = arguments();
+    let (mut arguments, mut filters) = parse_arguments();
     let settings = match Settings::read(|name| std::env::var(name)) {
         Ok(settings) => settings,
         Err(error) => {
             eprintln!("error: {error}");
-            return USAGE.into();
+            return EXIT_USAGE.into();
         }
     };
     if arguments.exact {
         let names = filters.iter_mut().chain(&mut arguments.skip);
-        names.for_each(|name| complete(harness, name));
+        names.for_each(|name| expand_filter(harness, name));
     }
     if !arguments.list
-        && let Err(why) = runner::addresses::fix()
+        && let Err(reason) = runner::addresses::fix()
     {
-        eprintln!("note: {why}; a run may differ from its replay where a hash map's order shows");
+        eprintln!(
+            "note: {reason}; a run may differ from its replay where a hash map's order shows"
+        );
     }
-    // Each waits until the machine has room for it, so most of those that sleep can do so side by
-    // side.
+    // Use many test threads by default, so that tests that mostly sleep can run in parallel. Each
+    // test waits until the machine has capacity for it.
     arguments.test_threads = arguments.test_threads.or(Some(Shares::of_machine().count()));
-    // nextest starts this program for each test, with its exact name.
-    let is_one = arguments.exact && !filters.is_empty() && !arguments.list;
-    // One seed of one test is a replay, also if an earlier release has printed its line.
-    let is_replay = is_one && settings.seed.is_some() && settings.count == 1;
-    let was = is_replay.then(|| settings.was.unwrap_or_default());
-    let settings = Settings { was, ..settings };
-    let left_out = if is_one { Vec::new() } else { left_out() };
+    // nextest starts this program once for each test, and passes the test's exact name.
+    let is_single_test = arguments.exact && !filters.is_empty() && !arguments.list;
+    // A single run of a single test with a fixed seed is a replay. `LAB_WAS` is not required,
+    // because replay commands from earlier releases lack it.
+    let is_replay = is_single_test && settings.seed.is_some() && settings.count == 1;
+    let original_run = is_replay.then(|| settings.original_run.unwrap_or_default());
+    let settings = Settings { original_run, ..settings };
+    let unimplemented = if is_single_test { Vec::new() } else { unimplemented_suites() };
     let is_shown = |suite: &Suite| {
-        let is_own = (suite.needs.is_some() || harness.tests_toolkit)
-            && !left_out.iter().any(|id| id == suite.id);
-        is_own || filters.iter().any(|filter| filter.split('/').next() == Some(suite.id))
+        let is_shown_by_default = (suite.needs.is_some() || harness.runs_toolkit_suites)
+            && !unimplemented.iter().any(|id| id == suite.id);
+        is_shown_by_default
+            || filters.iter().any(|filter| filter.split('/').next() == Some(suite.id))
     };
-    let leaves_out_long = filters.is_empty() || arguments.ignored;
-    // nextest names a test that is ignored in its list, and wants it to run.
-    let is_wanted = arguments.ignored && arguments.exact;
+    let ignores_long_tests = filters.is_empty() || arguments.ignored;
+    // To run a test that was listed as ignored, nextest passes `--ignored --exact`. The test must
+    // then be marked as ignored, or it would be filtered out.
+    let is_ignored_by_name = arguments.ignored && arguments.exact;
     let is_verbose = arguments.nocapture || arguments.show_output;
-    let tests = || harness.tests().chain(own_tests::tests(harness));
+    let tests = || harness.tests().chain(package_scenarios::tests(harness));
     let trials = tests().filter(|(suite, _)| is_shown(suite)).map(|(suite, test)| {
-        Trial::ignorable_test(name(suite, test), move || trial(suite, test, settings, is_verbose))
-            .with_ignored_flag(is_wanted || (test.is_long && leaves_out_long))
+        Trial::ignorable_test(trial_name(suite, test), move || {
+            run_trial(suite, test, settings, is_verbose)
+        })
+        .with_ignored_flag(is_ignored_by_name || (test.is_long && ignores_long_tests))
     });
     let trials: Vec<Trial> = trials.collect();
     if !arguments.list {
@@ -90,25 +99,28 @@ pub(crate) fn main(harness: Harness) -> ExitCode {
         for filter in filters.iter().filter(|filter| !is_used(filter)) {
             let tests = tests().filter(|(suite, _)| is_shown(suite));
             let names = tests.flat_map(|(suite, test)| [suite.id, test.id, test.course_name]);
-            let hint = hint(filter, names);
+            let hint = spelling_hint(filter, names);
             eprintln!("note: no test of the package's labs has `{filter}` in its name{hint}");
         }
     }
-    libtest_mimic::run(&filtered(arguments, &filters, &trials), trials).exit_code()
+    libtest_mimic::run(&apply_filters(arguments, &filters, &trials), trials).exit_code()
 }
 
-/// Suggests the one of `names` that is nearest to `filter`; empty if all are far. It asks clap,
-/// which is here anyway, so that students need not compile the crate `reports`.
-fn hint(filter: &str, names: impl Iterator<Item = &'static str>) -> String {
+/// Returns a "did you mean" hint with the name that is most similar to `filter`, or an empty string
+/// if no name is similar.
+///
+/// The function uses clap, which is already a dependency, so that students need not compile the
+/// crate `reports`.
+fn spelling_hint(filter: &str, names: impl Iterator<Item = &'static str>) -> String {
     let parser = PossibleValuesParser::new(names);
     let error = parser.parse_ref(&clap::Command::new("test"), None, filter.as_ref()).err();
     let nearest = error.as_ref().and_then(|error| error.get(ContextKind::SuggestedValue));
     nearest.map_or_else(String::new, |name| format!(" (did you mean `{name}`?)"))
 }
 
-/// Reads the command line as libtest does. Returns the filters apart, since libtest-mimic has only
-/// one.
-fn arguments() -> (Arguments, Vec<String>) {
+/// Parses the command line as libtest does. The filters are returned separately, because
+/// libtest-mimic supports only one filter.
+fn parse_arguments() -> (Arguments, Vec<String>) {
     let command = Arguments::command()
         .mut_arg("filter", |filter| filter.action(ArgAction::Append))
         .mut_arg("nocapture", |flag| flag.alias("no-capture"))
@@ -118,133 +130,145 @@ fn arguments() -> (Arguments, Vec<String>) {
     let filters = matches.remove_many("filter").into_iter().flatten().collect();
     let mut arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     arguments.quiet &= arguments.format.is_none();
-    arguments.nocapture |= std::env::var_os("RUST_TEST_NOCAPTURE").is_some_and(|it| it != "0");
+    arguments.nocapture |=
+        std::env::var_os("RUST_TEST_NOCAPTURE").is_some_and(|value| value != "0");
     if arguments.test_threads == Some(0) {
         clap::Error::raw(ErrorKind::InvalidValue, "--test-threads must be at least 1\n").exit();
     }
     (arguments, filters)
 }
 
-/// Returns `arguments` that also skip those of `trials` that match none of the `filters`.
-fn filtered(arguments: Arguments, filters: &[String], trials: &[Trial]) -> Arguments {
+/// Returns `arguments` with a skip list that also contains every trial that matches none of the
+/// `filters`.
+fn apply_filters(arguments: Arguments, filters: &[String], trials: &[Trial]) -> Arguments {
     let matches = |name: &str| {
-        let is_match = |it: &String| if arguments.exact { name == it } else { name.contains(it) };
+        let is_match =
+            |filter: &String| if arguments.exact { name == filter } else { name.contains(filter) };
         filters.is_empty() || filters.iter().any(is_match)
     };
-    let skipped = trials.iter().filter(|it| arguments.is_filtered_out(it) || !matches(it.name()));
-    let skip = skipped.map(|it| it.name().to_owned()).collect();
+    let skipped =
+        trials.iter().filter(|trial| arguments.is_filtered_out(trial) || !matches(trial.name()));
+    let skip = skipped.map(|trial| trial.name().to_owned()).collect();
     Arguments { skip, exact: true, ..arguments }
 }
 
-/// The suites whose contract the submission leaves out.
+/// Returns the IDs of the suites whose contract the submission does not implement.
 ///
-/// A process of its own asks the submission. Where that fails, each run will say why.
-fn left_out() -> Vec<String> {
-    let ask = || {
+/// A subprocess queries the submission. If the query fails, the list is empty, and each run reports
+/// the problem.
+fn unimplemented_suites() -> Vec<String> {
+    let query_catalogue = || {
         let list = Command::new(std::env::current_exe()?).args(["list", "--json"]).output()?;
         serde_json::from_slice::<Catalogue>(&list.stdout).map_err(io::Error::from)
     };
-    let suites = ask().map(|catalogue| catalogue.suites).unwrap_or_default();
+    let suites = query_catalogue().map(|catalogue| catalogue.suites).unwrap_or_default();
     suites.into_iter().filter(|suite| !suite.implemented).map(|suite| suite.id).collect()
 }
 
-/// The name of a test towards `cargo test`.
-fn name(suite: &Suite, test: &Test) -> String {
+/// Returns the name under which `cargo test` shows `test`.
+fn trial_name(suite: &Suite, test: &Test) -> String {
     match test.course_name {
         "" => full_id(suite, test),
         course_name => format!("{}::{course_name}", full_id(suite, test)),
     }
 }
 
-/// Makes a full name of an id or a course's name.
-fn complete(harness: Harness, filter: &mut String) {
-    let named = |(suite, test): &(&Suite, &Test)| {
+/// Replaces `filter` with a test's full name if `filter` equals the test's ID or the course's name
+/// for the test.
+fn expand_filter(harness: Harness, filter: &mut String) {
+    let matches_filter = |(suite, test): &(&Suite, &Test)| {
         *filter == full_id(suite, test) || *filter == test.course_name
     };
-    if let Some((suite, test)) = harness.tests().find(named) {
-        *filter = name(suite, test);
+    if let Some((suite, test)) = harness.tests().find(matches_filter) {
+        *filter = trial_name(suite, test);
     }
 }
 
-/// All runs of one test, up to the first that fails.
-fn trial(
+/// Runs `test` as many times as `settings` specifies, and stops at the first failure.
+fn run_trial(
     suite: &Suite,
     test: &Test,
     settings: Settings,
     is_verbose: bool,
 ) -> Result<Completion, Failed> {
     let settings = Settings { clock: suite.clock.unwrap_or(settings.clock), ..settings };
-    let _taken = Shares::of_machine().take_for(Load::of(settings.clock, suite.effort));
-    let first = match settings.seed {
+    let _reservation = Shares::of_machine().take_for(Load::of(settings.clock, suite.effort));
+    let first_seed = match settings.seed {
         Some(seed) => seed,
         None => runner::secret::seed().map_err(|error| Failed::from(error.to_string()))?,
     };
     let id = full_id(suite, test);
     if is_verbose {
-        announce(&id, first, settings);
+        print_seeds(&id, first_seed, settings);
     }
-    let mut last = None;
-    let mut warned = false;
+    let mut last_figures = None;
+    let mut has_warned = false;
     for number in 0..settings.count {
-        let seed = first.wrapping_add(number);
-        let is_first = number == 0 || protocol::is_ci() || judge::node().is_some();
+        let seed = first_seed.wrapping_add(number);
+        let is_first = number == 0 || protocol::is_ci() || judge::node_program().is_some();
         let isolation = settings.isolation.of_run(is_first, settings.clock);
         let settings = Settings { isolation, ..settings };
-        let result =
-            run(suite, test, seed, settings).map_err(|error| Failed::from(error.to_string()))?;
+        let result = run_with_seed(suite, test, seed, settings)
+            .map_err(|error| Failed::from(error.to_string()))?;
         if is_verbose {
-            // One write, since tests run side by side. A closed pipe does not fail the test.
+            // Write the log in a single call, because tests run in parallel. Errors are ignored, so
+            // that a closed pipe does not fail the test.
             let _ = io::stdout().write_all(&result.log.to_bytes());
         }
-        if let Some(text) = comparison(&result, &name(suite, test), settings) {
+        if let Some(text) = compare_with_original(&result, &trial_name(suite, test), settings) {
             eprintln!("note: {text}");
         }
-        let failed = |why: &str| {
-            let run = Run { number, seed };
-            let mut text = account(why, &result, &name(suite, test), run, settings);
+        let to_failed = |reason: &str| {
+            let run = RunId { number, seed };
+            let mut text = failure_report(reason, &result, &trial_name(suite, test), run, settings);
             let Settings { clock, policy, .. } = settings;
             if test.id == scenario::DRAWN_TEST && clock == Clock::Sim {
-                let run = format!("--seed {seed} --isolation {isolation} --policy {policy}");
-                let _ = write!(text, "\nshrink: grader explore --test {id} {run}");
+                let run_flags = format!("--seed {seed} --isolation {isolation} --policy {policy}");
+                let _ = write!(text, "\nshrink: grader explore --test {id} {run_flags}");
             }
             Failed::from(text)
         };
         match &result.ending {
             Ending::Passed => {
-                if let Some(warnings) = warnings(&result) {
-                    if settings.warnings == Warnings::Deny {
-                        return Err(failed(&warnings));
+                if let Some(warnings) = format_warnings(&result) {
+                    if settings.warnings == WarningPolicy::Deny {
+                        return Err(to_failed(&warnings));
                     }
-                    if !warned {
+                    if !has_warned {
                         eprintln!("{id}: {warnings}");
-                        warned = true;
+                        has_warned = true;
                     }
                 }
-                last = result.record.as_ref().map(Record::figures);
+                last_figures = result.record.as_ref().map(Record::figures);
             }
             Ending::Failed(failure)
-                if failure.kind == FailureKind::NotImplemented && knows_ignored() =>
+                if failure.kind == FailureKind::NotImplemented && can_ignore_at_runtime() =>
             {
-                return Ok(Completion::ignored_with(not_implemented(failure)));
+                return Ok(Completion::ignored_with(ignore_reason(failure)));
             }
             Ending::Failed(_) | Ending::Cancelled => {
                 let failure = result.failure().map(ToString::to_string);
-                return Err(failed(failure.as_deref().unwrap_or("cancelled")));
+                return Err(to_failed(failure.as_deref().unwrap_or("cancelled")));
             }
         }
     }
-    if let Some(figures) = last.filter(|_| is_verbose) {
-        let which = if settings.count == 1 { "" } else { ", last run" };
-        eprintln!("{id}: passed{which}: {figures}");
+    if let Some(figures) = last_figures.filter(|_| is_verbose) {
+        let suffix = if settings.count == 1 { "" } else { ", last run" };
+        eprintln!("{id}: passed{suffix}: {figures}");
     }
     Ok(Completion::Completed)
 }
 
-/// Runs `test` with this seed.
-fn run(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> io::Result<RunResult> {
+/// Runs `test` once with `seed`.
+fn run_with_seed(
+    suite: &Suite,
+    test: &Test,
+    seed: u64,
+    settings: Settings,
+) -> io::Result<RunResult> {
     let Settings { clock, policy, vlevel, .. } = settings;
     let request = Request::new(full_id(suite, test), seed, runner::secret::nonce()?);
-    let scenario = own_tests::SCENARIOS.get(&request.test).cloned();
+    let scenario = package_scenarios::SCENARIOS.get(&request.test).cloned();
     judge::run(
         &Request { clock, policy, vlevel, scenario, ..request },
         suite,
@@ -254,71 +278,85 @@ fn run(suite: &Suite, test: &Test, seed: u64, settings: Settings) -> io::Result<
     )
 }
 
-/// Compares a replay of the test `name` with the run that its line names.
-fn comparison(result: &RunResult, name: &str, settings: Settings) -> Option<String> {
-    let compared = settings.was?.compare(result.mark(), settings.clock)?;
-    let more = compared.runs.map(|runs| {
-        format!("\n      {}", command(format_args!("{}={runs}", settings::COUNT), name, settings))
+/// Describes how a replay of the test `name` compares with the original run. Returns `None` if the
+/// run is not a replay or there is nothing to report.
+fn compare_with_original(result: &RunResult, name: &str, settings: Settings) -> Option<String> {
+    let comparison = settings.original_run?.compare(result.mark(), settings.clock)?;
+    let repeat_command = comparison.runs.map(|runs| {
+        format!(
+            "\n      {}",
+            cargo_test_command(format_args!("{}={runs}", settings::COUNT_VAR), name, settings)
+        )
     });
-    Some(compared.text + &more.unwrap_or_default())
+    Some(comparison.text + &repeat_command.unwrap_or_default())
 }
 
-/// The command that runs the test `name` with the `first` variables and in the world of `settings`.
-fn command(first: impl Display, name: &str, settings: Settings) -> String {
+/// Returns the shell command that runs the test `name` with the clock, policy and isolation of
+/// `settings`. The command starts with the assignments in `variables`.
+fn cargo_test_command(variables: impl Display, name: &str, settings: Settings) -> String {
     let Settings { clock, policy, isolation, .. } = settings;
     format!(
-        "{first} {}={clock} {}={policy} {}={isolation} cargo test -- --exact '{name}'",
-        settings::CLOCK,
-        settings::POLICY,
-        settings::ISOLATION,
+        "{variables} {}={clock} {}={policy} {}={isolation} cargo test -- --exact '{name}'",
+        settings::CLOCK_VAR,
+        settings::POLICY_VAR,
+        settings::ISOLATION_VAR,
     )
 }
 
-/// The warnings of a run, a line each; none where there were none.
-fn warnings(result: &RunResult) -> Option<String> {
+/// Formats the warnings of a run, one per line. Returns `None` if there are no warnings.
+fn format_warnings(result: &RunResult) -> Option<String> {
     let warnings = &result.record.as_ref()?.warnings;
     let lines: Vec<String> = warnings.iter().map(|text| format!("warning: {text}")).collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-/// Whether whoever runs this test can be told that it was ignored after it began. nextest counts
-/// what ends without an error as passed.
-fn knows_ignored() -> bool {
-    std::env::var_os(NEXTEST).is_none()
+/// Returns whether the test runner allows a test to report itself as ignored after it has started.
+/// nextest does not, because it counts every test that exits without an error as passed.
+fn can_ignore_at_runtime() -> bool {
+    std::env::var_os(NEXTEST_VAR).is_none()
 }
 
-/// Why a test is ignored, in one line: the place that is to be written.
-fn not_implemented(failure: &Failure) -> String {
+/// Returns a one-line reason for ignoring a test. The reason includes the location of the
+/// unimplemented code, if known.
+fn ignore_reason(failure: &Failure) -> String {
     match &failure.location {
         None => failure.kind.to_string(),
         Some(location) => format!("{}: {} at {location}", failure.kind, failure.message),
     }
 }
 
-/// Says which seeds are about to run, in one write, since tests run side by side.
-fn announce(id: &str, first: u64, settings: Settings) {
+/// Prints the seeds that are about to run. The line is printed in one call, because tests run in
+/// parallel.
+fn print_seeds(id: &str, first_seed: u64, settings: Settings) {
     let Settings { clock, count, .. } = settings;
     eprintln!(
-        "{id}: {} {first}, {} clock",
+        "{id}: {} {first_seed}, {} clock",
         if count == 1 { "seed".to_owned() } else { format!("{count} runs from seed") },
         clock.name(),
     );
 }
 
-/// Which of a test's runs.
-struct Run {
-    /// Counted from 0.
+/// Identifies one of the runs of a test.
+struct RunId {
+    /// The position of this run among the runs of the test, starting at 0.
     number: u64,
     seed: u64,
 }
 
-/// `why` the run failed, and how to see it again.
-fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settings) -> String {
-    let Run { number, seed } = run;
+/// Formats the report of a failed run, with the `reason`, the log and the commands that replay the
+/// run.
+fn failure_report(
+    reason: &str,
+    result: &RunResult,
+    name: &str,
+    run: RunId,
+    settings: Settings,
+) -> String {
+    let RunId { number, seed } = run;
     let Settings { clock, count, vlevel, .. } = settings;
-    let mut text = why.to_owned();
-    let on = clock.name();
-    let _ = write!(text, "\nrun {} of {count}, seed {seed}, {on} clock", number + 1);
+    let mut text = reason.to_owned();
+    let clock_name = clock.name();
+    let _ = write!(text, "\nrun {} of {count}, seed {seed}, {clock_name} clock", number + 1);
     if let Some(record) = &result.record {
         let _ = write!(text, ": {}, {:.3} s wall", record.figures(), record.wall_s);
     }
@@ -327,16 +365,17 @@ fn account(why: &str, result: &RunResult, name: &str, run: Run, settings: Settin
         0 => result.log.last_lines(QUIET_LOG_LINES).join("\n"),
         _ => String::from_utf8_lossy(&result.log.to_bytes()).into_owned(),
     };
-    let mut first = format!("{}={seed}", settings::SEED);
-    // A replay has one run, which says nothing of how rare the failure is.
-    let mark = result.mark().seen_in(u64::from(settings.was.is_none()), number + 1);
+    let mut variables = format!("{}={seed}", settings::SEED_VAR);
+    // Omit the failure rate for a replay, because a single run does not show how rare the failure
+    // is.
+    let mark = result.mark().seen_in(u64::from(settings.original_run.is_none()), number + 1);
     if !mark.is_empty() {
-        let _ = write!(first, " {}={mark}", settings::WAS);
+        let _ = write!(variables, " {}={mark}", settings::ORIGINAL_RUN_VAR);
     }
-    let line = command(first, name, settings);
+    let line = cargo_test_command(variables, name, settings);
     let _ = write!(text, "\nreplay: {line}");
     if clock == Clock::Real {
-        return format!("{text}\n        with its log: {}=3", settings::VLEVEL);
+        return format!("{text}\n        with its log: {}=3", settings::VLEVEL_VAR);
     }
     let id = name.split("::").next().unwrap_or(name);
     let mut line =

@@ -1,4 +1,4 @@
-//! The work of a run: a test of a suite, or a scenario of an exploration.
+//! Defines the work that a run executes, which is either a test of a suite or a scenario.
 
 use labapi::Submission;
 use labkit::{Context, Explorer, Suite, Test};
@@ -6,64 +6,67 @@ use labrpc::{Knobs, Network};
 use protocol::{Limits, Request};
 use scenario::Scenario;
 
-use crate::once::NoRun;
-use crate::{Harness, own_limits};
+use crate::execute::SetupError;
+use crate::{Harness, declared_limits};
 
-/// The work of a run.
+/// The test or scenario that a run executes.
 pub enum Work {
     /// A test of a suite.
     Test(&'static Suite, &'static Test),
-    /// A scenario, and who plays it.
+    /// A scenario, together with the explorer that plays it.
     Scenario(Explorer, Scenario),
 }
 
-/// Time that a scenario may take beyond its safety phase and the time for recovery, in seconds on
-/// the clock in use. It is for calls into a submission that wait although they must not.
-const MARGIN_S: f64 = 30.0;
+/// Extra time that a scenario may take beyond its safety phase and its recovery time, in seconds on
+/// the run's clock. The margin covers calls into the submission that block although they should
+/// return immediately.
+const SCENARIO_MARGIN_S: f64 = 30.0;
 
 impl Work {
-    /// Finds the work that `request` names.
+    /// Finds the test or scenario that `request` specifies.
     ///
     /// # Errors
-    /// When this harness does not know it.
-    pub(crate) fn find(harness: Harness, request: &Request) -> Result<Self, NoRun> {
+    /// Returns an error if the test is unknown, or if the scenario is invalid or has no explorer.
+    pub(crate) fn find(harness: Harness, request: &Request) -> Result<Self, SetupError> {
         if let Some(scenario) = &request.scenario {
             let scenario: Scenario =
-                scenario.parse().map_err(|why| NoRun(format!("no scenario: {why}")))?;
-            let explorer = harness.explorer(&request.test, &scenario).ok_or_else(|| {
-                NoRun(scenario.contract.as_ref().map_or_else(
+                scenario.parse().map_err(|error| SetupError(format!("no scenario: {error}")))?;
+            let explorer = harness.find_explorer(&request.test, &scenario).ok_or_else(|| {
+                SetupError(scenario.contract.as_ref().map_or_else(
                     || "its `LAB` has no `explorer`".into(),
                     |kind| format!("no `LAB` has an `explorer` for the contract `{kind}`"),
                 ))
             })?;
             return Ok(Self::Scenario(explorer, scenario));
         }
-        let none = || NoRun(format!("this harness has no test `{}`", request.test));
-        let (suite, test) = harness.find(&request.test).ok_or_else(none)?;
+        let unknown_test = || SetupError(format!("this harness has no test `{}`", request.test));
+        let (suite, test) = harness.find_test(&request.test).ok_or_else(unknown_test)?;
         Ok(Self::Test(suite, test))
     }
 
-    /// Returns the limits that the work sets for itself.
-    pub(crate) fn own_limits(&self) -> Limits {
+    /// Returns the limits that the test declares, or the time limit that the scenario needs.
+    pub(crate) fn default_limits(&self) -> Limits {
         match self {
-            Self::Test(_, test) => own_limits(test),
+            Self::Test(_, test) => declared_limits(test),
             Self::Scenario(explorer, scenario) => {
                 let safety_s = f64::from(scenario.until.0) / 1000.0;
-                // First a majority catches up, and then the rest.
+                // Allow twice the catch-up time, because a majority of the servers catches up first
+                // and the other servers follow.
                 let catch_up_s = 2.0 * scenario.catch_up_time().as_secs_f64();
-                let time_s = safety_s + explorer.recovery_s + catch_up_s + MARGIN_S;
+                let time_s = safety_s + explorer.recovery_s + catch_up_s + SCENARIO_MARGIN_S;
                 Limits { time_s: Some(time_s), ..Limits::default() }
             }
         }
     }
 
-    /// Whether it starts processes of the submission itself, so that this one needs nothing of it.
-    pub(crate) fn has_processes(&self) -> bool {
+    /// Returns whether the test spawns the submission's processes itself. In that case, the judge's
+    /// process does not need the submission.
+    pub(crate) fn spawns_processes(&self) -> bool {
         matches!(self, Self::Test(suite, _) if suite.processes)
     }
 
-    /// Returns the contract that the work needs of the submission in this process, if any.
-    pub(crate) fn needs(&self) -> Option<&'static str> {
+    /// Returns the contract that the submission must implement in this process, if any.
+    pub(crate) fn required_contract(&self) -> Option<&'static str> {
         match self {
             Self::Test(suite, _) if suite.processes => None,
             Self::Test(suite, _) => suite.needs,
@@ -71,46 +74,47 @@ impl Work {
         }
     }
 
-    /// Returns the only clock that it runs on; none where either will do.
-    pub(crate) fn clock(&self) -> Option<labrt::Clock> {
+    /// Returns the clock that the work requires, or `None` if the work runs on both clocks.
+    pub(crate) fn required_clock(&self) -> Option<labrt::Clock> {
         match self {
             Self::Test(suite, _) => suite.clock,
             Self::Scenario(..) => None,
         }
     }
 
-    /// Whether the random policy may hold its threads up.
-    pub(crate) fn delays(&self) -> bool {
+    /// Returns whether the random scheduling policy may delay threads during this work.
+    pub(crate) fn allows_delays(&self) -> bool {
         match self {
             Self::Test(suite, test) => suite.delays || test.delays,
             Self::Scenario(..) => true,
         }
     }
 
-    /// The constants of its network.
-    fn knobs(&self) -> Knobs {
+    /// Returns the network parameters for this test or scenario.
+    fn network_knobs(&self) -> Knobs {
         match self {
             Self::Test(suite, test) => test.knobs_in(suite),
             Self::Scenario(_, scenario) => labkit::knobs(&scenario.network),
         }
     }
 
-    /// The context in which it is done.
-    pub(crate) fn context(&self, submission: Submission) -> Context {
-        let context = Context::new(submission, Network::with_knobs(self.knobs()));
+    /// Creates the `Context` in which the test or scenario runs.
+    pub(crate) fn create_context(&self, submission: Submission) -> Context {
+        let context = Context::new(submission, Network::with_knobs(self.network_knobs()));
         match self {
             Self::Test(_, test) => context.with_steps(test.steps),
             Self::Scenario(..) => context,
         }
     }
 
-    /// Does it, on the main thread of a world.
+    /// Runs the test or plays the scenario. Call this on the main thread of a `labrt` world.
     pub(crate) fn run(&self, context: &Context) -> labkit::Result {
         match self {
             Self::Test(_, test) => {
                 (test.run)(context).and_then(|()| context.conduct().expect_no_clients())
             }
-            // A scenario ends at its time, whatever its clients are doing.
+            // Unlike a test, a scenario ends at a fixed time, even if its clients are still
+            // running.
             Self::Scenario(explorer, scenario) => (explorer.play)(context, scenario),
         }
     }

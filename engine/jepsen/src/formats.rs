@@ -1,33 +1,37 @@
-//! Finds the events in a file: EDN maps or JSON objects, alone or in a list, or lines of a log.
+//! Extracts the events from a history file. The events can be EDN maps or JSON objects, optionally
+//! inside a list, or lines of a log.
 
 use serde_json::{Deserializer, Value, json};
 
-use crate::event::{Event, TYPES};
+use crate::event::{EVENT_TYPES, Event};
 use crate::{Malformed, edn};
 
-/// The loggers that print events, in old and in new versions of Jepsen.
-const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
-const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
-/// The most brackets that may be open at once. The EDN reader needs memory and time for each.
-const OPEN_BRACKETS: i64 = 20_000;
+/// The names of the loggers that print events, in old and in new versions of Jepsen.
+const EVENT_LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
+const LOG_LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
+/// Maximum number of brackets that may be open at once. The EDN parser needs memory and time for
+/// each open bracket.
+const MAX_OPEN_BRACKETS: i64 = 20_000;
 
-/// The clients' events in a file.
+/// The client events that were parsed from a history file.
 #[derive(Default)]
 pub(crate) struct Events {
     pub(crate) all: Vec<Event>,
-    /// Lines of the nemesis and of other loggers.
+    /// Number of skipped lines, which come from Jepsen's nemesis or from other loggers.
     pub(crate) skipped: usize,
 }
 
-/// Reads a file in any of the formats.
+/// Parses the contents of a history file in any supported format.
 pub(crate) fn read(text: &str) -> Result<Events, Malformed> {
     let mut text = std::borrow::Cow::from(text.trim_start_matches('\u{feff}'));
     if text.contains('\r') {
         text = text.replace("\r\n", "\n").replace('\r', "\n").into();
     }
     check_nesting(&text)?;
-    match events(&text) {
-        Err(malformed) if malformed.why == edn::UNKNOWN_SPELLING => events(&edn::respelled(&text)),
+    match parse_events(&text) {
+        Err(malformed) if malformed.why == edn::UNSUPPORTED_TOKEN => {
+            parse_events(&edn::normalize_tokens(&text))
+        }
         result => result,
     }
 }
@@ -37,46 +41,54 @@ fn check_nesting(text: &str) -> Result<(), Malformed> {
     for byte in text.bytes() {
         open += i64::from(b"[({".contains(&byte)) - i64::from(b"])}".contains(&byte));
         line += u64::from(byte == b'\n');
-        if open > OPEN_BRACKETS {
+        if open > MAX_OPEN_BRACKETS {
             return Err(Malformed { line, why: "values are nested too deeply".to_owned() });
         }
     }
     Ok(())
 }
 
-fn events(text: &str) -> Result<Events, Malformed> {
-    // A whole `jepsen.log` has messages of many lines, and some of them quote events as maps.
-    let is_log = text.lines().any(|line| is_of_jepsen(line) && split_event(line).is_some());
+fn parse_events(text: &str) -> Result<Events, Malformed> {
+    // Detect a complete `jepsen.log`. Such a log has multi-line messages, and maps that are quoted
+    // in these messages must not be parsed as events.
+    let is_log = text.lines().any(|line| is_from_event_logger(line) && split_event(line).is_some());
     let (mut events, mut rest, mut line) = (Events::default(), text, 1);
-    // Whether a line that no logger has begun may go on with a message, or with an event's error.
+    // Whether a line without a log prefix may be the continuation of a log message or of an event's
+    // error.
     let mut is_in_message = false;
     while !rest.is_empty() {
-        let start = rest.trim_start_matches(|it: char| {
-            it != '\n' && (it.is_whitespace() || "[](),".contains(it))
+        let start = rest.trim_start_matches(|character: char| {
+            character != '\n' && (character.is_whitespace() || "[](),".contains(character))
         });
-        let wrong = |why: String| Malformed { line, why };
+        let malformed = |reason: String| Malformed { line, why: reason };
         let is_map = start.starts_with(['{', '#']) && !(is_log && is_in_message);
         let (fields, after) = if is_map {
             is_in_message = false;
-            map(start).map(|(map, after)| (Some(map), after)).map_err(wrong)?
+            parse_map(start).map(|(map, after)| (Some(map), after)).map_err(malformed)?
         } else {
-            let (first, after) = start.split_once('\n').unwrap_or((start, ""));
-            if first.is_empty() || first.starts_with(';') {
+            let (first_line, after) = start.split_once('\n').unwrap_or((start, ""));
+            if first_line.is_empty() || first_line.starts_with(';') {
                 (rest, line) = (after, line + 1);
                 continue;
             }
-            let is_other = if is_logged(first) {
-                !is_of_jepsen(first) && (is_log || split_event(first).is_none())
+            let is_unrelated = if has_log_level(first_line) {
+                !is_from_event_logger(first_line) && (is_log || split_event(first_line).is_none())
             } else {
                 is_in_message
-                    && event_begins(first) != Some(0)
-                    && (is_log || split_event(first).is_none())
+                    && find_event_start(first_line) != Some(0)
+                    && (is_log || split_event(first_line).is_none())
             };
-            let fields = if is_other { None } else { logged(first).map_err(wrong)? };
-            is_in_message = fields.as_ref().is_none_or(|it| !it["error"].is_null());
+            let fields =
+                if is_unrelated { None } else { parse_log_line(first_line).map_err(malformed)? };
+            is_in_message = fields.as_ref().is_none_or(|fields| !fields["error"].is_null());
             (fields, after)
         };
-        match fields.map(|fields| Event::new(fields, line)).transpose().map_err(wrong)?.flatten() {
+        match fields
+            .map(|fields| Event::new(fields, line))
+            .transpose()
+            .map_err(malformed)?
+            .flatten()
+        {
             Some(event) => events.all.push(event),
             None => events.skipped += 1,
         }
@@ -86,41 +98,45 @@ fn events(text: &str) -> Result<Events, Malformed> {
     Ok(events)
 }
 
-/// The EDN map or JSON object with which `text` begins, and the rest.
-fn map(text: &str) -> Result<(Value, &str), String> {
+/// Parses the EDN map or JSON object at the start of `text`. Returns the value and the remaining
+/// text.
+fn parse_map(text: &str) -> Result<(Value, &str), String> {
     if !text.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"')) {
         return edn::read(text);
     }
     let mut objects = Deserializer::from_str(text).into_iter();
     let object = objects.next().expect("the text has a brace");
-    let object = object.map_err(|why| {
-        let said = why.to_string();
-        format!("it is no JSON object: {}", said.split(" at line ").next().unwrap_or_default())
+    let object = object.map_err(|error| {
+        let message = error.to_string();
+        format!("it is no JSON object: {}", message.split(" at line ").next().unwrap_or_default())
     })?;
     Ok((object, &text[objects.byte_offset()..]))
 }
 
-/// Whether a logger has begun the line, with its level among the first words.
-fn is_logged(line: &str) -> bool {
-    let level = |word: &str| LEVELS.iter().any(|it| word.trim_start_matches('[').starts_with(it));
-    line.split_whitespace().take_while(|word| !word.starts_with(':')).take(4).any(level)
+/// Returns whether `line` starts a log message, which means that one of its first words is a log
+/// level.
+fn has_log_level(line: &str) -> bool {
+    let is_level =
+        |word: &str| LOG_LEVELS.iter().any(|level| word.trim_start_matches('[').starts_with(level));
+    line.split_whitespace().take_while(|word| !word.starts_with(':')).take(4).any(is_level)
 }
 
-fn is_of_jepsen(line: &str) -> bool {
-    LOGGERS.iter().any(|logger| line.contains(logger)) && is_logged(line)
+fn is_from_event_logger(line: &str) -> bool {
+    EVENT_LOGGERS.iter().any(|logger| line.contains(logger)) && has_log_level(line)
 }
 
-/// The number of words before a process and a keyword. They begin an event, if only a garbled one.
-fn event_begins(line: &str) -> Option<usize> {
+/// Returns the index of the first word in `line` that is a process number followed by a keyword.
+/// Such a pair starts an event, although the event may be malformed.
+fn find_event_start(line: &str) -> Option<usize> {
     let mut pairs = line.split_whitespace().zip(line.split_whitespace().skip(1));
     pairs.position(|(process, next)| process.parse::<u64>().is_ok() && next.starts_with(':'))
 }
 
-/// Splits `PREFIX 3 :ok :read 7` into process, type and the rest.
+/// Splits a log line such as `PREFIX 3 :ok :read 7` into the process, the event type and the rest.
 fn split_event(line: &str) -> Option<(&str, &str, &str)> {
     let (mut rest, mut process) = (line, "");
     while let Some((word, after)) = rest.split_once(char::is_whitespace) {
-        let is_type = word.strip_prefix(':').is_some_and(|it| TYPES.contains(&it));
+        let is_type = word.strip_prefix(':').is_some_and(|keyword| EVENT_TYPES.contains(&keyword));
         if is_type && (process.parse::<u64>().is_ok() || process.ends_with("nemesis")) {
             return Some((process, word, after));
         }
@@ -129,11 +145,11 @@ fn split_event(line: &str) -> Option<(&str, &str, &str)> {
     None
 }
 
-/// The fields of an event in a line of a log; none for the nemesis, and for other messages of the
-/// logger that prints events.
-fn logged(line: &str) -> Result<Option<Value>, String> {
+/// Parses the fields of the event in a log line. Returns `Ok(None)` for a nemesis event, and for a
+/// log message that contains no event.
+fn parse_log_line(line: &str) -> Result<Option<Value>, String> {
     let Some((process, kind, rest)) = split_event(line) else {
-        if is_logged(line) && event_begins(line).is_none() {
+        if has_log_level(line) && find_event_start(line).is_none() {
             return Ok(None);
         }
         return Err("expected an EDN map, a JSON object, or process, :type, :f and value".into());

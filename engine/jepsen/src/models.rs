@@ -1,4 +1,4 @@
-//! The calls and answers that events stand for, in each model.
+//! Converts Jepsen events to the calls and answers of the key/value model and the register model.
 
 use linearizability::Model;
 use linearizability::kv::{self, Kv};
@@ -7,21 +7,21 @@ use serde_json::Value;
 
 use crate::event::Event;
 
-/// Translates events for a model.
+/// Converts Jepsen events to the calls and answers of one model.
 pub(crate) trait Decode {
     type Model: Model;
 
     fn call(&self, invoke: &Event) -> Result<Call<Self>, String>;
 
-    /// The answer in an `ok` or a `fail` of `call`; none where the call has had no effect and tells
-    /// nothing.
+    /// Decodes the answer from `event`, which is the `ok` or `fail` completion of `call`. Returns
+    /// `Ok(None)` if the call had no effect and reveals nothing about the state.
     fn answer(&self, call: &Event, event: &Event) -> Result<Option<Reply<Self>>, String>;
 }
 
 type Call<D> = <<D as Decode>::Model as Model>::Call;
 type Reply<D> = <<D as Decode>::Model as Model>::Answer;
 
-fn text(value: &Value) -> Result<String, String> {
+fn scalar_to_string(value: &Value) -> Result<String, String> {
     match value {
         Value::Null => Ok(String::new()),
         Value::String(text) => Ok(text.clone()),
@@ -30,42 +30,46 @@ fn text(value: &Value) -> Result<String, String> {
     }
 }
 
-/// The key of an event, if it has one, and its value. The key is a field of its own, or the value
-/// is `[key value]`, as with Jepsen's independent keys.
-fn keyed(event: &Event) -> Result<(Option<String>, &Value), String> {
+/// Returns the key of an event, if any, and its value.
+///
+/// The key is either a separate field or the first element of a `[key value]` pair. Jepsen's
+/// independent keys use the second form.
+fn key_and_value(event: &Event) -> Result<(Option<String>, &Value), String> {
     Ok(match (&event.key, event.value.as_array().map(Vec::as_slice)) {
-        (Some(key), _) => (Some(text(key)?), &event.value),
-        // The value of a cas is a pair by itself.
+        (Some(key), _) => (Some(scalar_to_string(key)?), &event.value),
+        // A compare-and-set without a key also has a pair as its value. It has a key only if the
+        // second element is another pair.
         (None, Some([key, value])) if event.f != "cas" || value.is_array() => {
-            (Some(text(key)?), value)
+            (Some(scalar_to_string(key)?), value)
         }
         (None, _) => (None, &event.value),
     })
 }
 
-/// The value that the completion of a read has found. It need not repeat the key.
-fn found<'a>(call: &Event, event: &'a Event) -> Result<&'a Value, String> {
-    match (keyed(call)?.0, keyed(event)?) {
-        (asked, (Some(key), _)) if asked.as_ref() != Some(&key) => {
+/// Returns the value that a read returned in its completion `event`. The completion may omit the
+/// key, but must not have a different key than `call`.
+fn read_result<'a>(call: &Event, event: &'a Event) -> Result<&'a Value, String> {
+    match (key_and_value(call)?.0, key_and_value(event)?) {
+        (call_key, (Some(key), _)) if call_key.as_ref() != Some(&key) => {
             Err(format!("the call in line {} is not for the key `{key}`", call.line))
         }
         (_, (_, value)) => Ok(value),
     }
 }
 
-/// Keys with get, put and append.
-pub(crate) struct Keys;
+/// The decoder for key/value histories with get, put and append.
+pub(crate) struct KvDecoder;
 
-impl Decode for Keys {
+impl Decode for KvDecoder {
     type Model = Kv;
 
     fn call(&self, invoke: &Event) -> Result<kv::Call, String> {
-        let (key, value) = keyed(invoke)?;
+        let (key, value) = key_and_value(invoke)?;
         let key = key.ok_or("`key` is missing; for one register, use the model `register`")?;
         match &*invoke.f {
             "get" | "read" => Ok(kv::Call::get(key)),
-            "put" | "write" => Ok(kv::Call::put(key, text(value)?)),
-            "append" => Ok(kv::Call::append(key, text(value)?)),
+            "put" | "write" => Ok(kv::Call::put(key, scalar_to_string(value)?)),
+            "append" => Ok(kv::Call::append(key, scalar_to_string(value)?)),
             _ => Err("the model `kv` has only get, put and append".to_owned()),
         }
     }
@@ -73,19 +77,23 @@ impl Decode for Keys {
     fn answer(&self, call: &Event, event: &Event) -> Result<Option<Reply<Self>>, String> {
         Ok(match (event.kind, &*event.f) {
             ("fail", _) => None,
-            (_, "get" | "read") => Some(text(found(call, event)?)?.into()),
+            (_, "get" | "read") => Some(scalar_to_string(read_result(call, event)?)?.into()),
             _ => Some(Reply::<Self>::default()),
         })
     }
 }
 
-/// How a history of registers is understood.
+/// Options that control how a register history is interpreted.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Registers<'a> {
-    /// The value of each register before the first call: a number, `nil` or a text. None is `nil`.
+    /// The value of each register before the first call, as a number, `nil` or a string. `None`
+    /// means `nil`.
     pub initial: Option<&'a str>,
-    /// With a text, a failed cas has found another value than it expected, if it has no error or
-    /// one that contains this text. Otherwise a failure only means that a call had no effect.
+    /// The error text that identifies a failed comparison in a compare-and-set.
+    ///
+    /// If this is set, a failed compare-and-set with no error, or with an error that contains this
+    /// text, has found a different value than it expected. Any other failure only means that the
+    /// call had no effect.
     pub mismatch: Option<&'a str>,
 }
 
@@ -101,11 +109,11 @@ impl Registers<'_> {
     }
 }
 
-fn held(value: &Value) -> Result<register::Value, String> {
+fn register_value(value: &Value) -> Result<register::Value, String> {
     Ok(match (value, value.as_i64()) {
         (Value::Null, _) => register::Value::Nil,
         (_, Some(number)) => register::Value::Int(number),
-        _ => register::Value::Text(text(value)?.into()),
+        _ => register::Value::Text(scalar_to_string(value)?.into()),
     })
 }
 
@@ -113,11 +121,11 @@ impl Decode for Registers<'_> {
     type Model = Register;
 
     fn call(&self, invoke: &Event) -> Result<register::Call, String> {
-        let (key, value) = keyed(invoke)?;
+        let (key, value) = key_and_value(invoke)?;
         let action = match (&*invoke.f, value.as_array().map(Vec::as_slice)) {
             ("read", _) => Action::Read,
-            ("write", _) => Action::Write(held(value)?),
-            ("cas", Some([from, to])) => Action::Cas(held(from)?, held(to)?),
+            ("write", _) => Action::Write(register_value(value)?),
+            ("cas", Some([from, to])) => Action::Cas(register_value(from)?, register_value(to)?),
             ("cas", _) => return Err("the value of a cas is a pair, as in [1 2]".to_owned()),
             _ => {
                 return Err("the model `register` has only read, write and cas; for get, put and \
@@ -129,8 +137,8 @@ impl Decode for Registers<'_> {
     }
 
     fn answer(&self, call: &Event, event: &Event) -> Result<Option<Answer>, String> {
-        // With another error, such as a refused connection, nothing was compared. Old versions of
-        // Jepsen put the error in the place of the value.
+        // Other errors, such as a refused connection, mean that no comparison took place. Old
+        // versions of Jepsen store the error in the value field.
         let is_mismatch = |text| match &event.error {
             Some(error) => error.contains(text),
             None => event.value.is_array() || event.value.to_string().contains(text),
@@ -138,7 +146,7 @@ impl Decode for Registers<'_> {
         Ok(match (event.kind, &*event.f) {
             ("fail", "cas") if self.mismatch.is_some_and(is_mismatch) => Some(Answer::Differs),
             ("fail", _) => None,
-            (_, "read") => Some(Answer::Read(held(found(call, event)?)?)),
+            (_, "read") => Some(Answer::Read(register_value(read_result(call, event)?)?)),
             _ => Some(Answer::Done),
         })
     }

@@ -1,4 +1,4 @@
-//! The lock for a test's own state, such as what its checker has seen.
+//! Provides a mutex for the state of a test, such as the events that its checker has seen.
 
 #![expect(
     clippy::disallowed_types,
@@ -13,15 +13,16 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::conduct::Wait;
 
-/// The waits of a course's code for a [`Lock`] that are under way or took long. A process makes one
-/// run, so they are that run's.
-pub(crate) static WAITS: Lock<BTreeMap<u64, Wait>> = Lock::new(BTreeMap::new());
+/// Records where a course's code is waiting for a [`Lock`], or has waited for a long time. A static
+/// is enough, because each process executes only one run.
+pub(crate) static LOCK_WAITS: Lock<BTreeMap<u64, Wait>> = Lock::new(BTreeMap::new());
 
-/// A mutex for a test's own state. The scheduler does not see it, so taking it does not change the
-/// run.
+/// A mutex for the state of a test. The scheduler does not see this mutex, so locking it does not
+/// change the run.
 ///
-/// Never hold it across a call, a sleep, or anything that ends the run. A run in which a thread
-/// waits long for it is undetermined. Solutions use `labrt::sync::Mutex` instead.
+/// Never hold the lock across a call, a sleep, or anything that ends the run. If a thread waits for
+/// the lock for a long time, the result of the run is undetermined. Solutions use
+/// `labrt::sync::Mutex` instead.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -49,37 +50,39 @@ impl<T> Lock<T> {
         Self(Mutex::new(value))
     }
 
-    /// Takes the lock, and returns the guard that releases it. A panic does not poison it.
+    /// Acquires the lock, and returns a guard that releases it when dropped. A panic does not
+    /// poison the lock.
     #[track_caller]
     pub fn lock(&self) -> MutexGuard<'_, T> {
         match self.try_lock() {
             Some(guard) => guard,
-            None => self.wait(Location::caller()),
+            None => self.lock_contended(Location::caller()),
         }
     }
 
     #[cold]
-    fn wait(&self, at: &'static Location<'static>) -> MutexGuard<'_, T> {
-        static COUNT: AtomicU64 = AtomicU64::new(0);
-        let take = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !is_of_course(at) {
-            return take();
+    fn lock_contended(&self, location: &'static Location<'static>) -> MutexGuard<'_, T> {
+        static NEXT_WAIT_ID: AtomicU64 = AtomicU64::new(0);
+        let acquire = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if !is_in_course_crate(location) {
+            return acquire();
         }
-        Wait::during(&WAITS, COUNT.fetch_add(1, Ordering::Relaxed), at, take)
+        Wait::track(&LOCK_WAITS, NEXT_WAIT_ID.fetch_add(1, Ordering::Relaxed), location, acquire)
     }
 
-    /// Takes the lock if it is free; `None` if it is held. Use it in a
-    /// [monitor](crate::Context::set_monitor): a run may end while one of its threads holds the
-    /// lock.
+    /// Tries to acquire the lock without blocking. Returns `None` if the lock is held.
+    ///
+    /// Use this method in a [monitor](crate::Context::set_monitor), because a run may end while one
+    /// of its threads holds the lock.
     #[inline]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
         self.0.try_lock().ok()
     }
 }
 
-/// Whether a place is in a course's crate. Those of the toolkit are absolute, or begin with one of
-/// its folders.
-fn is_of_course(at: &Location<'_>) -> bool {
-    let file = Path::new(at.file());
-    file.is_relative() && !["engine", "labs", "backends"].iter().any(|it| file.starts_with(it))
+/// Returns whether `location` is in a crate written by a course. The source paths of the toolkit
+/// are either absolute or start with one of the toolkit's top-level folders.
+fn is_in_course_crate(location: &Location<'_>) -> bool {
+    let file = Path::new(location.file());
+    file.is_relative() && !["engine", "labs", "backends"].iter().any(|dir| file.starts_with(dir))
 }

@@ -1,6 +1,8 @@
-//! The rules for a suite's own code: a test outlives its clients, and a checker never waits.
+//! Enforces two rules for the code of a suite: a test must not return before its client threads
+//! finish, and a checker must never block.
 //!
-//! A run in which the suite breaks one is undetermined, since its result is not the submission's.
+//! If the suite breaks a rule, the run is undetermined, because the submission is not responsible
+//! for the result.
 
 use std::collections::BTreeMap;
 use std::panic::Location;
@@ -14,74 +16,80 @@ use labrt::{waits, world};
 use crate::bookkeeping::{self, Lock};
 use crate::{Failure, Result};
 
-/// A wait of this length is none of the scheduler's delays, which last milliseconds.
+/// Threshold from which a wait counts as long. The delays that the scheduler injects last only
+/// milliseconds, so they cannot cause such a wait.
 pub(crate) const LONG_WAIT: Duration = Duration::from_secs(1);
-/// Time between two looks at a client that is about to end.
-const POLL: Duration = Duration::from_millis(10);
-/// So many events can keep a sound checker busy for seconds.
-const FLOOD: u64 = 10_000;
+/// Polling interval while waiting for a client thread to finish.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Number of events that can keep even a correct checker busy for seconds.
+const EVENT_FLOOD_THRESHOLD: u64 = 10_000;
 
-type Place = &'static Location<'static>;
+type SourceLocation = &'static Location<'static>;
 
-/// The record of what a suite's own code does in one run. Keeping it is no scheduling point.
+/// Tracks the client threads and checker calls of a suite during one run, to detect mistakes in the
+/// suite. The tracking never causes a thread switch.
 #[derive(Debug, Default)]
 pub struct Conduct {
-    /// The clients that have not ended, by the order of their start.
-    clients: Lock<BTreeMap<u64, Client>>,
+    /// The client threads that have not finished, keyed by the order in which they were spawned.
+    clients: Lock<BTreeMap<u64, ClientThread>>,
     clients_started: AtomicU64,
-    /// The calls of checkers that are under way or took long, by the number of their event.
-    checks: Lock<BTreeMap<u64, Wait>>,
-    events: AtomicU64,
+    /// The checker calls that are in progress or took a long time, keyed by the sequence number of
+    /// the checked event.
+    checker_calls: Lock<BTreeMap<u64, Wait>>,
+    event_count: AtomicU64,
 }
 
 #[derive(Clone, Debug)]
-struct Client {
+struct ClientThread {
     name: String,
-    at: Place,
-    has_begun: bool,
+    spawned_at: SourceLocation,
+    has_started: bool,
 }
 
-/// A stretch of the world's time in which the suite's code at some place did not go on.
+/// An interval of simulated time during which the suite's code was blocked at a source location.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wait {
-    at: Place,
+    location: SourceLocation,
     since: Duration,
     until: Option<Duration>,
 }
 
 impl Wait {
-    /// Does `work`, and notes it in `waits` under `key` meanwhile. The note stays if it took long.
-    pub(crate) fn during<T>(
+    /// Runs `work`, and records it in `waits` under `key` while it is running. The entry is removed
+    /// afterwards, unless `work` took at least `LONG_WAIT`.
+    pub(crate) fn track<T>(
         waits: &Lock<BTreeMap<u64, Self>>,
         key: u64,
-        at: Place,
+        location: SourceLocation,
         work: impl FnOnce() -> T,
     ) -> T {
         if world::clock() != labrt::Clock::Sim {
-            // On the real clock, a busy machine can hold up any thread.
+            // Skip the tracking on the real clock, because a busy machine can delay any thread.
             return work();
         }
         let since = world::elapsed();
-        waits.lock().insert(key, Self { at, since, until: None });
-        let done = work();
+        waits.lock().insert(key, Self { location, since, until: None });
+        let result = work();
         let now = world::elapsed();
         if now.saturating_sub(since) < LONG_WAIT {
             waits.lock().remove(&key);
         } else {
-            waits.lock().insert(key, Self { at, since, until: Some(now) });
+            waits.lock().insert(key, Self { location, since, until: Some(now) });
         }
-        done
+        result
     }
 
-    /// The place of the first long one of `waits`, in a world that has ended at `end`.
-    fn first_long(waits: &Lock<BTreeMap<u64, Self>>, end: Duration) -> Option<String> {
-        let is_long = |it: &&Self| it.until.unwrap_or(end).saturating_sub(it.since) >= LONG_WAIT;
-        waits.try_lock()?.values().find(is_long).map(|wait| wait.at.to_string())
+    /// Returns the source location of the first wait in `waits` that lasted at least `LONG_WAIT`.
+    /// An unfinished wait is measured up to `end`, the time at which the run ended.
+    fn first_long_location(waits: &Lock<BTreeMap<u64, Self>>, end: Duration) -> Option<String> {
+        let is_long =
+            |wait: &&Self| wait.until.unwrap_or(end).saturating_sub(wait.since) >= LONG_WAIT;
+        waits.try_lock()?.values().find(is_long).map(|wait| wait.location.to_string())
     }
 }
 
 impl Conduct {
-    /// Starts a thread that must have ended when its test does.
+    /// Spawns a client thread that must finish before the test returns.
     #[track_caller]
     pub(crate) fn spawn_client<T: Send + 'static>(
         self: &Arc<Self>,
@@ -89,59 +97,80 @@ impl Conduct {
         body: impl FnOnce() -> T + Send + 'static,
     ) -> JoinHandle<T> {
         let (conduct, key) = (self.clone(), self.clients_started.fetch_add(1, Ordering::Relaxed));
-        let client = Client { name: name.clone(), at: Location::caller(), has_begun: false };
+        let client =
+            ClientThread { name: name.clone(), spawned_at: Location::caller(), has_started: false };
         self.clients.lock().insert(key, client);
         Builder::new().name(name).spawn(move || {
-            conduct.clients.lock().entry(key).and_modify(|client| client.has_begun = true);
+            conduct.clients.lock().entry(key).and_modify(|client| client.has_started = true);
             let value = body();
             conduct.clients.lock().remove(&key);
             value
         })
     }
 
-    /// Refuses a test that has returned while a client runs, whose checks would be lost.
+    /// Returns an error if a client thread is still running after the test has returned, because
+    /// the checks of that client would be lost.
     ///
-    /// A client that has told the test its result may still need some steps to end. It gets them.
+    /// A client that has already sent its result to the test may need a few more steps to exit, so
+    /// this function waits briefly for such a client.
     pub fn expect_no_clients(&self) -> Result {
         let deadline = world::elapsed() + LONG_WAIT;
         loop {
-            let clients: Vec<Client> = self.clients.lock().values().cloned().collect();
+            let clients: Vec<ClientThread> = self.clients.lock().values().cloned().collect();
             if clients.is_empty() {
                 return Ok(());
             }
             let threads = waits::here();
-            let is_at_work = |client: &&Client| {
-                let waits = threads.iter().any(|it| it.name == client.name && it.wait.is_some());
-                waits || !client.has_begun || world::elapsed() >= deadline
+            let is_still_working = |client: &&ClientThread| {
+                let is_blocked = threads
+                    .iter()
+                    .any(|thread| thread.name == client.name && thread.wait.is_some());
+                is_blocked || !client.has_started || world::elapsed() >= deadline
             };
-            if let Some(Client { name, at, .. }) = clients.iter().find(is_at_work) {
-                let why = format!(
+            if let Some(ClientThread { name, spawned_at: at, .. }) =
+                clients.iter().find(is_still_working)
+            {
+                let reason = format!(
                     "the test ended while its client `{name}` was running; wait for it with \
                      `threads::join`, or start it with `background` if it need not end"
                 );
-                return Err(Failure::of_suite(&why, Some(at.to_string())));
+                return Err(Failure::of_suite(&reason, Some(at.to_string())));
             }
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Has the checker that was made `at` this place look at one event.
-    pub(crate) fn check(&self, at: Place, checker: impl FnOnce() -> Result) -> Result {
-        Wait::during(&self.checks, self.events.fetch_add(1, Ordering::Relaxed), at, checker)
-    }
-
-    /// Whether the submission has emitted so many events that a busy checker may be its doing.
-    pub fn is_flooded(&self) -> bool {
-        self.events.load(Ordering::Relaxed) >= FLOOD
-    }
-
-    /// The suite's mistake, if it has held up a run that ended at `end` on the world's clock.
-    pub fn stall(&self, end: Duration) -> Option<Failure> {
-        let of_lock = "a thread waits for a `bookkeeping::Lock` that is not released; never hold \
-                       one across a call, a sleep or a second `lock`";
-        let of_checker = "a checker waits, which holds up its server; it must return at once";
-        [(&bookkeeping::WAITS, of_lock), (&self.checks, of_checker)].into_iter().find_map(
-            |(waits, why)| Some(Failure::of_suite(why, Some(Wait::first_long(waits, end)?))),
+    /// Runs `checker` on one event, and records whether the call blocks. `location` is where the
+    /// suite registered the checker.
+    pub(crate) fn check(
+        &self,
+        location: SourceLocation,
+        checker: impl FnOnce() -> Result,
+    ) -> Result {
+        Wait::track(
+            &self.checker_calls,
+            self.event_count.fetch_add(1, Ordering::Relaxed),
+            location,
+            checker,
         )
+    }
+
+    /// Returns whether the submission has emitted so many events that it may be to blame for a busy
+    /// checker.
+    pub fn is_flooded(&self) -> bool {
+        self.event_count.load(Ordering::Relaxed) >= EVENT_FLOOD_THRESHOLD
+    }
+
+    /// Returns a failure that blames the suite if a `Lock` or a checker blocked the run for a long
+    /// time. `end` is the simulated time at which the run ended.
+    pub fn stall(&self, end: Duration) -> Option<Failure> {
+        let lock_message = "a thread waits for a `bookkeeping::Lock` that is not released; never \
+                       hold one across a call, a sleep or a second `lock`";
+        let checker_message = "a checker waits, which holds up its server; it must return at once";
+        [(&bookkeeping::LOCK_WAITS, lock_message), (&self.checker_calls, checker_message)]
+            .into_iter()
+            .find_map(|(waits, reason)| {
+                Some(Failure::of_suite(reason, Some(Wait::first_long_location(waits, end)?)))
+            })
     }
 }

@@ -1,4 +1,5 @@
-//! The context that a test is given: the submission, the network, and what the test reports.
+//! Defines the context that each test receives. The context gives access to the submission and the
+//! network, and collects the data for the report.
 
 mod harness;
 
@@ -22,38 +23,40 @@ use crate::conduct::Conduct;
 #[expect(deprecated, reason = "it keeps its earlier path")]
 pub use crate::deprecated::Watched;
 
-/// The record of a test, which the harness reads after (or during) it.
+/// The data that a test has reported so far. The harness reads it during or after the run.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
 pub struct Tally {
-    /// Servers in the cluster; 0 where the test has none.
+    /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: u32,
-    /// Log entries committed so far.
+    /// Number of log entries committed so far.
     pub commits: u64,
-    /// Whether the test counts commits at all.
+    /// Whether the test reports a number of commits.
     pub has_log: bool,
-    /// Things that a person should know although they are no failure; each text once.
+    /// Warnings for the report, without duplicates. A warning does not fail the run.
     pub warnings: Vec<String>,
-    /// The step the test is at, with its round where the test goes round.
+    /// The current step of the test, followed by the round number if the test is in a loop.
     pub step: Option<String>,
-    /// The lines that a failure tells first of all.
+    /// The lines that appear first in the details of a failure. `Context::set_context` sets them.
     pub account: Vec<String>,
-    /// All steps reached so far, each once, in order and without a round.
+    /// The names of all steps reached so far, in order, without duplicates or round numbers.
     pub steps: Vec<Cow<'static, str>>,
-    /// The properties that were watched all the time, and those that the test has looked at.
+    /// The property checks that the monitors reported, followed by the checks that the test
+    /// recorded.
     pub watched: Vec<PropertyCheck>,
-    /// Actions on the cluster, each line with its time; only where they are not known before the
-    /// run.
+    /// The actions performed on the cluster, one line each with a timestamp. Only tests whose
+    /// actions are not known before the run record them.
     pub history: Vec<String>,
-    /// The situations that the cluster got into, by number; only where new ones are looked for.
+    /// Coverage IDs of the states that the cluster reached. They are only collected if the run is
+    /// part of a search for new states.
     pub situations: Vec<u32>,
 }
 
-/// How often a run checked one property, or why it could not. Reports list each property as held or
-/// as not observed.
+/// The number of times that a run checked one property, or the reason why the run could not check
+/// it. Reports list each property as held or as not observed.
 ///
-/// Hand it to [`Context::record_check`]. A violation is not recorded here: return it with
-/// [`expect::violation`](crate::expect::violation).
+/// Pass this value to [`Context::record_check`]. To report a violation, return
+/// [`expect::violation`](crate::expect::violation) as an error instead.
 ///
 /// ```
 /// # use labkit::PropertyCheck;
@@ -68,65 +71,69 @@ pub struct PropertyCheck {
     pub property: &'static str,
     /// How many times the run saw something that could have violated the property.
     pub checks: u64,
-    /// Why the run says nothing about the property; `None` if the property was observed.
+    /// The reason why the run could not observe the property, or `None` if the property was
+    /// observed.
     pub not_observed: Option<String>,
-    /// Whether the submission could remove the reason in `not_observed`. Such a reason should end
-    /// with the remedy.
+    /// Whether a change to the submission could make the property observable. If so, the text in
+    /// `not_observed` should end with a description of that change.
     pub avoidable: bool,
 }
 
 impl PropertyCheck {
-    /// Returns the record that `property` was checked `checks` times. `not_observed` is `None` if
-    /// the property was observed, or else a reason that is not the submission's fault.
+    /// Creates a record that `property` was checked `checks` times. Pass `None` as `not_observed`
+    /// if the property was observed. Otherwise, pass a reason that is not the submission's fault.
     pub fn new(property: &'static str, checks: u64, not_observed: Option<String>) -> Self {
         Self { property, checks, not_observed, avoidable: false }
     }
 
-    /// Returns the record that `property` was checked `checks` times. `hidden` is `None` if the
-    /// property was observed. Otherwise it says how the submission hides the property, for example
-    /// with messages that cannot be read, and what would show it.
+    /// Creates a record that `property` was checked `checks` times. Pass `None` as `hidden` if the
+    /// property was observed. Otherwise, `hidden` should explain how the submission hides the
+    /// property (for example, with unreadable messages) and how to make the property visible.
     pub fn unless_hidden(property: &'static str, checks: u64, hidden: Option<String>) -> Self {
         Self { property, checks, avoidable: hidden.is_some(), not_observed: hidden }
     }
 
-    fn add_to(self, all: &mut Vec<Self>) {
-        match all.iter_mut().find(|known| known.property == self.property) {
-            Some(known) => {
-                known.checks += self.checks;
-                if known.not_observed.is_none() {
-                    *known = PropertyCheck { checks: known.checks, ..self };
+    fn merge_into(self, totals: &mut Vec<Self>) {
+        match totals.iter_mut().find(|total| total.property == self.property) {
+            Some(total) => {
+                total.checks += self.checks;
+                if total.not_observed.is_none() {
+                    *total = PropertyCheck { checks: total.checks, ..self };
                 }
             }
-            None => all.push(self),
+            None => totals.push(self),
         }
     }
 }
 
-/// Which repetition of its steps a test is at.
+/// The current repetition of a loop in a test, such as round 2 of 5.
 #[derive(Clone, Copy, Debug)]
 struct Round {
     number: u32,
-    of: u32,
+    total: u32,
 }
 
 impl fmt::Display for Round {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, " (round {} of {})", self.number, self.of)
+        write!(f, " (round {} of {})", self.number, self.total)
     }
 }
 
-/// Says what the threads of each process of the submission are doing.
-type Lives = Arc<dyn Fn() -> Vec<Vec<Thread>> + Send + Sync>;
+/// A callback that returns the state of all threads, grouped by the submission process that runs
+/// them.
+type NodeThreadsFn = Arc<dyn Fn() -> Vec<Vec<Thread>> + Send + Sync>;
 
-/// Says how closely the run was watched so far; may be called from outside the world.
+/// A callback that returns how often each property has been checked so far. It may be called from
+/// outside the `labrt` runtime.
 type Monitor = Arc<dyn Fn() -> Vec<PropertyCheck> + Send + Sync>;
 
 #[derive(Default)]
 struct State {
     monitor: Option<Monitor>,
-    /// Further monitors, which `monitor` does not replace.
+    /// The monitors from `add_monitor` and from earlier scenarios. `set_monitor` does not replace
+    /// them.
     added_monitors: Vec<Monitor>,
-    /// The networks of the scenarios that the test has played.
+    /// The networks of the scenarios that the test has started so far.
     networks: Vec<Network>,
     tally: Tally,
     leads: BTreeSet<Lead>,
@@ -135,8 +142,9 @@ struct State {
 }
 
 impl State {
-    /// The step in words. Put together only when someone asks: a test may go round very often.
-    fn step(&self) -> Option<String> {
+    /// Formats the current step and its round. The string is built on demand, because a test may
+    /// run very many rounds.
+    fn format_step(&self) -> Option<String> {
         let step = self.step.as_ref()?;
         Some(match self.round {
             Some(round) => format!("{step}{round}"),
@@ -145,15 +153,15 @@ impl State {
     }
 }
 
-/// The context of one run of one test. A test function gets it as `ctx`, and clones report to the
-/// same run.
+/// The context of one run of one test. A test function receives it as `ctx`. All clones of a
+/// context report to the same run.
 ///
 /// | to | call |
 /// | --- | --- |
-/// | say where the test is | [`at`](Self::at), [`step`](Self::step), [`round`](Self::round) |
+/// | report the current step | [`at`](Self::at), [`step`](Self::step), [`round`](Self::round) |
 /// | fail | [`failure`](Self::failure), [`overdue`](Self::overdue), [`fail`](Self::fail) |
 /// | add to the report | [`warn`](Self::warn), [`record_check`](Self::record_check) |
-/// | reach the rest | [`network`](Self::network), [`submission`](Self::submission) |
+/// | access the system under test | [`network`](Self::network), [`submission`](Self::submission) |
 ///
 /// ```
 /// # use labkit::doctest::{self, SECOND, put};
@@ -173,18 +181,20 @@ pub struct Context {
     submission: Submission,
     network: Network,
     checkers: bool,
-    /// Whether each start of a server starts a program, such as an interpreter.
+    /// Whether starting a server launches an external program, such as an interpreter.
     pub(crate) has_slow_starts: bool,
-    /// Whether its scenario was drawn from the run's own seed, before any branch.
-    is_drawn_from_seed: bool,
+    /// Whether the current scenario was generated from the run's original seed, before
+    /// `grader replay --why` switched the run to another seed.
+    is_from_original_seed: bool,
     verbosity: u8,
     program: PathBuf,
     schedule: Option<PathBuf>,
     locks: Option<Arc<Locks>>,
     steps: &'static [&'static str],
-    /// None where the submission lives in this process.
-    lives: Option<Lives>,
-    /// The harness reads it from outside the world.
+    /// Returns the threads of the submission's processes. `None` if the submission runs in this
+    /// process.
+    node_threads: Option<NodeThreadsFn>,
+    /// The data that the test reports. The harness reads it from outside the `labrt` runtime.
     state: Arc<Lock<State>>,
     conduct: Arc<Conduct>,
 }
@@ -199,31 +209,32 @@ impl fmt::Debug for Context {
 }
 
 impl Context {
-    /// Returns whether checkers that watch every message should run. It is `false` only while
-    /// `grader bench` measures their cost.
+    /// Returns whether the checkers that inspect every message should run. Returns `false` only
+    /// while `grader bench` measures the cost of those checkers.
     pub fn checkers(&self) -> bool {
         self.checkers
     }
 
-    /// Returns how much of the log the user has asked for, from 0 for nothing. A suite with
-    /// [`processes`](crate::Suite::processes) passes it on to them.
+    /// Returns the log verbosity that the user requested, where 0 means no log. A suite that sets
+    /// [`processes`](crate::Suite::processes) passes this value to the processes that it starts.
     pub fn verbosity(&self) -> u8 {
         self.verbosity
     }
 
-    /// Returns the path of the submission's program, from which a suite with
-    /// [`processes`](crate::Suite::processes) starts them. It may be empty for other suites.
+    /// Returns the path of the submission's executable. A suite that sets
+    /// [`processes`](crate::Suite::processes) starts its processes from this executable. For other
+    /// suites, the path may be empty.
     pub fn program(&self) -> &Path {
         &self.program
     }
 
-    /// Returns the submission under test. A test without a cluster makes its object with
+    /// Returns the submission under test. A test without a cluster creates the object to test with
     /// [`Submission::start`].
     pub fn submission(&self) -> &Submission {
         &self.submission
     }
 
-    /// Returns the run's network, which counts RPCs and bytes and has the switches for faults.
+    /// Returns the network of this run. The network counts RPCs and bytes, and can inject faults.
     ///
     /// ```
     /// # use labkit::doctest::{self, SECOND, put};
@@ -238,8 +249,9 @@ impl Context {
         &self.network
     }
 
-    /// Begins the step `number` of the test's [`steps`](crate::Test::steps), counted from 1. A
-    /// later failure names it. A number past the last step reads `step 7`.
+    /// Begins step `number` (1-based) of the test's [`steps`](crate::Test::steps). A later failure
+    /// reports this step. If `number` is beyond the last step, the step gets a generic name such as
+    /// `step 7`.
     pub fn step(&self, number: usize) {
         match self.steps.get(number - 1) {
             Some(step) => self.at(*step),
@@ -247,8 +259,8 @@ impl Context {
         }
     }
 
-    /// Begins a step with the name `step`. A later failure names it, and logs and timelines show
-    /// it.
+    /// Begins a step with the name `step`. The name appears in a later failure, in logs and in
+    /// timelines.
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -259,10 +271,10 @@ impl Context {
     /// ```
     pub fn at(&self, step: impl Into<Cow<'static, str>>) {
         let step = step.into();
-        let position = self.with(|state| {
+        let position = self.with_state(|state| {
             state.step = Some(step.clone());
             let steps = &mut state.tally.steps;
-            steps.iter().position(|s| *s == step).unwrap_or_else(|| {
+            steps.iter().position(|name| *name == step).unwrap_or_else(|| {
                 steps.push(step.clone());
                 steps.len() - 1
             })
@@ -275,8 +287,8 @@ impl Context {
         );
     }
 
-    /// Begins repetition `number`, counted from 1, of a loop with `of` repetitions. A failure names
-    /// it beside the step, until [`rounds_over`](Self::rounds_over).
+    /// Begins repetition `number` (1-based) of a loop with `total` repetitions. Failures show the
+    /// round next to the step until [`rounds_over`](Self::rounds_over) is called.
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -290,16 +302,16 @@ impl Context {
     /// # });
     /// assert_eq!(failure.step.as_deref(), Some("Crash the leader (round 2 of 5)"));
     /// ```
-    pub fn round(&self, number: u32, of: u32) {
-        self.with(|state| state.round = Some(Round { number, of }));
+    pub fn round(&self, number: u32, total: u32) {
+        self.with_state(|state| state.round = Some(Round { number, total }));
     }
 
-    /// Ends the loop that [`round`](Self::round) has begun. Later failures name no round.
+    /// Marks the end of the loop that [`round`](Self::round) started. Later failures show no round.
     pub fn rounds_over(&self) {
-        self.with(|state| state.round = None);
+        self.with_state(|state| state.round = None);
     }
 
-    /// Adds `warning` to the report without failing the run. The same text is kept once.
+    /// Adds `warning` to the report without failing the run. Duplicate warnings are ignored.
     ///
     /// ```
     /// # labkit::doctest::run(|ctx| {
@@ -308,7 +320,7 @@ impl Context {
     /// ```
     pub fn warn(&self, warning: impl Into<String>) {
         let warning = warning.into();
-        self.with(|state| {
+        self.with_state(|state| {
             if !state.tally.warnings.contains(&warning) {
                 state.tally.warnings.push(warning);
             }
@@ -316,29 +328,30 @@ impl Context {
     }
 
     /// Adds the line `event` to the run's history, which `grader explore` prints with a failure.
-    /// Use it for actions that are chosen during the run, such as which server `crash leader` has
-    /// hit.
+    /// Use it for actions that are chosen during the run, such as which server the action
+    /// `crash leader` crashed.
     pub fn record_event(&self, event: impl Into<String>) {
         let event = event.into();
-        self.with(|state| state.tally.history.push(event));
+        self.with_state(|state| state.tally.history.push(event));
     }
 
-    /// Adds `situations` to the run's coverage. Each is a number of your choice for a state that
-    /// the cluster has reached, such as a hash of the servers' roles. `grader explore` prefers
-    /// scenarios that reach new ones.
+    /// Adds `situations` to the run's coverage. A situation is a number that you choose to identify
+    /// a state of the cluster, such as a hash of the servers' roles. `grader explore` prefers
+    /// scenarios that reach new situations.
     pub fn add_coverage(&self, situations: impl IntoIterator<Item = u32>) {
         let situations: Vec<_> = situations.into_iter().collect();
-        self.with(|state| state.tally.situations.extend(situations));
+        self.with_state(|state| state.tally.situations.extend(situations));
     }
 
-    /// Notes a sign of a bug, at which `grader explore` aims further scenarios.
+    /// Records a sign of a possible bug. `grader explore` generates further scenarios that target
+    /// it.
     #[doc(hidden)]
     pub fn add_lead(&self, lead: Lead) {
-        self.with(|state| state.leads.insert(lead));
+        self.with_state(|state| state.leads.insert(lead));
     }
 
-    /// Sets the `lines` that a later failure shows first among its details, in place of earlier
-    /// ones. Use it for the inputs that the submission was given.
+    /// Sets the `lines` that appear first in the details of a later failure, replacing any earlier
+    /// lines. Use it to show the inputs that the submission was given.
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -348,33 +361,33 @@ impl Context {
     /// assert_eq!(failure.details, ["given: term 3, an empty log"]);
     /// ```
     pub fn set_context(&self, lines: Vec<String>) {
-        self.with(|state| state.tally.account = lines);
+        self.with_state(|state| state.tally.account = lines);
     }
 
     /// Sets the number of `servers` that the report shows for this run. A
-    /// [`Cluster`](crate::Cluster) sets it by itself.
+    /// [`Cluster`](crate::Cluster) calls this method automatically.
     pub fn set_servers(&self, servers: u32) {
-        self.with(|state| state.tally.servers = servers);
+        self.with_state(|state| state.tally.servers = servers);
     }
 
-    /// Sets the number of log entries that are committed by now. The report has a figure for
-    /// `commits` only if the test calls this.
+    /// Sets the number of log entries committed so far. The report shows a number of commits only
+    /// if the test calls this method or `add_commits`.
     pub fn set_commits(&self, commits: u64) {
-        self.with(|state| (state.tally.commits, state.tally.has_log) = (commits, true));
+        self.with_state(|state| (state.tally.commits, state.tally.has_log) = (commits, true));
     }
 
     /// Adds `commits` to the number of committed entries, for a test with several logs.
     pub fn add_commits(&self, commits: u64) {
-        self.with(|State { tally, .. }| {
+        self.with_state(|State { tally, .. }| {
             (tally.commits, tally.has_log) = (tally.commits + commits, true);
         });
     }
 
-    /// Sets the function that reports on properties which are checked throughout the run, in place
-    /// of an earlier one.
+    /// Sets the callback that reports on the properties which are checked throughout the run. It
+    /// replaces the callback from an earlier call.
     ///
-    /// `monitor` is called after the run, also after a failure or a time-out. It must not wait, so
-    /// keep its counts in atomics or a [`Lock`].
+    /// `monitor` is called after the run, even after a failure or a timeout. It must not block, so
+    /// store its counts in atomics or a [`Lock`].
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -386,17 +399,19 @@ impl Context {
     /// # Ok(()) });
     /// ```
     pub fn set_monitor(&self, monitor: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
-        self.with(|state| state.monitor = Some(Arc::new(monitor)));
+        self.with_state(|state| state.monitor = Some(Arc::new(monitor)));
     }
 
-    /// Like [`set_monitor`](Self::set_monitor), but keeps all other monitors. Use it for one
-    /// checker of several. Their checks of the same property add up.
+    /// Adds a monitor like [`set_monitor`](Self::set_monitor), but without replacing any other
+    /// monitor. Use it if a test has several checkers. The check counts for the same property are
+    /// summed.
     pub fn add_monitor(&self, monitor: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
-        self.with(|state| state.added_monitors.push(Arc::new(monitor)));
+        self.with_state(|state| state.added_monitors.push(Arc::new(monitor)));
     }
 
-    /// Records that the test has checked a property. Checks of the same property add up. If any
-    /// `check` could not observe the property, the run reports it as not observed.
+    /// Records that the test has checked a property. The check counts for the same property are
+    /// summed. If any `check` could not observe the property, the run reports the property as not
+    /// observed.
     ///
     /// ```
     /// # labkit::doctest::run(|ctx| {
@@ -404,11 +419,11 @@ impl Context {
     /// # Ok(()) });
     /// ```
     pub fn record_check(&self, check: PropertyCheck) {
-        self.with(|state| check.add_to(&mut state.tally.watched));
+        self.with_state(|state| check.merge_into(&mut state.tally.watched));
     }
 
-    /// Returns a failure at the current step. `message` is one line that says what was expected and
-    /// what was seen.
+    /// Creates a failure at the current step. `message` should be one line that gives the expected
+    /// and the actual result.
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -418,12 +433,12 @@ impl Context {
     /// ```
     #[must_use = "return it, or end the run with `fail`"]
     pub fn failure(&self, message: impl Into<String>) -> Failure {
-        Failure { step: self.with(|state| state.step()), ..Failure::check(message) }
+        Failure { step: self.with_state(|state| state.format_step()), ..Failure::check(message) }
     }
 
-    /// Returns a failure at the current step for something that has not happened in time. `message`
-    /// says what that is. The failure adds where the submission's threads wait, and which thread
-    /// holds up the others.
+    /// Creates a failure at the current step for something that did not happen in time. `message`
+    /// describes what did not happen. The failure also shows where the submission's threads are
+    /// blocked, and which thread blocks the others.
     ///
     /// ```
     /// # use labkit::doctest::{self, SECOND, put};
@@ -439,16 +454,17 @@ impl Context {
     #[doc(alias = "timeout")]
     #[must_use = "return it, or end the run with `fail`"]
     pub fn overdue(&self, message: impl Into<String>) -> Failure {
-        let worlds = match &self.lives {
-            Some(lives) => lives(),
-            None => vec![of_servers(waits::here())],
+        let threads_by_node = match &self.node_threads {
+            Some(node_threads) => node_threads(),
+            None => vec![server_threads(waits::here())],
         };
-        let (message, details) = explained(message.into(), &worlds, labrt::world::elapsed());
+        let (message, details) =
+            explained(message.into(), &threads_by_node, labrt::world::elapsed());
         Failure { details, ..self.failure(message) }
     }
 
-    /// Ends the run at once with `failure`. Any thread may call it, so it suits code that cannot
-    /// return an error to the test. A failure that names no step gets the current one.
+    /// Ends the run immediately with `failure`. Any thread may call this method, so use it in code
+    /// that cannot return an error to the test. If `failure` has no step, it gets the current step.
     ///
     /// ```
     /// # let failure = labkit::doctest::failure(|ctx| {
@@ -460,44 +476,49 @@ impl Context {
     /// ```
     pub fn fail(&self, mut failure: Failure) -> ! {
         if failure.step.is_none() {
-            failure.step = self.with(|state| state.step());
+            failure.step = self.with_state(|state| state.format_step());
         }
         labrt::world::end(failure)
     }
 
-    /// Returns the context for one of several scenarios in a run, which has its own `network`.
+    /// Returns a new context for one of several scenarios in a run. Each scenario has its own
+    /// `network`.
     pub(crate) fn begin_scenario(&self, network: Network) -> Self {
-        self.forget_scenario();
-        self.with(|state| {
+        self.clear_scenario_data();
+        self.with_state(|state| {
             state.added_monitors.extend(state.monitor.take());
             state.networks.push(network.clone());
         });
-        Self { network, is_drawn_from_seed: !has_branched(), ..self.clone() }
+        Self { network, is_from_original_seed: !has_branched(), ..self.clone() }
     }
 
-    /// Whether the faults that are left of its scenario must not happen. They were drawn in
-    /// advance, so a continuation of `grader replay --why` would otherwise repeat them.
-    pub(crate) fn drops_faults(&self) -> bool {
-        self.is_drawn_from_seed && has_branched()
+    /// Returns whether the remaining faults of the current scenario must be skipped. The faults
+    /// were generated in advance, so they would otherwise repeat after `grader replay --why`
+    /// switches the run to another seed.
+    pub(crate) fn should_skip_faults(&self) -> bool {
+        self.is_from_original_seed && has_branched()
     }
 
-    /// Drops the history and the coverage of a scenario that has passed.
-    pub(crate) fn forget_scenario(&self) {
-        self.with(|State { tally, .. }| (tally.history, tally.situations) = Default::default());
+    /// Clears the history and the coverage of a scenario that has passed.
+    pub(crate) fn clear_scenario_data(&self) {
+        self.with_state(|State { tally, .. }| {
+            (tally.history, tally.situations) = Default::default();
+        });
     }
 
     /// Replaces the run's coverage.
     pub(crate) fn set_coverage(&self, situations: Vec<u32>) {
-        self.with(|state| state.tally.situations = situations);
+        self.with_state(|state| state.tally.situations = situations);
     }
 
-    fn with<T>(&self, f: impl FnOnce(&mut State) -> T) -> T {
+    fn with_state<T>(&self, f: impl FnOnce(&mut State) -> T) -> T {
         f(&mut self.state.lock())
     }
 }
 
-/// Those that belong to a server: `server 2/ticker`, but not the test's `main`.
-fn of_servers(mut threads: Vec<Thread>) -> Vec<Thread> {
+/// Returns only the threads that belong to a server, such as `server 2/ticker`. Threads of the
+/// test, such as `main`, are removed.
+fn server_threads(mut threads: Vec<Thread>) -> Vec<Thread> {
     threads.retain(|thread| thread.name.contains('/'));
     threads
 }
@@ -530,17 +551,20 @@ mod tests {
     #[test]
     fn what_a_test_has_looked_at_follows_what_was_watched() {
         let ctx = context();
-        let of = |property| PropertyCheck::new(property, 1, None);
-        ctx.record_check(of("looked at"));
+        let one_check = |property| PropertyCheck::new(property, 1, None);
+        ctx.record_check(one_check("looked at"));
         ctx.record_check(PropertyCheck {
             not_observed: Some("dark".to_owned()),
-            ..of("seen twice")
+            ..one_check("seen twice")
         });
-        ctx.record_check(of("seen twice"));
-        ctx.set_monitor(move || vec![of("watched")]);
-        let twice =
-            PropertyCheck { checks: 2, not_observed: Some("dark".to_owned()), ..of("seen twice") };
-        assert_eq!(ctx.tally().watched, [of("watched"), of("looked at"), twice]);
+        ctx.record_check(one_check("seen twice"));
+        ctx.set_monitor(move || vec![one_check("watched")]);
+        let merged = PropertyCheck {
+            checks: 2,
+            not_observed: Some("dark".to_owned()),
+            ..one_check("seen twice")
+        };
+        assert_eq!(ctx.tally().watched, [one_check("watched"), one_check("looked at"), merged]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Earlier names of public items, which courses' suites may still use.
+//! Defines the deprecated names of public items, which the suites of courses may still use.
 
 #![allow(deprecated, reason = "they are defined here")]
 
@@ -52,8 +52,8 @@ impl Limit {
 impl Context {
     #[doc(hidden)]
     #[deprecated = "renamed to `record_event`"]
-    pub fn did(&self, what: impl Into<String>) {
-        self.record_event(what);
+    pub fn did(&self, event: impl Into<String>) {
+        self.record_event(event);
     }
 
     #[doc(hidden)]
@@ -64,20 +64,20 @@ impl Context {
 
     #[doc(hidden)]
     #[deprecated = "renamed to `set_context`"]
-    pub fn tell(&self, account: Vec<String>) {
-        self.set_context(account);
+    pub fn tell(&self, lines: Vec<String>) {
+        self.set_context(lines);
     }
 
     #[doc(hidden)]
     #[deprecated = "renamed to `set_monitor`"]
-    pub fn set_watchers(&self, watchers: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
-        self.set_monitor(watchers);
+    pub fn set_watchers(&self, monitor: impl Fn() -> Vec<PropertyCheck> + Send + Sync + 'static) {
+        self.set_monitor(monitor);
     }
 
     #[doc(hidden)]
     #[deprecated = "renamed to `record_check`"]
-    pub fn looked(&self, watched: PropertyCheck) {
-        self.record_check(watched);
+    pub fn looked(&self, check: PropertyCheck) {
+        self.record_check(check);
     }
 }
 
@@ -93,7 +93,8 @@ pub type Birth = StartContext;
 #[deprecated = "renamed to `MessageFormatter`"]
 pub type Words = MessageFormatter;
 
-// A variant with fields can have no alias, so this is a type of its own.
+// `Change` is a separate enum instead of an alias of `ClusterEvent`, because a renamed variant with
+// fields cannot have an alias.
 #[doc(hidden)]
 #[deprecated = "renamed to `ClusterEvent`"]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,13 +111,13 @@ pub enum Change {
 impl From<ClusterEvent> for Change {
     fn from(event: ClusterEvent) -> Self {
         match event {
-            ClusterEvent::Connected(server, is) => Self::Connected(server, is),
-            ClusterEvent::Reliable(is) => Self::Reliable(is),
-            ClusterEvent::Reordering(is) => Self::Reordering(is),
-            ClusterEvent::Saved(of, bytes) => Self::Saved(of, bytes),
-            ClusterEvent::CutOff(of) => Self::CutOff(of),
-            ClusterEvent::CrashedAfterSave(of) => Self::Struck(of),
-            ClusterEvent::Ending(of) => Self::Ending(of),
+            ClusterEvent::Connected(server, is_connected) => Self::Connected(server, is_connected),
+            ClusterEvent::Reliable(is_on) => Self::Reliable(is_on),
+            ClusterEvent::Reordering(is_on) => Self::Reordering(is_on),
+            ClusterEvent::Saved(incarnation, bytes) => Self::Saved(incarnation, bytes),
+            ClusterEvent::CutOff(incarnation) => Self::CutOff(incarnation),
+            ClusterEvent::CrashedAfterSave(incarnation) => Self::Struck(incarnation),
+            ClusterEvent::Ending(incarnation) => Self::Ending(incarnation),
         }
     }
 }
@@ -133,15 +134,15 @@ impl<C: labapi::Contract> Objects<C> {
     #[must_use]
     #[doc(hidden)]
     #[deprecated = "renamed to `with_formatter`"]
-    pub fn with_words(self, words: MessageFormatter) -> Self {
-        self.with_formatter(words)
+    pub fn with_words(self, formatter: MessageFormatter) -> Self {
+        self.with_formatter(formatter)
     }
 }
 
 impl<S: Servers, W: Workload> Player<'_, S, W> {
     #[doc(hidden)]
     #[deprecated = "renamed to `record_event`"]
-    pub fn tell(&self, what: &str) {
-        self.record_event(what);
+    pub fn tell(&self, event: &str) {
+        self.record_event(event);
     }
 }

@@ -1,10 +1,10 @@
-//! A toy lab, which the examples in the docs share.
+//! Implements the toy lab that the doc examples use, a replicated key/value store.
 //!
-//! Each server has a copy of a key/value table. A put writes to all servers in the order of their
-//! numbers, and retries each until it answers. A server saves what is written to it and then emits
-//! [`Stored`]. A get reads the own copy, so the store is not linearizable under faults.
+//! Each server has a copy of the table. A put writes to all servers in ID order, and retries each
+//! server until it replies. A server persists each write and then emits [`Stored`]. A get reads
+//! only the local copy, so the store is not linearizable under faults.
 //!
-//! The functions are generic or `#[inline]`, so only the examples compile them.
+//! The functions are generic or `#[inline]`, so they are only compiled for the examples.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::Objects;
 use crate::{Cluster, Context, Failure, Result, simulate};
 
-/// A time-out that is enough for a call on a reliable network.
+/// A timeout that is long enough for a call on a reliable network.
 pub const SECOND: Duration = Duration::from_secs(1);
 
-/// The contract. A get answers with the value, and a put with the empty text.
+/// The contract of the toy store. A get returns the value, and a put returns an empty string.
 #[derive(Debug)]
 pub struct Store;
 
@@ -33,7 +33,7 @@ impl Contract for Store {
     type Event = Stored;
 }
 
-/// A call.
+/// An operation on the toy store.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// Reads a key.
@@ -42,7 +42,7 @@ pub enum Op {
     Put(String, String),
 }
 
-/// A server has saved this key and value.
+/// The event that a server emits after it has persisted a key and its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stored(pub String, pub String);
 
@@ -89,7 +89,7 @@ impl Object<Store> for Server {
     }
 }
 
-/// Returns the solution of [`Store`].
+/// Returns a submission that implements the [`Store`] contract.
 #[inline]
 pub fn submission() -> Submission {
     Submission::new("toy").implement(|(), env: Env<Stored>| {
@@ -104,7 +104,7 @@ pub fn cluster(ctx: &Context, size: usize) -> Result<Cluster<Objects<Store>>> {
     Cluster::of(ctx, size, |_| (), |_, _| Ok(()))
 }
 
-/// Runs `test` against the solution, and panics if it fails.
+/// Runs `test` against the toy store, and panics if the test fails.
 #[track_caller]
 pub fn run(test: impl FnOnce(&Context) -> Result + Send + 'static) {
     if let Err(failure) = simulate(1, submission, test) {
@@ -112,7 +112,7 @@ pub fn run(test: impl FnOnce(&Context) -> Result + Send + 'static) {
     }
 }
 
-/// Runs `test` against the solution, and returns its failure. It panics if the test passes.
+/// Runs `test` against the toy store, and returns the test's failure. Panics if the test passes.
 #[track_caller]
 pub fn failure(test: impl FnOnce(&Context) -> Result + Send + 'static) -> Failure {
     simulate(1, submission, test).expect_err("the test should fail")

@@ -1,4 +1,4 @@
-//! A test that plays scenarios which are drawn from the run's seed.
+//! Implements a test that runs random scenarios, which are generated from the run's seed.
 
 use labrpc::Network;
 use labrt::{Clock, world};
@@ -8,7 +8,8 @@ pub use scenario::{DRAWN_TEST, OptionalFault, Options};
 
 use crate::{Context, Explorer, Result, Test, knobs};
 
-/// The fields that all such tests share. It has no points, so that a suite's total stays.
+/// The common fields of all tests that run random scenarios. Such a test is worth 0 points, so
+/// adding it does not change the total points of a suite.
 pub const TEST: Test = Test {
     id: DRAWN_TEST,
     description: "Scenarios that `grader explore` would draw: random faults, and then progress",
@@ -17,24 +18,27 @@ pub const TEST: Test = Test {
     ..Test::DEFAULT
 };
 
-/// Draws `count` scenarios with `options`, and lets `explorer` play each to a fresh cluster. On
-/// the real clock, and with servers in other languages, a run has time for only one. If `options`
-/// allows snapshots, all scenarios have them.
+/// Generates `count` random scenarios from `options`, and runs each with `explorer` on a fresh
+/// cluster.
+///
+/// Runs only one scenario on the real clock or with servers in other languages, because there is no
+/// time for more. If `options` allows snapshots, all scenarios use snapshots.
 pub fn play(ctx: &Context, explorer: Explorer, options: Options, count: u32) -> Result {
     let count = if world::clock() == Clock::Real || ctx.has_slow_starts { 1 } else { count };
     let mut rng = labrt::rand::rng();
-    // The scenarios share the columns of the log, so all have the same size.
+    // Use the same cluster size for all scenarios, because they share the per-server columns of the
+    // log.
     let servers = vec![options.servers[rng.random_range(0..options.servers.len())]];
     let options = Options { servers, contract: Some(explorer.needs.to_owned()), ..options };
-    let drawn = std::iter::repeat_with(|| Scenario::draw(rng.random(), &options));
-    let drawn = drawn.filter(|scenario| (scenario.snapshots > 0) == options.snapshots);
-    for (number, scenario) in (1..=count).zip(drawn) {
+    let scenarios = std::iter::repeat_with(|| Scenario::draw(rng.random(), &options));
+    let scenarios = scenarios.filter(|scenario| (scenario.snapshots > 0) == options.snapshots);
+    for (number, scenario) in (1..=count).zip(scenarios) {
         let ctx = ctx.begin_scenario(Network::with_knobs(knobs(&scenario.network)));
         scenario.to_history().into_iter().for_each(|line| ctx.record_event(line));
         ctx.round(number, count);
         ctx.at("Start a fresh cluster");
         (explorer.play)(&ctx, &scenario)?;
     }
-    ctx.forget_scenario();
+    ctx.clear_scenario_data();
     Ok(())
 }

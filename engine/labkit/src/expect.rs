@@ -1,43 +1,45 @@
-//! Checks that say what was expected and what was seen.
+//! Provides assertions that return a failure with the expected and the actual value.
 
 use std::fmt::Debug;
 
 use crate::{Failure, FailureKind};
 
-/// Fails unless `seen` equals `expected`. `what` names the value in the message.
+/// Fails unless `actual` equals `expected`. `label` describes the value in the failure message.
 ///
 /// ```
 /// let failure = labkit::expect::equal("the term", 3, 4).unwrap_err();
 /// assert_eq!(failure.message, "the term: expected 4, saw 3");
 /// ```
-pub fn equal<T: PartialEq + Debug>(what: &str, seen: T, expected: T) -> Result<(), Failure> {
-    check(seen == expected, || format!("{what}: expected {expected:?}, saw {seen:?}"))
+pub fn equal<T: PartialEq + Debug>(label: &str, actual: T, expected: T) -> Result<(), Failure> {
+    check(actual == expected, || format!("{label}: expected {expected:?}, saw {actual:?}"))
 }
 
-/// Fails unless `holds` is true. The message says that `expected` was expected, and shows `seen`.
+/// Fails unless `condition` is true. The failure message shows `expected` and `actual`.
 ///
 /// ```
 /// let leaders = [0, 2];
 /// let failure = labkit::expect::that(leaders.len() == 1, "one leader", leaders).unwrap_err();
 /// assert_eq!(failure.message, "expected one leader, saw [0, 2]");
 /// ```
-pub fn that(holds: bool, expected: &str, seen: impl Debug) -> Result<(), Failure> {
-    check(holds, || format!("expected {expected}, saw {seen:?}"))
+pub fn that(condition: bool, expected: &str, actual: impl Debug) -> Result<(), Failure> {
+    check(condition, || format!("expected {expected}, saw {actual:?}"))
 }
 
-/// Fails unless `holds` is true. `message` is called only then, and returns the failure's text.
+/// Fails unless `condition` is true. `message` builds the failure message, and is only called if
+/// the check fails.
 ///
 /// ```
 /// let votes = 1;
 /// let failure = labkit::expect::check(votes >= 2, || format!("won with {votes} vote"));
 /// assert_eq!(failure.unwrap_err().message, "won with 1 vote");
 /// ```
-pub fn check(holds: bool, message: impl FnOnce() -> String) -> Result<(), Failure> {
-    if holds { Ok(()) } else { Err(Failure::check(message())) }
+pub fn check(condition: bool, message: impl FnOnce() -> String) -> Result<(), Failure> {
+    if condition { Ok(()) } else { Err(Failure::check(message())) }
 }
 
-/// Returns the failure for a violation of the safety property named `property`. `message` says what
-/// was seen. Reports count all violations of one property as one failure, whatever their messages.
+/// Creates the failure for a violation of the safety property named `property`. `message` describes
+/// what happened. Reports group all violations of one property as one failure, even if their
+/// messages differ.
 ///
 /// ```
 /// let failure = labkit::expect::violation("agreement", "0 commits, 1 aborts".into());

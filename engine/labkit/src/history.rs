@@ -1,13 +1,13 @@
 //! Records the calls of clients, and checks that they are linearizable.
 //!
-//! A history is *linearizable* if each call can be given one moment between its start and its
-//! return, such that the answers are those of one call at a time in that order. A [`Model`] says
-//! what those answers are.
+//! A history is *linearizable* if each call appears to take effect at a single moment between its
+//! start and its return. The answers must be the same as if the calls ran one at a time in that
+//! order. A [`Model`] defines the correct answers.
 //!
-//! # With a ready model
+//! # With a built-in model
 //!
-//! [`kv::Kv`] has get, put and append. [`register::Register`] has read, write and compare-and-set.
-//! Make each call through a [`Recorder`], and check at the end:
+//! [`kv::Kv`] supports get, put and append. [`register::Register`] supports read, write and
+//! compare-and-set. Make each call through a [`Recorder`], and check the history at the end:
 //!
 //! ```
 //! # use labkit::doctest::{self, SECOND, get, put};
@@ -32,7 +32,7 @@
 //!
 //! # With your own model
 //!
-//! Implement [`Model`], whose page has an example.
+//! Implement [`Model`]. The documentation of that trait has an example.
 
 use std::fmt;
 
@@ -44,7 +44,7 @@ use crate::bookkeeping::Lock;
 use crate::cluster::ServerId;
 use crate::{Context, Failure, FailureKind, Limit, PropertyCheck, Result, expect};
 
-/// The rules that a [`Recorder`] checks a history against.
+/// The sequential specification that a [`Recorder`] checks a history against.
 ///
 /// ```
 /// use labkit::history::{Model, Recorder};
@@ -85,7 +85,7 @@ use crate::{Context, Failure, FailureKind, Limit, PropertyCheck, Result, expect}
 ///
 #[doc(inline)]
 pub use linearizability::Model;
-/// The ready model of a key/value store.
+/// The built-in model of a key/value store.
 ///
 /// ```
 /// use labkit::history::{Recorder, kv::Call, kv::Kv};
@@ -101,7 +101,7 @@ pub use linearizability::Model;
 ///
 #[doc(inline)]
 pub use linearizability::kv;
-/// The ready model of a register.
+/// The built-in model of a register.
 ///
 /// ```
 /// use labkit::history::Recorder;
@@ -119,18 +119,19 @@ pub use linearizability::kv;
 #[doc(inline)]
 pub use linearizability::register;
 
-/// The property's name in reports.
-const PROPERTY: &str = "linearizability";
+/// The name of the linearizability property in reports.
+const PROPERTY_NAME: &str = "linearizability";
 
-/// The most steps that [`Recorder::check`] may take: 20 million unless the course sets
-/// `checker-steps`. A suite that checks histories lists it in its [`limits`](crate::Suite::limits).
+/// Maximum number of search steps for [`Recorder::check`]. The default is 20 million, and a course
+/// can override it with `checker-steps`. A suite that checks histories should include this limit in
+/// its [`limits`](crate::Suite::limits).
 pub const STEPS: Limit =
     Limit::new("checker-steps", 20e6, "steps for checking a history; past them it is undetermined");
 
-/// The history of one run, which is checked against the model `M`. Its operations also show in the
-/// log and the timeline.
+/// Records the client operations of one run, and checks them against the model `M`. The operations
+/// also appear in the log and the timeline.
 ///
-/// Many threads may record at once; share it in an `Arc`.
+/// Many threads may record concurrently. Share the recorder between them with an `Arc`.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -154,17 +155,17 @@ pub const STEPS: Limit =
 pub struct Recorder<M: Model>(Lock<History<M>>);
 
 impl<M: Model> Recorder<M> {
-    /// Returns an empty history.
+    /// Creates a recorder with an empty history.
     pub fn new() -> Self {
         Self(Lock::new(History::new(Unit::Nanoseconds)))
     }
 
-    /// Makes one call with `run`, records it as the model's `call`, and returns what `run` has
-    /// returned.
+    /// Performs one call by running `run`, records it in the history as `call`, and returns the
+    /// result of `run`.
     ///
-    /// `client` is the caller's number in messages and timelines. `run` returns the answer, or
-    /// `None` if the outcome is unknown, as after a time-out. Such a call may take effect at any
-    /// later moment, or never.
+    /// `client` is the caller's ID in messages and timelines. `run` returns the answer, or `None`
+    /// if the outcome is unknown, for example after a timeout. A call with an unknown outcome may
+    /// take effect at any later time, or never.
     ///
     /// ```
     /// use labkit::history::Recorder;
@@ -192,36 +193,48 @@ impl<M: Model> Recorder<M> {
         answer
     }
 
-    /// Makes one call with `run`, and records it as the model's `call`. Unlike
-    /// [`call`](Self::call), it keeps the answer, which need not be `Clone`.
+    /// Performs one call by running `run`, and records it in the history as `call`. Unlike
+    /// [`call`](Self::call), this method does not return the answer, so the answer need not be
+    /// `Clone`.
     ///
-    /// `client` is the caller's number in messages and timelines. `run` returns the answer, or
-    /// `None` if the outcome is unknown. Such a call may take effect at any later moment, or never.
+    /// `client` is the caller's ID in messages and timelines. `run` returns the answer, or `None`
+    /// if the outcome is unknown. A call with an unknown outcome may take effect at any later time,
+    /// or never.
     pub fn record(&self, client: ServerId, call: M::Call, run: impl FnOnce() -> Option<M::Answer>) {
         let now = || world::elapsed().as_nanos() as u64;
-        let noun = match M::key(&call) {
+        let call_text = match M::key(&call) {
             _ if !trace::is_full() => String::new(),
             "" => M::describe_operation(&call, None),
             key => format!("{} ({key})", M::describe_operation(&call, None)),
         };
-        let at = now();
-        let number = self.0.lock().invoke(client as u64, call, at);
-        trace::emit(TraceEvent::Invoke, client as u32, number as u64, format_args!("{noun}"));
+        let invoked_at = now();
+        let op_index = self.0.lock().invoke(client as u64, call, invoked_at);
+        trace::emit(
+            TraceEvent::Invoke,
+            client as u32,
+            op_index as u64,
+            format_args!("{call_text}"),
+        );
         let Some(answer) = run() else { return };
-        let at = now();
-        self.0.lock().complete(number, answer, at);
-        let deed = if trace::is_full() {
-            self.0.lock().describe_in_past_tense(number)
+        let returned_at = now();
+        self.0.lock().complete(op_index, answer, returned_at);
+        let result_text = if trace::is_full() {
+            self.0.lock().describe_in_past_tense(op_index)
         } else {
             String::new()
         };
-        trace::emit(TraceEvent::Return, client as u32, number as u64, format_args!("{deed}"));
+        trace::emit(
+            TraceEvent::Return,
+            client as u32,
+            op_index as u64,
+            format_args!("{result_text}"),
+        );
     }
 
-    /// Checks that the history so far is linearizable, and records that check in `ctx`.
+    /// Checks that the history recorded so far is linearizable, and records the check in `ctx`.
     ///
-    /// A violation names the few operations that show it. The run is undetermined if the search
-    /// takes more than [`STEPS`], or if more than 128 answered calls on one key overlap.
+    /// On a violation, the failure lists the few operations that prove it. The run is undetermined
+    /// if the search exceeds [`STEPS`], or if more than 128 completed calls on one key overlap.
     pub fn check(&self, ctx: &Context) -> Result {
         let (verdict, operations) = {
             let history = self.0.lock();
@@ -241,12 +254,15 @@ impl<M: Model> Recorder<M> {
             };
             return Err(Failure::new(FailureKind::Undetermined, message));
         }
-        ctx.record_check(PropertyCheck::new(PROPERTY, 1, None));
+        ctx.record_check(PropertyCheck::new(PROPERTY_NAME, 1, None));
         let CheckResult::Violated(violation) = verdict else { return Ok(()) };
-        for number in violation.operations {
-            trace::remark(TraceEvent::Blame, 0, number as u64, format_args!(""));
+        for op_index in violation.operations {
+            trace::remark(TraceEvent::Blame, 0, op_index as u64, format_args!(""));
         }
-        Err(Failure { details: violation.lines, ..expect::violation(PROPERTY, violation.sentence) })
+        Err(Failure {
+            details: violation.lines,
+            ..expect::violation(PROPERTY_NAME, violation.sentence)
+        })
     }
 }
 

@@ -1,11 +1,12 @@
-//! The scenario's network as the simulated network's constants.
+//! Converts the network settings of a scenario to the parameters of the simulated network.
 
 use labrpc::Knobs;
 use labrpc::knobs::Chance;
 use labrt::time::Duration;
 use scenario::Network;
 
-/// The constants of a network that does what `network` says once its modes are switched on.
+/// Returns the `Knobs` that give the simulated network the delays and loss rates of `network`. Most
+/// of them apply only after the test enables unreliable mode or long reordering.
 pub fn knobs(network: &Network) -> Knobs {
     Knobs {
         long_delays: network.hangs,

@@ -1,4 +1,4 @@
-//! Carries out the events of a scenario on any cluster.
+//! Executes the events of a scenario on any cluster.
 
 mod workload;
 
@@ -18,10 +18,11 @@ use crate::{Cluster, Result};
 
 const _: () = assert!(scenario::event::MAX_DRIFT_PERCENT.cast_unsigned() == MAX_DRIFT_PERCENT);
 
-const NONE_IN_TIME: &str = ": there was none in time";
+const TIMED_OUT_SUFFIX: &str = ": there was none in time";
 
-/// Carries out the events of a scenario on a cluster. An [`Explorer`](crate::Explorer) uses it. An
-/// event may name a role or a group of the cluster's [`Topology`](crate::cluster::Topology).
+/// Executes the events of a scenario on a cluster. Use a `Player` to implement an
+/// [`Explorer`](crate::Explorer). An event may refer to a role or a group of the cluster's
+/// [`Topology`](crate::cluster::Topology).
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -53,31 +54,33 @@ const NONE_IN_TIME: &str = ": there was none in time";
 /// ```
 pub struct Player<'a, S: Servers, W> {
     cluster: &'a Cluster<S>,
-    /// The workload that the player was made with.
+    /// The lab-specific workload that was passed to `Player::new`.
     pub workload: W,
-    began: Instant,
-    /// Time for which the scenario stood still, since it waited for what a server was to do.
-    waited: Duration,
-    /// Crashed servers, those that have been away the longest first.
+    started_at: Instant,
+    /// Total time that the scenario has spent waiting for a server to do something, such as vote or
+    /// save. Later events are postponed by this time.
+    total_wait: Duration,
+    /// The crashed servers, in the order in which they crashed.
     crashed: VecDeque<ServerId>,
-    /// Servers that run and are disconnected, likewise.
+    /// The servers that are running but disconnected, in the order in which they were disconnected.
     disconnected: VecDeque<ServerId>,
-    /// Servers that are paused, likewise.
+    /// The paused servers, in the order in which they were paused.
     paused: VecDeque<ServerId>,
-    /// The holds that have not ended, the oldest first.
+    /// The active `Hold`s, which keep messages from being delivered. The oldest comes first.
     holds: VecDeque<Hold>,
 }
 
 impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
-    /// Returns a player for `cluster`, which has just been started. `workload` makes the requests.
-    /// The times of a scenario count from now.
+    /// Creates a player for a newly started `cluster`. `workload` sends the client requests. The
+    /// event times of a scenario are measured from this call.
     pub fn new(cluster: &'a Cluster<S>, workload: W) -> Self {
         let (crashed, disconnected, paused, holds) = Default::default();
-        let (began, waited) = (Instant::now(), Duration::ZERO);
-        Self { cluster, workload, began, waited, crashed, disconnected, paused, holds }
+        let (started_at, total_wait) = (Instant::now(), Duration::ZERO);
+        Self { cluster, workload, started_at, total_wait, crashed, disconnected, paused, holds }
     }
 
-    /// Gives the cluster the scenario's network, plays the scenario, and then heals everything.
+    /// Applies the scenario's network settings to the cluster, executes the scenario, and then ends
+    /// all faults.
     pub fn play_and_heal(&mut self, scenario: &Scenario) -> Result {
         self.cluster.reliable(!scenario.network.is_unreliable());
         self.cluster.long_reordering(scenario.network.late > 0);
@@ -87,16 +90,17 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         self.heal_all()
     }
 
-    /// Carries out the events, each at its time, and waits for the end of the scenario.
+    /// Executes each event of `scenario` at its scheduled time, and then sleeps until the scenario
+    /// ends.
     pub fn play(&mut self, scenario: &Scenario) -> Result {
         self.cluster.duplicate(scenario.network.duplicate);
         for Event { at, action } in &scenario.events {
             self.sleep_until(*at);
-            if self.cluster.ctx().drops_faults() && is_fault(action) {
+            if self.cluster.ctx().should_skip_faults() && is_fault(action) {
                 continue;
             }
-            let done = self.carry_out(action)?;
-            self.record_event(&format!("{action}{done}"));
+            let details = self.execute(action)?;
+            self.record_event(&format!("{action}{details}"));
         }
         self.sleep_until(scenario.until);
         Ok(())
@@ -118,30 +122,32 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         Ok(())
     }
 
-    fn sleep_until(&self, at: Millis) {
-        let at = millis(at) + self.waited;
-        let left = at.saturating_sub(self.began.elapsed());
-        if !left.is_zero() {
-            thread::sleep(left);
+    fn sleep_until(&self, scenario_time: Millis) {
+        let deadline = millis(scenario_time) + self.total_wait;
+        let remaining = deadline.saturating_sub(self.started_at.elapsed());
+        if !remaining.is_zero() {
+            thread::sleep(remaining);
         }
     }
 
-    /// Adds the line `what` to the run's history, with the scenario's time.
-    pub fn record_event(&self, what: &str) {
-        let at = self.began.elapsed().as_secs_f64();
-        self.cluster.ctx().record_event(format!("{at:8.3} s  {what}"));
+    /// Adds the line `event` to the run's history, prefixed with the time since the scenario
+    /// started.
+    pub fn record_event(&self, event: &str) {
+        let elapsed_s = self.started_at.elapsed().as_secs_f64();
+        self.cluster.ctx().record_event(format!("{elapsed_s:8.3} s  {event}"));
     }
 
-    /// Does it, and says to whom it was done where the action does not.
-    fn carry_out(&mut self, action: &Action) -> Result<String> {
+    /// Executes `action`. Returns a suffix for the history line, such as `: server 2`, with details
+    /// that the action itself does not specify.
+    fn execute(&mut self, action: &Action) -> Result<String> {
         Ok(match action {
             Action::Submit { to, count } => {
-                let mut servers = self.find(*to);
+                let mut servers = self.resolve_running(*to);
                 servers.retain(|server| !self.cluster.is_paused(*server));
                 self.workload.submit(&servers, *count)
             }
             Action::Call { client, access, count } => {
-                let mut clients = self.find(*client);
+                let mut clients = self.resolve_running(*client);
                 clients.retain(|client| self.workload.call(*client, *access, *count));
                 match clients[..] {
                     [] => ": still in a call".to_owned(),
@@ -149,34 +155,34 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                     _ => format!(": {} clients", clients.len()),
                 }
             }
-            Action::Crash(victim) => self.strike(ServerFault::Crash, *victim).1,
+            Action::Crash(victim) => self.inject_fault(ServerFault::Crash, *victim).1,
             Action::Restart(victim) => {
-                let (servers, whom) = self.strike(ServerFault::Crash, *victim);
-                servers.into_iter().try_for_each(|server| self.come_back(server))?;
-                whom
+                let (servers, suffix) = self.inject_fault(ServerFault::Crash, *victim);
+                servers.into_iter().try_for_each(|server| self.start_and_connect(server))?;
+                suffix
             }
             Action::CrashAfterSave { nth, restarts } => {
                 let (cluster, mut running) = (self.cluster, self.cluster.running());
                 running.retain(|server| self.workload.tolerates(ServerFault::Crash, *server));
-                let Some(server) = self
-                    .wait(|_, timeout| cluster.crash_after_save(&running, *nth, timeout, || ()))
-                else {
-                    return Ok(NONE_IN_TIME.to_owned());
+                let Some(server) = self.wait_for_server(|_, timeout| {
+                    cluster.crash_after_save(&running, *nth, timeout, || ())
+                }) else {
+                    return Ok(TIMED_OUT_SUFFIX.to_owned());
                 };
                 self.crash(server);
                 if *restarts {
-                    self.come_back(server)?;
+                    self.start_and_connect(server)?;
                 }
                 format!(": server {server}")
             }
             Action::Start(back) => {
                 let servers = self.start(*back)?;
-                brought_back(*back, &servers)
+                recovery_suffix(*back, &servers)
             }
-            Action::Disconnect(victim) => self.strike(ServerFault::Disconnect, *victim).1,
+            Action::Disconnect(victim) => self.inject_fault(ServerFault::Disconnect, *victim).1,
             Action::Connect(back) => {
                 let servers = self.connect(*back);
-                brought_back(*back, &servers)
+                recovery_suffix(*back, &servers)
             }
             Action::Partition(groups) => self.partition(groups),
             Action::Cut { from, to } => self.cut(*from, *to, Cluster::cut),
@@ -184,18 +190,18 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 cluster.cut(from, to);
                 cluster.cut_replies(from, to);
             }),
-            Action::CutBothWays(one, other) => self.cut(*one, *other, Cluster::cut_both_ways),
+            Action::CutBothWays(first, second) => self.cut(*first, *second, Cluster::cut_both_ways),
             Action::Hold(messages) => self.hold(messages),
             Action::Release(holds) => self.end_holds(*holds, Hold::release),
             Action::Discard(holds) => self.end_holds(*holds, Hold::discard),
-            Action::Pause(victim) => self.strike(ServerFault::Pause, *victim).1,
+            Action::Pause(victim) => self.inject_fault(ServerFault::Pause, *victim).1,
             Action::Resume(back) => self.resume(*back),
             Action::Drift(victim, percent) => {
-                let servers = self.find(*victim);
+                let servers = self.resolve_running(*victim);
                 for server in &servers {
                     self.cluster.drift(*server, *percent);
                 }
-                named(*victim, &servers)
+                victim_suffix(*victim, &servers)
             }
             Action::Heal => {
                 self.cluster.heal_links();
@@ -205,10 +211,11 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         })
     }
 
-    /// Does `fault` to each server that is meant and not spared. Returns these, also in words.
-    fn strike(&mut self, fault: ServerFault, victim: Victim) -> (Vec<ServerId>, String) {
-        let (mut struck, mut spared) = (Vec::new(), Vec::new());
-        for server in self.find(victim) {
+    /// Applies `fault` to each server that `victim` selects, unless the workload does not tolerate
+    /// the fault. Returns the affected servers and a suffix for the history line.
+    fn inject_fault(&mut self, fault: ServerFault, victim: Victim) -> (Vec<ServerId>, String) {
+        let (mut affected, mut spared) = (Vec::new(), Vec::new());
+        for server in self.resolve_running(victim) {
             if !self.workload.tolerates(fault, server) {
                 spared.push(server);
                 continue;
@@ -218,23 +225,29 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 ServerFault::Disconnect => self.disconnect(server),
                 ServerFault::Pause => self.pause(server),
             }
-            struck.push(server);
+            affected.push(server);
         }
-        let whom = match (&struck[..], &spared[..]) {
-            (_, []) => named(victim, &struck),
+        let suffix = match (&affected[..], &spared[..]) {
+            (_, []) => victim_suffix(victim, &affected),
             ([], _) => format!(": the lab spares {}", name_servers(&spared)),
-            _ => format!("{}; the lab spares {}", named(victim, &struck), name_servers(&spared)),
+            _ => format!(
+                "{}; the lab spares {}",
+                victim_suffix(victim, &affected),
+                name_servers(&spared)
+            ),
         };
-        (struck, whom)
+        (affected, suffix)
     }
 
-    /// The servers that run and are meant.
-    fn find(&mut self, victim: Victim) -> Vec<ServerId> {
+    /// Returns the running servers, or the clients, that `victim` selects.
+    fn resolve_running(&mut self, victim: Victim) -> Vec<ServerId> {
         match victim {
-            Victim::Leader | Victim::Client(_) => self.parties(victim),
-            Victim::Server(_) | Victim::Role(_) => {
-                self.parties(victim).into_iter().filter(|it| self.cluster.is_running(*it)).collect()
-            }
+            Victim::Leader | Victim::Client(_) => self.resolve_endpoints(victim),
+            Victim::Server(_) | Victim::Role(_) => self
+                .resolve_endpoints(victim)
+                .into_iter()
+                .filter(|server| self.cluster.is_running(*server))
+                .collect(),
             Victim::Clients => self.cluster.clients().collect(),
             Victim::Others => {
                 let leader = self.workload.leader();
@@ -242,12 +255,13 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
                 running.filter(|server| Some(*server) != leader).collect()
             }
             Victim::All => self.cluster.running(),
-            Victim::Next(trigger) => self.next_running(trigger).into_iter().collect(),
+            Victim::Next(trigger) => self.wait_for_trigger(trigger).into_iter().collect(),
         }
     }
 
-    /// The servers or the client at one end of a link, whether or not they run.
-    fn parties(&self, victim: Victim) -> Vec<ServerId> {
+    /// Returns the servers or the client that `victim` selects as the endpoint of a link, including
+    /// crashed servers.
+    fn resolve_endpoints(&self, victim: Victim) -> Vec<ServerId> {
         match victim {
             Victim::Server(server) => vec![server],
             Victim::Client(client) => self.cluster.clients().nth(client).into_iter().collect(),
@@ -256,23 +270,31 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    /// The next running server that does this. A crashed one can still refuse a call that was
-    /// under way, and must not be disconnected and then connected as if it were up.
-    fn next_running(&mut self, trigger: Trigger) -> Option<ServerId> {
+    /// Waits for the next running server that fires `trigger`. Returns `None` on timeout.
+    ///
+    /// A crashed server can still fire a trigger by rejecting a call that was in flight. Such a
+    /// server is skipped, because it must not be disconnected and reconnected as if it were
+    /// running.
+    fn wait_for_trigger(&mut self, trigger: Trigger) -> Option<ServerId> {
         let cluster = self.cluster;
-        self.wait(|workload, timeout| {
-            let ends = Instant::now() + timeout;
-            let next = || workload.next(trigger, ends.saturating_duration_since(Instant::now()));
+        self.wait_for_server(|workload, timeout| {
+            let deadline = Instant::now() + timeout;
+            let next =
+                || workload.next(trigger, deadline.saturating_duration_since(Instant::now()));
             std::iter::from_fn(next).find(|server| cluster.is_running(*server))
         })
     }
 
-    /// Waits for a server, for the time that is left; the scenario stands still meanwhile.
-    fn wait(&mut self, next: impl FnOnce(&W, Duration) -> Option<ServerId>) -> Option<ServerId> {
-        let begins = Instant::now();
-        let left = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.waited);
-        let server = next(&self.workload, left.min(millis(TRIGGER_TIMEOUT)));
-        self.waited += begins.elapsed();
+    /// Calls `next` to wait for a server, with a timeout that is limited by the scenario's
+    /// remaining wait budget. Later events are postponed by the time spent waiting.
+    fn wait_for_server(
+        &mut self,
+        next: impl FnOnce(&W, Duration) -> Option<ServerId>,
+    ) -> Option<ServerId> {
+        let wait_start = Instant::now();
+        let remaining = millis(TRIGGER_TIMEOUT_IN_ALL).saturating_sub(self.total_wait);
+        let server = next(&self.workload, remaining.min(millis(TRIGGER_TIMEOUT)));
+        self.total_wait += wait_start.elapsed();
         server
     }
 
@@ -284,7 +306,7 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     }
 
     /// Starts and connects a crashed server.
-    fn come_back(&mut self, server: ServerId) -> Result {
+    fn start_and_connect(&mut self, server: ServerId) -> Result {
         self.crashed.retain(|other| *other != server);
         self.cluster.start(server)?;
         self.workload.restarted(server);
@@ -293,9 +315,9 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         Ok(())
     }
 
-    fn start(&mut self, back: Back) -> Result<Vec<ServerId>> {
-        let servers = of(&self.crashed, back);
-        servers.iter().try_for_each(|server| self.come_back(*server))?;
+    fn start(&mut self, selector: Back) -> Result<Vec<ServerId>> {
+        let servers = select_for_recovery(&self.crashed, selector);
+        servers.iter().try_for_each(|server| self.start_and_connect(*server))?;
         Ok(servers)
     }
 
@@ -306,8 +328,8 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    fn connect(&mut self, back: Back) -> Vec<ServerId> {
-        let servers = of(&self.disconnected, back);
+    fn connect(&mut self, selector: Back) -> Vec<ServerId> {
+        let servers = select_for_recovery(&self.disconnected, selector);
         for server in &servers {
             self.disconnected.retain(|other| other != server);
             self.cluster.connect(*server);
@@ -316,64 +338,69 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
     }
 
     fn partition(&self, groups: &[Vec<Victim>]) -> String {
-        let leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
-        let leader = leader.then(|| self.workload.leader()).flatten();
-        let parties = |it: &Victim| {
-            if *it == Victim::Leader { Vec::from_iter(leader) } else { self.parties(*it) }
+        let mentions_leader = groups.iter().flatten().any(|victim| *victim == Victim::Leader);
+        let leader = mentions_leader.then(|| self.workload.leader()).flatten();
+        let resolve = |victim: &Victim| {
+            if *victim == Victim::Leader {
+                Vec::from_iter(leader)
+            } else {
+                self.resolve_endpoints(*victim)
+            }
         };
         let groups: Vec<Vec<ServerId>> =
-            groups.iter().map(|group| group.iter().flat_map(parties).collect()).collect();
+            groups.iter().map(|group| group.iter().flat_map(resolve).collect()).collect();
         self.cluster.partition(&groups);
-        leader.map_or_else(String::new, |leader| named(Victim::Leader, &[leader]))
+        leader.map_or_else(String::new, |leader| victim_suffix(Victim::Leader, &[leader]))
     }
 
     fn cut(&self, from: Victim, to: Victim, cut: fn(&Cluster<S>, ServerId, ServerId)) -> String {
-        let (senders, receivers) = (self.parties(from), self.parties(to));
+        let (senders, receivers) = (self.resolve_endpoints(from), self.resolve_endpoints(to));
         for &sender in &senders {
             for &receiver in &receivers {
                 cut(self.cluster, sender, receiver);
             }
         }
         match (from, to) {
-            _ if receivers.is_empty() => named(to, &[]),
-            (Victim::Leader | Victim::Role(_), _) => named(from, &senders),
-            (_, Victim::Leader | Victim::Role(_)) => named(to, &receivers),
+            _ if receivers.is_empty() => victim_suffix(to, &[]),
+            (Victim::Leader | Victim::Role(_), _) => victim_suffix(from, &senders),
+            (_, Victim::Leader | Victim::Role(_)) => victim_suffix(to, &receivers),
             _ => String::new(),
         }
     }
 
-    fn hold(&mut self, chosen: &scenario::Messages) -> String {
+    fn hold(&mut self, filter: &scenario::Messages) -> String {
         let mut messages =
-            if chosen.are_replies { Messages::replies() } else { Messages::requests() };
-        let mut whom = String::new();
+            if filter.are_replies { Messages::replies() } else { Messages::requests() };
+        let mut suffix = String::new();
         for (victim, narrow) in
-            [chosen.from, chosen.to].into_iter().zip([Messages::sent_by_any, Messages::sent_to_any])
+            [filter.from, filter.to].into_iter().zip([Messages::sent_by_any, Messages::sent_to_any])
         {
             let Some(victim) = victim else { continue };
-            let parties = self.parties(victim);
-            if parties.is_empty() {
-                return named(victim, &[]);
+            let endpoints = self.resolve_endpoints(victim);
+            if endpoints.is_empty() {
+                return victim_suffix(victim, &[]);
             }
             if matches!(victim, Victim::Leader | Victim::Role(_)) {
-                whom = named(victim, &parties);
+                suffix = victim_suffix(victim, &endpoints);
             }
-            messages = narrow(messages, parties);
+            messages = narrow(messages, endpoints);
         }
-        let messages = chosen.method.as_deref().into_iter().fold(messages, Messages::method);
-        let messages = chosen.during.map(millis).into_iter().fold(messages, Messages::during);
+        let messages = filter.method.as_deref().into_iter().fold(messages, Messages::method);
+        let messages = filter.during.map(millis).into_iter().fold(messages, Messages::during);
         self.holds.push_back(self.cluster.hold(messages));
-        whom
+        suffix
     }
 
     fn end_holds(&mut self, holds: Holds, end: fn(&Hold)) -> String {
-        let ending = if holds == Holds::All { self.holds.len() } else { self.holds.len().min(1) };
-        let ending: Vec<Hold> = self.holds.drain(..ending).collect();
-        let messages: usize = ending.iter().map(Hold::count).sum();
-        ending.iter().for_each(end);
-        match messages {
+        let hold_count =
+            if holds == Holds::All { self.holds.len() } else { self.holds.len().min(1) };
+        let ended_holds: Vec<Hold> = self.holds.drain(..hold_count).collect();
+        let message_count: usize = ended_holds.iter().map(Hold::count).sum();
+        ended_holds.iter().for_each(end);
+        match message_count {
             0 => ": nothing was held".to_owned(),
             1 => ": 1 message".to_owned(),
-            many => format!(": {many} messages"),
+            count => format!(": {count} messages"),
         }
     }
 
@@ -384,18 +411,19 @@ impl<'a, S: Servers, W: Workload> Player<'a, S, W> {
         }
     }
 
-    fn resume(&mut self, back: Back) -> String {
-        let servers = of(&self.paused, back);
+    fn resume(&mut self, selector: Back) -> String {
+        let servers = select_for_recovery(&self.paused, selector);
         for server in &servers {
             self.paused.retain(|other| other != server);
             self.cluster.resume(*server);
             self.workload.rejoined();
         }
-        brought_back(back, &servers)
+        recovery_suffix(selector, &servers)
     }
 }
 
-/// Whether `action` begins a fault, and is neither the end of one nor a client's work.
+/// Returns whether `action` injects a fault. Returns `false` for client requests and for actions
+/// that end a fault.
 fn is_fault(action: &Action) -> bool {
     use Action::{Call, Connect, Discard, Heal, Release, Resume, Start, Submit};
     let ends_fault =
@@ -407,32 +435,36 @@ fn millis(time: Millis) -> Duration {
     Duration::from_millis(time.0.into())
 }
 
-/// Those of `away` that are meant.
-fn of(away: &VecDeque<ServerId>, back: Back) -> Vec<ServerId> {
-    match back {
-        Back::Longest => away.front().copied().into_iter().collect(),
-        Back::Server(server) => away.iter().copied().filter(|other| *other == server).collect(),
-        Back::All => away.iter().copied().collect(),
+/// Returns the servers in `unavailable` that `selector` selects for recovery.
+fn select_for_recovery(unavailable: &VecDeque<ServerId>, selector: Back) -> Vec<ServerId> {
+    match selector {
+        Back::Longest => unavailable.front().copied().into_iter().collect(),
+        Back::Server(server) => {
+            unavailable.iter().copied().filter(|other| *other == server).collect()
+        }
+        Back::All => unavailable.iter().copied().collect(),
     }
 }
 
-/// ": server 2", or what it means that there is nobody; nothing for a server that has a number
-/// already and was found.
-fn named(victim: Victim, servers: &[ServerId]) -> String {
+/// Returns a suffix for a history line that lists the affected `servers`, such as `: server 2`, or
+/// explains why no server was affected. The suffix is empty if `victim` is a server ID and that
+/// server was found.
+fn victim_suffix(victim: Victim, servers: &[ServerId]) -> String {
     match (victim, servers) {
         (Victim::Leader, []) => ": there is no leader".to_owned(),
         (Victim::Server(_), []) => ": it is not running".to_owned(),
         (Victim::Role(_), []) => ": none is running".to_owned(),
-        (Victim::Next(_), []) => NONE_IN_TIME.to_owned(),
+        (Victim::Next(_), []) => TIMED_OUT_SUFFIX.to_owned(),
         (_, []) => ": no server is running".to_owned(),
         (Victim::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),
     }
 }
 
-/// The same for those that come back.
-fn brought_back(back: Back, servers: &[ServerId]) -> String {
-    match (back, servers) {
+/// Returns a suffix for a history line that lists the `servers` which were started, reconnected or
+/// resumed. The suffix is empty if `selector` is a server ID and that server was found.
+fn recovery_suffix(selector: Back, servers: &[ServerId]) -> String {
+    match (selector, servers) {
         (_, []) => ": no server was away".to_owned(),
         (Back::Server(_), _) => String::new(),
         _ => format!(": {}", name_servers(servers)),

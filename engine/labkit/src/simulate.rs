@@ -9,13 +9,14 @@ use labrt::world::{self, Config, End, RuntimeFailure};
 
 use crate::{Context, Failure, Result, Test};
 
-/// Runs `test` once on the simulated clock, in this process. Use it in a suite's own unit tests.
+/// Runs `test` once on the simulated clock, in this process. Use this function in the unit tests of
+/// a suite.
 ///
-/// `seed` decides every random choice, and `submission` returns the solution to test. The run has
-/// the default network, the defaults of all [`Limit`](crate::Limit)s, and 120 simulated seconds. A
-/// panic or a deadlock is returned as a failure, too.
+/// `seed` determines every random choice, and `submission` returns the solution to test. The run
+/// uses the default network, the default values of all [`Limit`](crate::Limit)s, and a time limit
+/// of 120 simulated seconds. A panic or a deadlock is also returned as a failure.
 ///
-/// For a package's own function, pass `|| reference::submission().into()`.
+/// To test the `submission` function of a package, pass `|| reference::submission().into()`.
 ///
 /// ```
 /// # use labkit::doctest::submission as reference;
@@ -33,18 +34,19 @@ pub fn simulate(
     submission: fn() -> Submission,
     test: impl FnOnce(&Context) -> Result + Send + 'static,
 ) -> Result {
-    run(seed, submission, Box::new(test))
+    simulate_boxed(seed, submission, Box::new(test))
 }
 
-type Function = Box<dyn FnOnce(&Context) -> Result + Send>;
+type BoxedTest = Box<dyn FnOnce(&Context) -> Result + Send>;
 
-/// Is not generic, so that each caller does not compile a world of its own.
-fn run(seed: u64, submission: fn() -> Submission, test: Function) -> Result {
+/// Implements `simulate`. This function is not generic, so that the simulation code is not compiled
+/// again for each caller.
+fn simulate_boxed(seed: u64, submission: fn() -> Submission, test: BoxedTest) -> Result {
     let time_limit = Some(Duration::from_secs_f64(Test::DEFAULT.time_limit_s));
     let context = Arc::new(OnceLock::new());
-    let inside = Arc::clone(&context);
+    let shared_context = Arc::clone(&context);
     let outcome = world::run(Config { time_limit, ..Config::sim(seed) }, move || {
-        let ctx = inside.get_or_init(|| Context::new(submission(), Network::new()));
+        let ctx = shared_context.get_or_init(|| Context::new(submission(), Network::new()));
         test(ctx).and_then(|()| ctx.conduct().expect_no_clients())
     });
     let mut failure = match outcome.end {

@@ -1,4 +1,4 @@
-//! Threads that tests start and wait for.
+//! Provides helpers with which tests spawn and join threads.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use labrt::thread::{Builder, JoinHandle};
 #[expect(deprecated, reason = "it keeps its earlier path")]
 pub use crate::deprecated::at_once;
 
-/// Waits for `thread` to end, and returns its value. A panic of that thread has already ended the
-/// run.
+/// Waits for `thread` to finish, and returns its result. There is no error case, because a panic in
+/// that thread ends the whole run.
 ///
 /// ```
 /// # use labkit::doctest::{self, SECOND, put};
@@ -24,8 +24,8 @@ pub fn join<T>(thread: JoinHandle<T>) -> T {
     thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Runs each of `jobs` on a thread of its own, waits for all, and returns their values in the order
-/// of `jobs`. A job is the name of its thread and a function.
+/// Runs each job on its own thread, waits for all threads, and returns the results in the order of
+/// `jobs`. A job is a pair of a thread name and a function.
 ///
 /// ```
 /// # labkit::doctest::run(|ctx| {
@@ -39,7 +39,7 @@ where
     N: Into<Arc<str>>,
     J: FnOnce() -> T + Send + 'static,
 {
-    let start = |(name, job): (N, J)| Builder::new().name(name).spawn(job);
-    let threads: Vec<_> = jobs.into_iter().map(start).collect();
+    let spawn_job = |(name, job): (N, J)| Builder::new().name(name).spawn(job);
+    let threads: Vec<_> = jobs.into_iter().map(spawn_job).collect();
     threads.into_iter().map(join).collect()
 }

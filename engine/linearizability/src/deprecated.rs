@@ -1,5 +1,7 @@
-//! Earlier names of public items, which courses' suites may still use. Those of [`Model`]'s methods
-//! are in the trait, since a model may define them.
+//! Retains the earlier names of public items, because courses' suites may still use them.
+//!
+//! The earlier names of [`Model`]'s methods are declared in the trait itself, because a model may
+//! implement them.
 
 use crate::{History, Model};
 
@@ -11,7 +13,8 @@ impl<M: Model> History<M> {
     }
 }
 
-/// Lets a ready model answer under the earlier names, too.
+/// Implements the deprecated methods `noun` and `deed` for a built-in model, by forwarding to their
+/// replacements.
 macro_rules! earlier_model_names {
     () => {
         fn noun(call: &Self::Call, answer: Option<&Self::Answer>) -> String {

@@ -1,9 +1,12 @@
-//! Reduces a violation to a few operations, and words it.
+//! Reduces a linearizability violation to a few operations, and describes it.
 //!
-//! Deleting operations would invent violations, since a read may lose the write that explains it.
-//! So the other operations stay, with their outcomes forgotten: whether or not each took effect
-//! while it ran, the answers of the remaining few cannot be explained. Then the returns of the
-//! others are forgotten too, which brings in the writes whose times rule those answers out.
+//! Deleting operations could create false violations, because a read might lose the write that
+//! explains its answer. The reduction therefore keeps all operations, but treats most outcomes as
+//! unknown. It finds a few answers that are impossible whether or not the other operations took
+//! effect while they ran.
+//!
+//! A second pass also ignores the return times of the other operations. This pass adds the writes
+//! whose timing makes those answers impossible.
 
 use std::cmp::Reverse;
 use std::fmt::Write;
@@ -12,93 +15,112 @@ use crate::Model;
 use crate::history::{History, Operation};
 use crate::search::{Outcome, Search, Span};
 
-/// The most operations that a sentence names beside the last, and that are listed.
-const NAMED: usize = 2;
-const LISTED: usize = 20;
-/// The most repetitions of one operation that are tried as a cause.
-const REPETITIONS: usize = 8;
-/// The steps for finding the operations whose times matter: so many, and more for each operation.
-const STEPS_FOR_TIMES: u64 = 4_000_000;
-const STEPS_PER_OPERATION: u64 = 1_000;
-/// If these steps run out, only the times of so many recent operations are tried.
-const RECENT: usize = 16;
+/// Maximum number of operations that the summary sentence mentions, in addition to the operation at
+/// which the search failed.
+const MAX_MENTIONED_OPERATIONS: usize = 2;
+/// Maximum number of operations in `Violation::lines`.
+const MAX_LISTED_OPERATIONS: usize = 20;
+/// Maximum number of extra times that an operation may take effect when duplicate execution is
+/// tested as the cause of a violation.
+const MAX_REPETITIONS: usize = 8;
+/// Base budget of search steps for finding the operations whose timing matters. Each operation adds
+/// `TIMING_STEPS_PER_OPERATION` to the budget.
+const TIMING_BASE_STEPS: u64 = 4_000_000;
+const TIMING_STEPS_PER_OPERATION: u64 = 1_000;
+/// Number of recent operations whose timing is examined if examining all operations exceeds the
+/// step budget.
+const MAX_RECENT_OPERATIONS: usize = 16;
 
-/// Why a history is not linearizable.
+/// An explanation of why a history is not linearizable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The violation in one sentence.
+    /// A one-sentence summary of the violation.
     pub sentence: String,
-    /// The numbers of the operations that show it, in the order of their returns. Unless the steps
-    /// ran out, their answers are impossible whenever the other calls took effect, if at all.
+    /// The indices of the operations that prove the violation, in the order of their returns.
+    ///
+    /// The answers of these operations are impossible, regardless of whether and when the other
+    /// calls took effect. This guarantee does not hold if the explanation ran out of search steps.
     pub operations: Vec<usize>,
-    /// These operations in words, a line each.
+    /// Descriptions of the operations that prove the violation, one per line. At most the last 20
+    /// operations are described.
     pub lines: Vec<String>,
 }
 
-/// Explains why no order of `key`, the operations of one key, gets past the return of `last`.
+/// Explains why no order of `key_operations` is valid up to the return of the operation `last`. All
+/// of these operations have the same key.
 pub(crate) fn explain<M: Model>(
     history: &History<M>,
-    key: &[usize],
+    key_operations: &[usize],
     last: usize,
     steps: u64,
 ) -> Violation {
     let returned = |number: usize| history.operations[number].span().returned;
     let end = returned(last);
-    let mut earlier = key.to_vec();
+    let mut earlier = key_operations.to_vec();
     earlier.retain(|number| Some(history.operations[*number].invoked.order) < end);
-    let mut trials = Trials { history, earlier: &earlier, last, end, left: steps };
+    let mut checks = RelaxedChecks { history, earlier: &earlier, last, end, steps_left: steps };
 
     let mut candidates = earlier.clone();
     candidates.retain(|number| returned(*number).is_some() && *number != last);
-    // A later answer can matter, too: it may say that a call has had no effect.
+    // Operations that returned after `last` are candidates too, because a later answer may show
+    // that a call had no effect. They are tried last.
     candidates.sort_by_key(|number| (returned(*number) > end, Reverse(returned(*number))));
     let is_stuck = |outcome| matches!(outcome, Some(Outcome::Stuck(_)));
-    let mut named = reduce(candidates.clone(), |kept| is_stuck(trials.run(kept, &[])));
-    let repeated = if named.is_empty() { trials.repeated(&candidates) } else { None };
+    let mut mentioned =
+        minimal_subset(candidates.clone(), |retained| is_stuck(checks.run(retained, &[])));
+    let repeated = if mentioned.is_empty() { checks.find_repeated(&candidates) } else { None };
 
-    let recent = candidates.get(RECENT).and_then(|number| returned(*number));
-    candidates.sort_by_key(|number| !named.contains(number));
-    let others = (trials.with_times(&candidates, None))
-        .or_else(|| trials.with_times(&candidates, Some(recent?)))
-        .unwrap_or_else(|| named.clone());
+    let recent = candidates.get(MAX_RECENT_OPERATIONS).and_then(|number| returned(*number));
+    candidates.sort_by_key(|number| !mentioned.contains(number));
+    let evidence = (checks.reduce_with_timing(&candidates, None))
+        .or_else(|| checks.reduce_with_timing(&candidates, Some(recent?)))
+        .unwrap_or_else(|| mentioned.clone());
     let is_write = |number: &usize| {
         let operation = &history.operations[*number];
         !M::is_read(&operation.call, operation.answer())
     };
-    if repeated.is_none() && !(others.starts_with(&named) && named.iter().any(is_write)) {
-        named.clone_from(&others);
+    if repeated.is_none() && !(evidence.starts_with(&mentioned) && mentioned.iter().any(is_write)) {
+        mentioned.clone_from(&evidence);
     }
 
-    let mut sentence = sentence(history, last, &named);
+    let mut sentence = summary_sentence(history, last, &mentioned);
     if let Some(number) = repeated {
-        let _ = write!(sentence, ", as if {} took effect more than once", owned(history, number));
-    } else if named.is_empty() {
+        let _ = write!(
+            sentence,
+            ", as if {} took effect more than once",
+            describe_with_client(history, number)
+        );
+    } else if mentioned.is_empty() {
         sentence += ", which the calls made until then cannot explain";
     }
-    let mut operations = others;
+    let mut operations = evidence;
     operations.extend(repeated.filter(|number| !operations.contains(number)));
     operations.push(last);
     operations.sort_by_key(|number| returned(*number));
-    let unlisted = operations.len().saturating_sub(LISTED);
-    let lines = operations[unlisted..].iter().map(|number| line(history, *number)).collect();
+    let unlisted = operations.len().saturating_sub(MAX_LISTED_OPERATIONS);
+    let lines = operations[unlisted..].iter().map(|number| format_line(history, *number)).collect();
     Violation { sentence, operations, lines }
 }
 
-/// Checks of weaker histories, which share a number of steps.
-struct Trials<'a, M: Model> {
+/// Runs searches on weakened copies of a history, in which some outcomes are treated as unknown.
+/// The searches share one step budget.
+struct RelaxedChecks<'a, M: Model> {
     history: &'a History<M>,
-    /// The operations that were called before `last` returned.
+    /// The indices of the operations that were called before the operation `last` returned.
     earlier: &'a [usize],
     last: usize,
-    /// Operations that have returned before this event keep their returns when they are forgotten.
+    /// An event position. An operation that returned before this position keeps its return time
+    /// even if its outcome is treated as unknown.
     end: Option<usize>,
-    left: u64,
+    steps_left: u64,
 }
 
-impl<M: Model> Trials<'_, M> {
-    /// Searches with the outcomes of `kept` and of the last alone; `repeated` may happen again.
-    fn run(&mut self, kept: &[usize], repeated: &[usize]) -> Option<Outcome> {
-        let [kept, repeated] = [kept, repeated].map(|numbers| {
+impl<M: Model> RelaxedChecks<'_, M> {
+    /// Searches a copy of the history in which only `retained` and the last operation have known
+    /// outcomes. The operations in `repeated` may take effect several times. Returns `None` if the
+    /// search reaches a limit.
+    fn run(&mut self, retained: &[usize], repeated: &[usize]) -> Option<Outcome> {
+        let [sorted_retained, repeated] = [retained, repeated].map(|numbers| {
             let mut sorted = numbers.to_vec();
             sorted.sort_unstable();
             sorted
@@ -108,53 +130,67 @@ impl<M: Model> Trials<'_, M> {
             let span = self.history.operations[*number].span();
             let unknown = || Span { returned: None, answer: None, ..span };
             if repeated.binary_search(number).is_ok() {
-                spans.extend(std::iter::repeat_with(unknown).take(REPETITIONS));
+                spans.extend(std::iter::repeat_with(unknown).take(MAX_REPETITIONS));
             }
-            let is_kept = *number == self.last || kept.binary_search(number).is_ok();
+            let is_kept = *number == self.last || sorted_retained.binary_search(number).is_ok();
             let returned = span.returned.filter(|order| Some(*order) < self.end);
             spans.push(if is_kept { span } else { Span { returned, ..unknown() } });
         }
-        // One hard trial must leave steps for the others.
-        let turn = self.left / 8;
+        // Use at most an eighth of the remaining steps, so that one hard search leaves steps for
+        // the others.
+        let max_steps = self.steps_left / 8;
         let end = self.history.operations[self.last].span().returned?;
-        let search = Search::new(spans, self.history.initial.clone(), end, &mut self.left);
-        search.ok()?.run(turn, &mut self.left)
+        let search = Search::new(spans, self.history.initial.clone(), end, &mut self.steps_left);
+        search.ok()?.run(max_steps, &mut self.steps_left)
     }
 
-    /// The `candidates` that rule out the last answer although the returns of all others since
-    /// `end` are forgotten; none if that takes too many steps.
-    fn with_times(&mut self, candidates: &[usize], end: Option<usize>) -> Option<Vec<usize>> {
-        let steps = STEPS_FOR_TIMES + STEPS_PER_OPERATION * self.earlier.len() as u64;
-        let steps = steps.min(self.left / 2);
-        let (mut trials, mut gave_up) = (Trials { end, left: steps, ..*self }, false);
-        let needed = reduce(candidates.to_vec(), |kept| {
-            let outcome = if gave_up { None } else { trials.run(kept, &[]) };
+    /// Returns the `candidates` that are needed to make the last answer impossible, if the return
+    /// times of all other operations from `end` on are ignored. Returns `None` if the search takes
+    /// too many steps.
+    fn reduce_with_timing(
+        &mut self,
+        candidates: &[usize],
+        end: Option<usize>,
+    ) -> Option<Vec<usize>> {
+        let steps = TIMING_BASE_STEPS + TIMING_STEPS_PER_OPERATION * self.earlier.len() as u64;
+        let steps = steps.min(self.steps_left / 2);
+        let (mut checks, mut gave_up) = (RelaxedChecks { end, steps_left: steps, ..*self }, false);
+        let needed = minimal_subset(candidates.to_vec(), |retained| {
+            let outcome = if gave_up { None } else { checks.run(retained, &[]) };
             gave_up = outcome.is_none();
             outcome != Some(Outcome::Linearizable)
         });
-        self.left -= steps - trials.left;
+        self.steps_left -= steps - checks.steps_left;
         (!gave_up).then_some(needed)
     }
 
-    /// An operation whose repetition explains the answers of the last and of `kept`, if any does.
-    fn repeated(&mut self, kept: &[usize]) -> Option<usize> {
+    /// Finds an operation that would explain the answers of `retained` and of the last operation if
+    /// it took effect more than once.
+    fn find_repeated(&mut self, retained: &[usize]) -> Option<usize> {
         let last = self.last;
-        let all: Vec<usize> = self.earlier.iter().rev().copied().filter(|it| *it != last).collect();
-        let mut fits = |repeated: &[usize]| self.run(kept, repeated) == Some(Outcome::Linearizable);
-        if fits(&all) { reduce(all, fits).pop() } else { None }
+        let others: Vec<usize> =
+            self.earlier.iter().rev().copied().filter(|number| *number != last).collect();
+        let mut is_explained =
+            |repeated: &[usize]| self.run(retained, repeated) == Some(Outcome::Linearizable);
+        if is_explained(&others) { minimal_subset(others, is_explained).pop() } else { None }
     }
 }
 
-/// A subset of `candidates` that is `enough`, and of which no member can be left out. All of them
-/// are enough. Early candidates are preferred, and found in few trials.
-fn reduce(mut candidates: Vec<usize>, mut enough: impl FnMut(&[usize]) -> bool) -> Vec<usize> {
+/// Returns a minimal subset of `candidates` for which `is_sufficient` returns `true`.
+///
+/// The full set must be sufficient. Candidates near the start are preferred, and are found with few
+/// calls of `is_sufficient`.
+fn minimal_subset(
+    mut candidates: Vec<usize>,
+    mut is_sufficient: impl FnMut(&[usize]) -> bool,
+) -> Vec<usize> {
     let mut needed = Vec::new();
     loop {
-        // The shortest prefix that is enough has a length in `low..=high`.
+        // Invariant of the search: the length of the shortest sufficient prefix is in `low..=high`.
         let (mut low, mut high) = (0, candidates.len());
         while low < high {
             let length = usize::midpoint(low, high).min(2 * low);
-            if enough(&[&needed, &candidates[..length]].concat()) {
+            if is_sufficient(&[&needed, &candidates[..length]].concat()) {
                 high = length;
             } else {
                 low = length + 1;
@@ -166,16 +202,18 @@ fn reduce(mut candidates: Vec<usize>, mut enough: impl FnMut(&[usize]) -> bool) 
     }
 }
 
-/// `client 2 read x = "a" at 3.1 s, after client 1's append of "b" had returned at 2.9 s`.
-fn sentence<M: Model>(history: &History<M>, last: usize, others: &[usize]) -> String {
+/// Builds the summary of a violation, such as `client 2 read x = "a" at 3.1 s, after client 1's
+/// append of "b" had returned at 2.9 s`.
+fn summary_sentence<M: Model>(history: &History<M>, last: usize, others: &[usize]) -> String {
     let mut later = &history.operations[last];
-    let (client, deed) = (later.client, history.describe_in_past_tense(last));
-    let mut text = format!("client {client} {deed} {}", return_of(history, later));
-    for (place, &number) in others.iter().take(NAMED).enumerate() {
+    let (client, action) = (later.client, history.describe_in_past_tense(last));
+    let mut text = format!("client {client} {action} {}", describe_return_time(history, later));
+    for (position, &number) in others.iter().take(MAX_MENTIONED_OPERATIONS).enumerate() {
         let other = &history.operations[number];
-        let (name, at) = (owned(history, number), return_of(history, other));
+        let (name, at) =
+            (describe_with_client(history, number), describe_return_time(history, other));
         let is_before = other.span().returned.is_some_and(|order| order < later.invoked.order);
-        let _ = match (place, is_before) {
+        let _ = match (position, is_before) {
             (0, true) => write!(text, ", after {name} had returned {at}"),
             (0, false) => write!(text, ", while {name} returned {at}"),
             (_, true) => write!(text, "; that came after {name} had returned {at}"),
@@ -183,14 +221,14 @@ fn sentence<M: Model>(history: &History<M>, last: usize, others: &[usize]) -> St
         };
         later = other;
     }
-    if let Some(more @ 1..) = others.len().checked_sub(NAMED) {
+    if let Some(more @ 1..) = others.len().checked_sub(MAX_MENTIONED_OPERATIONS) {
         let _ = write!(text, " (and {more} more)");
     }
     text
 }
 
-/// `client 1's append of "b"`.
-fn owned<M: Model>(history: &History<M>, number: usize) -> String {
+/// Describes an operation together with its client, such as `client 1's append of "b"`.
+fn describe_with_client<M: Model>(history: &History<M>, number: usize) -> String {
     let operation = &history.operations[number];
     format!(
         "client {}'s {}",
@@ -199,14 +237,21 @@ fn owned<M: Model>(history: &History<M>, number: usize) -> String {
     )
 }
 
-fn return_of<M: Model>(history: &History<M>, operation: &Operation<M>) -> String {
-    operation.returned.as_ref().map(|(event, _)| history.unit.at(event.at)).unwrap_or_default()
+fn describe_return_time<M: Model>(history: &History<M>, operation: &Operation<M>) -> String {
+    operation
+        .returned
+        .as_ref()
+        .map(|(event, _)| history.unit.format_time(event.timestamp))
+        .unwrap_or_default()
 }
 
-fn line<M: Model>(history: &History<M>, number: usize) -> String {
+fn format_line<M: Model>(history: &History<M>, number: usize) -> String {
     let operation = &history.operations[number];
-    let (called, returned) = (history.unit.at(operation.invoked.at), return_of(history, operation));
-    let (client, deed) = (operation.client, history.describe_in_past_tense(number));
+    let (called, returned) = (
+        history.unit.format_time(operation.invoked.timestamp),
+        describe_return_time(history, operation),
+    );
+    let (client, action) = (operation.client, history.describe_in_past_tense(number));
     let returned = if operation.returned.is_some() { &returned } else { "no answer" };
-    format!("client {client} {deed}: called {called}, returned {returned}")
+    format!("client {client} {action}: called {called}, returned {returned}")
 }

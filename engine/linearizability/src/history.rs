@@ -1,4 +1,4 @@
-//! Operations in the order of their calls and returns, and their check.
+//! Records operations in the order of their calls and returns, and checks them for linearizability.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -7,67 +7,68 @@ use crate::Model;
 use crate::explain::{Violation, explain};
 use crate::search::{Outcome, Search, Span};
 
-/// Steps that one key gets before the next has its turn, so that a hard key hides no violation.
-const TURN: u64 = 200_000;
+/// Number of search steps that one key gets before the check moves to the next key. The rotation
+/// prevents a hard key from hiding a violation on another key.
+const STEPS_PER_ROUND: u64 = 200_000;
 
-/// The unit of a history's times. Times serve explanations; the check uses only the order in
-/// which calls and returns were recorded.
+/// The unit of the timestamps in a history. Timestamps appear only in explanations. The check uses
+/// only the order in which calls and returns were recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Time since the run began.
+    /// Timestamps are nanoseconds since the start of the run.
     Nanoseconds,
-    /// Lines of a file.
+    /// Timestamps are line numbers in a file.
     Lines,
-    /// Calls and returns, counted from 1.
+    /// Timestamps are the positions of the calls and returns in the history, starting at 1.
     Events,
 }
 
 impl Unit {
-    /// "at 3.1 s" or "in line 57".
-    pub(crate) fn at(self, moment: u64) -> String {
+    /// Formats a timestamp as a phrase, such as "at 3.1 s" or "in line 57".
+    pub(crate) fn format_time(self, timestamp: u64) -> String {
         match self {
-            Self::Nanoseconds => format!("at {} s", (moment as f64 / 1e5).round() / 1e4),
-            Self::Lines => format!("in line {moment}"),
-            Self::Events => format!("in event {moment}"),
+            Self::Nanoseconds => format!("at {} s", (timestamp as f64 / 1e5).round() / 1e4),
+            Self::Lines => format!("in line {timestamp}"),
+            Self::Events => format!("in event {timestamp}"),
         }
     }
 }
 
-/// The result of a check.
+/// The result of a linearizability check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckResult {
-    /// An order of the operations explains every answer.
+    /// At least one order of the operations explains every answer.
     Linearizable,
-    /// None does.
+    /// No order of the operations explains every answer.
     Violated(Violation),
-    /// The search has reached this limit, and has found no violation.
+    /// The search reached the given limit without finding a violation.
     Undetermined(Limit),
 }
 
-/// What ends a search before it has a result.
+/// A limit that stops a search before it has a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// The steps were used up.
+    /// The search used up its budget of steps.
     Steps,
-    /// More than 128 answered calls on one key overlap. More steps do not help.
+    /// More than 128 answered calls on one key overlap in time. A larger step budget does not help.
     Overlap,
 }
 
-/// A call or a return.
+/// The moment at which an operation was called or returned.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Event {
     /// The event's position in the history.
     pub(crate) order: usize,
-    pub(crate) at: u64,
+    pub(crate) timestamp: u64,
 }
 
 pub(crate) struct Operation<M: Model> {
     pub(crate) client: u64,
     pub(crate) call: M::Call,
     pub(crate) invoked: Event,
-    /// None while the outcome is unknown.
+    /// The return event and the answer, or `None` while the outcome is unknown.
     pub(crate) returned: Option<(Event, M::Answer)>,
-    /// Whether it is known to have had no effect.
+    /// Whether the operation is known to have had no effect.
     pub(crate) is_void: bool,
 }
 
@@ -82,67 +83,69 @@ impl<M: Model> Operation<M> {
     }
 }
 
-/// Clients' calls and their answers. An operation that never completes may take effect at any
-/// time after its call, or never.
+/// A record of the clients' calls and their answers. An operation that never completes may take
+/// effect at any time after its call, or never.
 pub struct History<M: Model> {
     pub(crate) unit: Unit,
     pub(crate) operations: Vec<Operation<M>>,
-    /// The state of each key before the first call, where it is not the model's own.
+    /// The state of each key before the first call. If `None`, `Model::initial` provides the state.
     pub(crate) initial: Option<M::State>,
-    events: usize,
+    event_count: usize,
 }
 
 impl<M: Model> History<M> {
-    /// An empty history.
+    /// Creates an empty history whose timestamps have the given `unit`.
     pub fn new(unit: Unit) -> Self {
-        Self { unit, operations: Vec::new(), initial: None, events: 0 }
+        Self { unit, operations: Vec::new(), initial: None, event_count: 0 }
     }
 
-    /// An empty history in which each key starts in `state`, not in [`Model::initial`].
+    /// Creates an empty history in which each key starts in `state` instead of [`Model::initial`].
     pub fn starting_in(state: M::State, unit: Unit) -> Self {
         Self { initial: Some(state), ..Self::new(unit) }
     }
 
-    /// Records a call, and returns the operation's number, counted from 0.
+    /// Records a call at the timestamp `at`. Returns the index of the new operation, starting at 0.
     pub fn invoke(&mut self, client: u64, call: M::Call, at: u64) -> usize {
-        let invoked = self.event(at);
+        let invoked = self.next_event(at);
         self.operations.push(Operation { client, call, invoked, returned: None, is_void: false });
         self.operations.len() - 1
     }
 
-    /// Records the return of an operation.
+    /// Records that an operation returned `answer` at the timestamp `at`.
     pub fn complete(&mut self, operation: usize, answer: M::Answer, at: u64) {
-        self.operations[operation].returned = Some((self.event(at), answer));
+        self.operations[operation].returned = Some((self.next_event(at), answer));
     }
 
-    /// Records that an operation has certainly had no effect.
+    /// Records that an operation definitely had no effect. The check ignores such an operation.
     pub fn void(&mut self, operation: usize) {
         self.operations[operation].is_void = true;
     }
 
-    /// The number of operations.
+    /// Returns the number of operations.
     pub fn len(&self) -> usize {
         self.operations.len()
     }
 
-    /// Whether there is no operation.
+    /// Returns `true` if the history contains no operations.
     pub fn is_empty(&self) -> bool {
         self.operations.is_empty()
     }
 
-    /// An operation in words: `read x = "a"`.
+    /// Describes the operation with the given index in the past tense, such as `read x = "a"`.
     pub fn describe_in_past_tense(&self, operation: usize) -> String {
         let operation = &self.operations[operation];
         M::describe_in_past_tense(&operation.call, operation.answer())
     }
 
-    fn event(&mut self, at: u64) -> Event {
-        self.events += 1;
-        Event { order: self.events, at }
+    fn next_event(&mut self, at: u64) -> Event {
+        self.event_count += 1;
+        Event { order: self.event_count, timestamp: at }
     }
 
-    /// Checks the history in at most `steps` steps, each about one call of [`Model::step`].
-    /// Explaining a violation may take as many again.
+    /// Checks the history in at most `steps` search steps. One step costs about as much as one call
+    /// of [`Model::step`].
+    ///
+    /// Explaining a violation may take up to `steps` additional steps.
     pub fn check(&self, steps: u64) -> CheckResult {
         let mut keys = BTreeMap::<&str, Vec<usize>>::new();
         for (number, operation) in self.operations.iter().enumerate() {
@@ -151,16 +154,22 @@ impl<M: Model> History<M> {
             }
         }
         let mut queue: VecDeque<_> = keys.values().map(|numbers| (numbers, None)).collect();
-        let (mut left, mut verdict) = (steps, CheckResult::Linearizable);
+        let (mut steps_left, mut verdict) = (steps, CheckResult::Linearizable);
         while let Some((numbers, search)) = queue.pop_front() {
-            if left == 0 {
-                // More steps would not help a key with too many calls at once.
-                let is_open = verdict == CheckResult::Linearizable;
-                return if is_open { CheckResult::Undetermined(Limit::Steps) } else { verdict };
+            if steps_left == 0 {
+                // Keep an earlier `Limit::Overlap` result, because more steps would not help a key
+                // with too many concurrent calls.
+                let has_no_limit_yet = verdict == CheckResult::Linearizable;
+                return if has_no_limit_yet {
+                    CheckResult::Undetermined(Limit::Steps)
+                } else {
+                    verdict
+                };
             }
             let spans = || numbers.iter().map(|number| self.operations[*number].span()).collect();
-            let new = || Search::new(spans(), self.initial.clone(), usize::MAX, &mut left);
-            let mut search = match search.map_or_else(new, Ok) {
+            let new_search =
+                || Search::new(spans(), self.initial.clone(), usize::MAX, &mut steps_left);
+            let mut search = match search.map_or_else(new_search, Ok) {
                 Ok(search) => search,
                 Err(limit) => {
                     if verdict != CheckResult::Undetermined(Limit::Overlap) {
@@ -169,7 +178,7 @@ impl<M: Model> History<M> {
                     continue;
                 }
             };
-            match search.run(TURN, &mut left) {
+            match search.run(STEPS_PER_ROUND, &mut steps_left) {
                 Some(Outcome::Linearizable) => {}
                 Some(Outcome::Stuck(last)) => {
                     drop((search, queue));

@@ -1,8 +1,9 @@
-//! Histories in Jepsen's formats: a line for each event, as an EDN map, as a JSON object with the
-//! same names, or as the text log has it.
+//! Parses histories in Jepsen's formats. Each line contains one event, as an EDN map, as a JSON
+//! object with the same field names, or in the format of Jepsen's text log.
 //!
-//! This is the reader of version 0.3, for courses that use it. `grader linearizable` has the crate
-//! `jepsen`, which reads more, with parsers that a suite should not have to compile.
+//! This is the parser of version 0.3, which is retained for courses that use it.
+//! `grader linearizable` uses the crate `jepsen` instead. That crate accepts more formats, but has
+//! dependencies that a suite should not have to compile.
 
 mod edn;
 
@@ -11,21 +12,21 @@ use std::fmt;
 
 use serde_json::Value;
 
-use self::edn::Reader;
+use self::edn::EdnParser;
 use crate::kv::{self, Kv};
 use crate::register::{self, Action, Answer, Register};
 use crate::{CheckResult, History, Model, Unit};
 
-/// The most operations that [`Checked::shown`] has beside those of a violation.
-const SHOWN: usize = 300;
-const TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
+/// Maximum number of operations in [`Checked::shown`], not counting the operations of a violation.
+const MAX_SHOWN_OPERATIONS: usize = 300;
+const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 
-/// A line that is no event of the history.
+/// The error for a line that is not a valid event of the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// The line number, from 1.
+    /// The line number, starting at 1.
     pub line: u64,
-    /// The reason why the line is refused.
+    /// The reason why the line was rejected.
     pub why: String,
 }
 
@@ -35,115 +36,128 @@ impl fmt::Display for Malformed {
     }
 }
 
-/// A history that was read and checked.
+/// The result of parsing a history and checking it for linearizability.
 #[derive(Clone, Debug)]
 pub struct Checked {
-    /// The result.
+    /// Whether the history is linearizable.
     pub verdict: CheckResult,
-    /// The number of operations.
+    /// Number of operations in the history.
     pub operations: usize,
-    /// How many of them have an unknown outcome.
+    /// Number of operations with an unknown outcome.
     pub unknown: usize,
-    /// Lines that are no client's: those of the nemesis, and of other loggers.
+    /// Number of skipped lines. These lines come from Jepsen's nemesis (its fault injector) or from
+    /// other loggers, not from a client.
     pub skipped: usize,
-    /// Operations for a picture: those of a violation and the last before it on its key, or else
-    /// the last of all.
+    /// The operations to draw in a timeline. For a violation, these are its operations and the
+    /// latest operations before it on the same key. Otherwise, they are the last operations of the
+    /// history.
     pub shown: Vec<Shown>,
 }
 
-/// An operation in a picture.
+/// An operation that is drawn in the timeline of a history.
 #[derive(Clone, Debug)]
 pub struct Shown {
-    /// The process that called it.
+    /// The ID of the Jepsen process that invoked the operation.
     pub client: u64,
-    /// The line of its call.
+    /// The line number of the operation's invocation.
     pub from: u64,
-    /// The line of its return; none where the outcome is unknown.
+    /// The line number of the operation's completion, or `None` if the outcome is unknown.
     pub to: Option<u64>,
-    /// The operation in words.
+    /// A human-readable description of the operation.
     pub text: String,
-    /// Whether it is one of those that show the violation.
+    /// Whether this operation is part of the evidence for the violation.
     pub is_blamed: bool,
 }
 
-/// Reads a history of keys with get, put and append, and checks it in at most `steps` steps.
+/// Parses a key/value history with get, put and append operations, and checks it in at most `steps`
+/// search steps.
 ///
 /// # Errors
-/// When a line is malformed.
+/// Returns an error if a line is malformed.
 pub fn check_kv(text: &str, steps: u64) -> Result<Checked, Malformed> {
     check::<Kv>(text, steps)
 }
 
-/// Reads a history of registers with read, write and cas, and checks it in at most `steps` steps.
+/// Parses a register history with read, write and compare-and-set operations, and checks it in at
+/// most `steps` search steps.
 ///
 /// # Errors
-/// When a line is malformed.
+/// Returns an error if a line is malformed.
 pub fn check_register(text: &str, steps: u64) -> Result<Checked, Malformed> {
     check::<Register>(text, steps)
 }
 
 fn check<M: Decode>(text: &str, steps: u64) -> Result<Checked, Malformed> {
-    let (history, skipped) = read::<M>(text)?;
+    let (history, skipped) = parse_history::<M>(text)?;
     let verdict = history.check(steps);
     let operations = &history.operations;
-    let blamed = if let CheckResult::Violated(it) = &verdict { &it.operations[..] } else { &[] };
+    let blamed = if let CheckResult::Violated(violation) = &verdict {
+        &violation.operations[..]
+    } else {
+        &[]
+    };
     let last = blamed.last().map(|number| &operations[*number]);
     let is_near = |number: &usize| {
-        let (it, Some(last)) = (&operations[*number], last) else { return true };
-        let end = last.returned.as_ref().map(|(event, _)| event.at);
-        M::key(&it.call) == M::key(&last.call) && Some(it.invoked.at) < end
+        let (operation, Some(last)) = (&operations[*number], last) else { return true };
+        let end = last.returned.as_ref().map(|(event, _)| event.timestamp);
+        M::key(&operation.call) == M::key(&last.call) && Some(operation.invoked.timestamp) < end
     };
-    let near = (0..history.len()).rev().filter(|it| !operations[*it].is_void).filter(is_near);
-    let mut shown: Vec<usize> = near.take(SHOWN).collect();
-    shown.extend(blamed.iter().rev().take(SHOWN));
+    let near =
+        (0..history.len()).rev().filter(|number| !operations[*number].is_void).filter(is_near);
+    let mut shown: Vec<usize> = near.take(MAX_SHOWN_OPERATIONS).collect();
+    shown.extend(blamed.iter().rev().take(MAX_SHOWN_OPERATIONS));
     shown.sort_unstable();
     shown.dedup();
     let show = |number: usize| Shown {
         client: operations[number].client,
-        from: operations[number].invoked.at,
-        to: operations[number].returned.as_ref().map(|(event, _)| event.at),
+        from: operations[number].invoked.timestamp,
+        to: operations[number].returned.as_ref().map(|(event, _)| event.timestamp),
         text: history.describe_in_past_tense(number),
         is_blamed: blamed.contains(&number),
     };
     let shown = shown.into_iter().map(show).collect();
-    let unknown = operations.iter().filter(|it| it.returned.is_none() && !it.is_void).count();
+    let unknown = operations
+        .iter()
+        .filter(|operation| operation.returned.is_none() && !operation.is_void)
+        .count();
     Ok(Checked { verdict, operations: history.len(), unknown, skipped, shown })
 }
 
-/// The history in `text`, and the number of lines that are no client's.
-fn read<M: Decode>(text: &str) -> Result<(History<M>, usize), Malformed> {
+/// Parses the history in `text`. Also returns the number of lines that were skipped because they do
+/// not come from a client.
+fn parse_history<M: Decode>(text: &str) -> Result<(History<M>, usize), Malformed> {
     let (mut history, mut skipped) = (History::<M>::new(Unit::Lines), 0);
-    // The operation and the function that each process has called.
-    let mut open = BTreeMap::<u64, (usize, String)>::new();
+    // Maps each process to the index and the function name of its pending operation.
+    let mut pending = BTreeMap::<u64, (usize, String)>::new();
     let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r'));
     for (line, text) in (1..).zip(lines) {
-        let wrong = |why: String| Malformed { line, why };
-        // A whole history may be one vector.
+        let malformed = |why: String| Malformed { line, why };
+        // Strip a leading `[`, because the whole history may be enclosed in one vector.
         let text = text.trim().trim_start_matches('[').trim_start();
-        if text == "]" || Reader(text).is_done() {
+        if text == "]" || EdnParser(text).is_done() {
             continue;
         }
-        let Some(event) = Event::read(text).map_err(wrong)? else {
+        let Some(event) = Event::parse(text).map_err(malformed)? else {
             skipped += 1;
             continue;
         };
         let process = event.process;
-        match (&*event.kind, open.remove(&process)) {
+        match (&*event.kind, pending.remove(&process)) {
             ("invoke", None) => {
-                let number = history.invoke(process, M::call(&event).map_err(wrong)?, line);
-                open.insert(process, (number, event.f));
+                let number = history.invoke(process, M::call(&event).map_err(malformed)?, line);
+                pending.insert(process, (number, event.f));
             }
             ("invoke", Some((number, _))) => {
-                let earlier = history.operations[number].invoked.at;
+                let earlier = history.operations[number].invoked.timestamp;
                 let why = format!("process {process} has not completed its call in line {earlier}");
-                return Err(wrong(why));
+                return Err(malformed(why));
             }
-            (_, None) => return Err(wrong(format!("process {process} has invoked nothing"))),
+            (_, None) => return Err(malformed(format!("process {process} has invoked nothing"))),
             (_, Some((_, f))) if f != event.f => {
-                return Err(wrong(format!("process {process} has invoked `{f}`, not this")));
+                return Err(malformed(format!("process {process} has invoked `{f}`, not this")));
             }
             ("info", _) => {}
-            (_, Some((number, _))) => match M::answer(&event).map_err(wrong)? {
+            (_, Some((number, _))) => match M::answer(&event).map_err(malformed)? {
                 Some(answer) => history.complete(number, answer, line),
                 None => history.void(number),
             },
@@ -152,7 +166,7 @@ fn read<M: Decode>(text: &str) -> Result<(History<M>, usize), Malformed> {
     Ok((history, skipped))
 }
 
-/// A line of a client.
+/// A client's invocation or completion, parsed from one line of a Jepsen history.
 struct Event {
     process: u64,
     kind: String,
@@ -163,46 +177,50 @@ struct Event {
 }
 
 impl Event {
-    /// None for a line that is no client's.
-    fn read(line: &str) -> Result<Option<Self>, String> {
-        let Some(mut fields) = fields(line)? else { return Ok(None) };
+    /// Parses the event in `line`. Returns `Ok(None)` if the line does not come from a client.
+    fn parse(line: &str) -> Result<Option<Self>, String> {
+        let Some(mut fields) = parse_fields(line)? else { return Ok(None) };
         let mut take = |name: &str| fields.get_mut(name).map(Value::take);
-        let mut need = |name: &str| take(name).ok_or_else(|| format!("`{name}` is missing"));
-        let word = |value: Value| value.as_str().unwrap_or("").trim_start_matches(':').to_owned();
-        let process = need("process")?;
+        let mut required = |name: &str| take(name).ok_or_else(|| format!("`{name}` is missing"));
+        let keyword =
+            |value: Value| value.as_str().unwrap_or("").trim_start_matches(':').to_owned();
+        let process = required("process")?;
         let Some(process) = process.as_u64() else {
-            let is_nemesis = word(process) == "nemesis";
+            let is_nemesis = keyword(process) == "nemesis";
             return if is_nemesis { Ok(None) } else { Err("`process` is no number".to_owned()) };
         };
-        let (kind, f) = (word(need("type")?), word(need("f")?));
-        if !TYPES.contains(&&*kind) {
-            return Err(format!("`type` is none of {}", TYPES.join(", ")));
+        let (kind, f) = (keyword(required("type")?), keyword(required("f")?));
+        if !EVENT_TYPES.contains(&&*kind) {
+            return Err(format!("`type` is none of {}", EVENT_TYPES.join(", ")));
         }
-        let mut some = |name: &str| take(name).filter(|value| !value.is_null());
-        let (key, value, error) = (some("key"), some("value"), some("error"));
+        let mut optional = |name: &str| take(name).filter(|value| !value.is_null());
+        let (key, value, error) = (optional("key"), optional("value"), optional("error"));
         let (value, has_error) = (value.unwrap_or_default(), error.is_some());
         Ok(Some(Self { process, kind, f, key, value, has_error }))
     }
 }
 
-/// The fields of a line in any of the formats; none for a line of another logger.
-fn fields(line: &str) -> Result<Option<Value>, String> {
+/// Parses the fields of a line in any supported format. Returns `Ok(None)` for a line from an
+/// unrelated logger.
+fn parse_fields(line: &str) -> Result<Option<Value>, String> {
     if line.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"')) {
         let json = serde_json::from_str(line.trim_end_matches([',', ']']));
-        return json.map_err(|why| format!("it is no JSON object (column {})", why.column()));
+        return json.map_err(|error| format!("it is no JSON object (column {})", error.column()));
     }
     if line.starts_with(['{', '#']) {
-        let mut reader = Reader(line.trim_end_matches(']'));
-        let map = reader.value()?;
+        let mut reader = EdnParser(line.trim_end_matches(']'));
+        let map = reader.parse_value()?;
         return if reader.is_done() { Ok(Some(map)) } else { Err("it has two values".to_owned()) };
     }
-    let is_type = |word: &str| word.strip_prefix(':').is_some_and(|it| TYPES.contains(&it));
+    let is_type =
+        |word: &str| word.strip_prefix(':').is_some_and(|keyword| EVENT_TYPES.contains(&keyword));
     let (mut rest, mut process) = (line, "");
     while let Some((word, after)) = rest.split_once(char::is_whitespace) {
         if is_type(word) {
-            let mut reader = Reader(after);
-            let (f, value) = (reader.value()?, reader.value()?);
-            let (process, error) = (Reader(process).value()?, (!reader.is_done()).then_some(true));
+            let mut reader = EdnParser(after);
+            let (f, value) = (reader.parse_value()?, reader.parse_value()?);
+            let (process, error) =
+                (EdnParser(process).parse_value()?, (!reader.is_done()).then_some(true));
             let fields = serde_json::json!({
                 "process": process, "type": word, "f": f, "value": value, "error": error
             });
@@ -217,15 +235,16 @@ fn fields(line: &str) -> Result<Option<Value>, String> {
     Err("expected an EDN map, a JSON object, or process, :type, :f and value".to_owned())
 }
 
-/// A model whose calls and answers Jepsen's events stand for.
+/// A model whose calls and answers can be decoded from Jepsen events.
 trait Decode: Model {
     fn call(invoke: &Event) -> Result<Self::Call, String>;
 
-    /// The answer in an `ok` or a `fail`; none where the call has had no effect and tells nothing.
+    /// Decodes the answer from an `ok` or `fail` event. Returns `Ok(None)` if the call had no
+    /// effect and reveals nothing about the state.
     fn answer(event: &Event) -> Result<Option<Self::Answer>, String>;
 }
 
-fn text(value: &Value) -> Result<String, String> {
+fn scalar_to_string(value: &Value) -> Result<String, String> {
     match value {
         Value::Null => Ok(String::new()),
         Value::String(text) => Ok(text.clone()),
@@ -234,18 +253,19 @@ fn text(value: &Value) -> Result<String, String> {
     }
 }
 
-/// The key and the value of an event: two fields, or a pair in `value`.
-fn keyed(event: &Event) -> Result<(String, String), String> {
+/// Returns the key and the value of an event. They are either two separate fields or a pair in the
+/// `value` field.
+fn key_and_value(event: &Event) -> Result<(String, String), String> {
     match (&event.key, event.value.as_array().map(Vec::as_slice)) {
-        (Some(key), _) => Ok((text(key)?, text(&event.value)?)),
-        (None, Some([key, value])) => Ok((text(key)?, text(value)?)),
+        (Some(key), _) => Ok((scalar_to_string(key)?, scalar_to_string(&event.value)?)),
+        (None, Some([key, value])) => Ok((scalar_to_string(key)?, scalar_to_string(value)?)),
         (None, _) => Err("`key` is missing; for one register, use the model `register`".to_owned()),
     }
 }
 
 impl Decode for Kv {
     fn call(invoke: &Event) -> Result<kv::Call, String> {
-        let (key, value) = keyed(invoke)?;
+        let (key, value) = key_and_value(invoke)?;
         match &*invoke.f {
             "get" | "read" => Ok(kv::Call::get(key)),
             "put" | "write" => Ok(kv::Call::put(key, value)),
@@ -257,18 +277,18 @@ impl Decode for Kv {
     fn answer(event: &Event) -> Result<Option<Self::Answer>, String> {
         Ok(match (&*event.kind, &*event.f) {
             ("fail", _) => None,
-            (_, "get" | "read") if event.value.is_array() => Some(keyed(event)?.1.into()),
-            (_, "get" | "read") => Some(text(&event.value)?.into()),
+            (_, "get" | "read") if event.value.is_array() => Some(key_and_value(event)?.1.into()),
+            (_, "get" | "read") => Some(scalar_to_string(&event.value)?.into()),
             _ => Some(Self::Answer::default()),
         })
     }
 }
 
-fn held(value: &Value) -> Result<register::Value, String> {
+fn register_value(value: &Value) -> Result<register::Value, String> {
     Ok(match (value, value.as_i64()) {
         (Value::Null, _) => register::Value::Nil,
         (_, Some(number)) => register::Value::Int(number),
-        _ => register::Value::Text(text(value)?.into()),
+        _ => register::Value::Text(scalar_to_string(value)?.into()),
     })
 }
 
@@ -276,8 +296,8 @@ impl Decode for Register {
     fn call(invoke: &Event) -> Result<register::Call, String> {
         let action = match (&*invoke.f, invoke.value.as_array().map(Vec::as_slice)) {
             ("read", _) => Action::Read,
-            ("write", _) => Action::Write(held(&invoke.value)?),
-            ("cas", Some([from, to])) => Action::Cas(held(from)?, held(to)?),
+            ("write", _) => Action::Write(register_value(&invoke.value)?),
+            ("cas", Some([from, to])) => Action::Cas(register_value(from)?, register_value(to)?),
             ("cas", _) => return Err("the value of a cas is a pair, as in [1 2]".to_owned()),
             _ => {
                 return Err("the model `register` has only read, write and cas; for get, put and \
@@ -285,15 +305,19 @@ impl Decode for Register {
                     .to_owned());
             }
         };
-        Ok(register::Call { key: text(invoke.key.as_ref().unwrap_or(&Value::Null))?, action })
+        Ok(register::Call {
+            key: scalar_to_string(invoke.key.as_ref().unwrap_or(&Value::Null))?,
+            action,
+        })
     }
 
     fn answer(event: &Event) -> Result<Option<Answer>, String> {
         Ok(match (&*event.kind, &*event.f) {
-            // With an error, such as a refused connection, nothing was compared.
+            // A failed compare-and-set has found a different value only if it has no error. After
+            // an error such as a refused connection, no comparison took place.
             ("fail", "cas") if event.value.is_array() && !event.has_error => Some(Answer::Differs),
             ("fail", _) => None,
-            (_, "read") => Some(Answer::Read(held(&event.value)?)),
+            (_, "read") => Some(Answer::Read(register_value(&event.value)?)),
             _ => Some(Answer::Done),
         })
     }

@@ -1,13 +1,15 @@
-//! Keys with get, put and append. A missing key reads as the empty text.
+//! Models a key/value store with get, put and append. Reading a missing key returns the empty
+//! string.
 
 use std::sync::Arc;
 
 use crate::Model;
 
-/// The most characters of a value in a sentence: its last, since appends add there.
-const SHOWN: usize = 48;
+/// Maximum number of characters of a value that are shown in a message. The end of a longer value
+/// is shown, because appends change the end.
+const MAX_SHOWN_CHARS: usize = 48;
 
-/// A get, put or append on one key.
+/// A get, put or append operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call {
     key: String,
@@ -22,35 +24,37 @@ enum Action {
 }
 
 impl Call {
-    /// Returns the call that reads the value of `key`. Its answer is that value, or the empty text
+    /// Creates a call that reads the value of `key`. The answer is that value, or the empty string
     /// for a missing key.
     pub fn get(key: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Get }
     }
 
-    /// Returns the call that sets `key` to `value`. Any answer to it is right.
+    /// Creates a call that sets `key` to `value`. The model accepts any answer to this call.
     pub fn put(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Put(value.into()) }
     }
 
-    /// Returns the call that adds `value` to the end of the value of `key`. Any answer to it is
-    /// right.
+    /// Creates a call that appends `value` to the value of `key`. The model accepts any answer to
+    /// this call.
     pub fn append(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self { key: key.into(), action: Action::Append(value.into()) }
     }
 }
 
-/// The model of a key/value store. Its calls are [`Call`]s, and its answers are texts.
+/// The model of a key/value store. Its calls are [`Call`]s, and its answers are strings.
 ///
-/// Concurrent appends can make very many values. So all values with which no value that was read
-/// begins are one state, `None`: no get can tell them apart.
+/// Concurrent appends can produce a very large number of values. The model therefore uses the
+/// single state `None` for every value that is not a prefix of a value that was read. No get in the
+/// history can distinguish such values.
 #[derive(Debug)]
 pub struct Kv {
-    /// The values that were read, sorted, each once.
-    read: Vec<Arc<str>>,
+    /// The values that gets have returned, sorted and without duplicates.
+    read_values: Vec<Arc<str>>,
 }
 
-/// A value, as the first `length` bytes of the values `from..to` that were read.
+/// A stored value, represented as the common prefix of the values that were read. It consists of
+/// the first `length` bytes of each entry in `Kv::read_values[from..to]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[doc(hidden)]
 pub struct Prefix {
@@ -60,17 +64,19 @@ pub struct Prefix {
 }
 
 impl Kv {
+    /// Appends `text` to a prefix. Returns `None` if no value that was read starts with the result.
     fn extend(&self, Prefix { from, to, length }: Prefix, text: &str) -> Option<Prefix> {
-        let (read, text) = (&self.read[from as usize..to as usize], text.as_bytes());
+        let (read_values, text) = (&self.read_values[from as usize..to as usize], text.as_bytes());
         let length = length as usize;
-        let less = read.partition_point(|value| &value.as_bytes()[length..] < text);
-        let same = read[less..].partition_point(|it| it.as_bytes()[length..].starts_with(text));
-        let (from, length) = (from + less as u32, (length + text.len()) as u32);
-        (same > 0).then_some(Prefix { from, to: from + same as u32, length })
+        let smaller_count = read_values.partition_point(|value| &value.as_bytes()[length..] < text);
+        let match_count = read_values[smaller_count..]
+            .partition_point(|value| value.as_bytes()[length..].starts_with(text));
+        let (from, length) = (from + smaller_count as u32, (length + text.len()) as u32);
+        (match_count > 0).then_some(Prefix { from, to: from + match_count as u32, length })
     }
 
-    fn of(&self, text: &str) -> Option<Prefix> {
-        self.extend(Prefix { from: 0, to: self.read.len() as u32, length: 0 }, text)
+    fn prefix_for(&self, text: &str) -> Option<Prefix> {
+        self.extend(Prefix { from: 0, to: self.read_values.len() as u32, length: 0 }, text)
     }
 }
 
@@ -85,14 +91,14 @@ impl Model for Kv {
 
     fn new(answered: &[(&Call, &Arc<str>)]) -> Self {
         let gets = answered.iter().filter(|(call, _)| call.action == Action::Get);
-        let mut read: Vec<_> = gets.map(|(_, value)| Arc::clone(value)).collect();
-        read.sort_unstable();
-        read.dedup();
-        Self { read }
+        let mut read_values: Vec<_> = gets.map(|(_, value)| Arc::clone(value)).collect();
+        read_values.sort_unstable();
+        read_values.dedup();
+        Self { read_values }
     }
 
     fn initial(&self) -> Self::State {
-        self.of("")
+        self.prefix_for("")
     }
 
     fn step(
@@ -105,11 +111,12 @@ impl Model for Kv {
             (Action::Get, None) => Some(*state),
             (Action::Get, Some(value)) => {
                 let Prefix { from, length, .. } = (*state)?;
-                let fits = value.len() == length as usize && *value == self.read[from as usize];
-                fits.then_some(*state)
+                let is_match =
+                    value.len() == length as usize && *value == self.read_values[from as usize];
+                is_match.then_some(*state)
             }
-            (Action::Put(value), _) => Some(self.of(value)),
-            (Action::Append(value), _) => Some(state.and_then(|it| self.extend(it, value))),
+            (Action::Put(value), _) => Some(self.prefix_for(value)),
+            (Action::Append(value), _) => Some(state.and_then(|prefix| self.extend(prefix, value))),
         }
     }
 
@@ -118,7 +125,7 @@ impl Model for Kv {
     }
 
     fn describe_in_past_tense(Call { key, action }: &Call, answer: Option<&Arc<str>>) -> String {
-        let is_plain = key.len() <= SHOWN && key.starts_with(char::is_alphabetic);
+        let is_plain = key.len() <= MAX_SHOWN_CHARS && key.starts_with(char::is_alphabetic);
         let is_plain = is_plain && key.chars().all(char::is_alphanumeric);
         let key = if is_plain { key.clone() } else { quoted(key) };
         match (action, answer) {
@@ -141,9 +148,9 @@ impl Model for Kv {
     crate::deprecated::earlier_model_names!();
 }
 
-/// A text in quotation marks; of a long one, its end.
+/// Returns `text` in quotation marks. A long string is shortened to its end.
 pub(crate) fn quoted(text: &str) -> String {
-    match text.char_indices().rev().nth(SHOWN - 1) {
+    match text.char_indices().rev().nth(MAX_SHOWN_CHARS - 1) {
         Some((start @ 1.., _)) => format!("…{:?}", &text[start..]),
         _ => format!("{text:?}"),
     }

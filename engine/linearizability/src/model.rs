@@ -1,21 +1,21 @@
-//! The sequential specification of an object.
+//! Defines the trait for the sequential specification of an object.
 
 use std::hash::Hash;
 
-/// A sequential specification: how the object under one key behaves when it gets one call at a
-/// time.
+/// A sequential specification, which describes how the object under one key behaves if it receives
+/// one call at a time.
 ///
 /// Only [`new`](Self::new), [`initial`](Self::initial) and [`step`](Self::step) are required.
 pub trait Model: Sized {
-    /// A call with its arguments: the input of an operation.
+    /// The input of an operation, which is a call with its arguments.
     type Call: Eq + Hash;
-    /// What a call returns: the output of an operation.
+    /// The output of an operation, which is the value that a call returns.
     type Answer;
-    /// The state of one key. The search is fast where few states differ.
+    /// The state of one key. The search is faster if there are few distinct states.
     type State: Clone + Eq + Hash;
 
-    /// Returns the key of `call`. The history is partitioned by it, so calls with different keys
-    /// must not affect each other. By default all calls have one key.
+    /// Returns the key of `call`. The history is partitioned by key, so calls with different keys
+    /// must not affect each other. By default, all calls have the same key.
     #[doc(alias = "partition")]
     #[expect(clippy::unnecessary_literal_bound, reason = "a model returns a part of the call")]
     fn key(call: &Self::Call) -> &str {
@@ -23,19 +23,21 @@ pub trait Model: Sized {
         ""
     }
 
-    /// Creates the model for one key. `answered` has those calls on the key that have returned,
-    /// each with its answer. Most models ignore it; a model may use it to merge states that none of
-    /// these answers can tell apart.
+    /// Creates the model for one key.
+    ///
+    /// `answered` contains the completed calls on that key, each with its answer. Most models
+    /// ignore this argument. A model can use it to merge states that none of these answers can
+    /// distinguish.
     fn new(answered: &[(&Self::Call, &Self::Answer)]) -> Self;
 
     /// Returns the state before the first call.
     fn initial(&self) -> Self::State;
 
-    /// Returns the state after `call` is made in `state`, or `None` if the call cannot return
-    /// `answer` there.
+    /// Applies `call` to `state` and returns the new state. Returns `None` if the call cannot
+    /// return `answer` in `state`.
     ///
-    /// `answer` is `None` for a call that has never returned. Such a call fits every state: return
-    /// the state that it would leave.
+    /// `answer` is `None` for a call that never returned. Such a call is valid in every state, so
+    /// return the state that results if the call takes effect.
     fn step(
         &self,
         state: &Self::State,
@@ -43,23 +45,24 @@ pub trait Model: Sized {
         answer: Option<&Self::Answer>,
     ) -> Option<Self::State>;
 
-    /// Returns whether `call` with this `answer` leaves every state as it is. `answer` is `None`
-    /// for a call that has never returned. It only speeds the search up, so `false`, the default,
-    /// is always right.
+    /// Returns whether `call` with this `answer` leaves every state unchanged. `answer` is `None`
+    /// for a call that never returned.
+    ///
+    /// This method only speeds up the search, so the default, `false`, is always correct.
     fn is_read(call: &Self::Call, answer: Option<&Self::Answer>) -> bool {
         let _ = (call, answer);
         false
     }
 
-    /// Names an operation in logs and violations, as a noun: `append of "b"`. `answer` is `None`
-    /// for a call that has not returned. The default is the word `operation`.
+    /// Describes an operation as a noun phrase for logs and violations, such as `append of "b"`.
+    /// `answer` is `None` for a call that has not returned. The default is the word `operation`.
     #[expect(deprecated, reason = "a released model defines only the earlier name")]
     fn describe_operation(call: &Self::Call, answer: Option<&Self::Answer>) -> String {
         Self::noun(call, answer)
     }
 
-    /// Says what a client did, as a verb in the past tense: `read x = "a"`. `answer` is `None` for
-    /// a call that has not returned. The default is `made the`, followed by
+    /// Describes a client's action in the past tense, such as `read x = "a"`. `answer` is `None`
+    /// for a call that has not returned. The default is `made the`, followed by
     /// [`describe_operation`](Self::describe_operation).
     #[expect(deprecated, reason = "a released model defines only the earlier name")]
     fn describe_in_past_tense(call: &Self::Call, answer: Option<&Self::Answer>) -> String {

@@ -1,4 +1,4 @@
-//! A register with read, write and compare-and-set. It starts as nil.
+//! Models a register with read, write and compare-and-set. The initial value is nil.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,14 +6,14 @@ use std::sync::Arc;
 use crate::Model;
 use crate::kv::quoted;
 
-/// The content of a register.
+/// The value that is stored in a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Value {
-    /// Nothing yet.
+    /// The empty value, which a register has before the first write.
     Nil,
-    /// A whole number.
+    /// An integer.
     Int(i64),
-    /// A text.
+    /// A string.
     Text(Arc<str>),
 }
 
@@ -27,38 +27,39 @@ impl fmt::Display for Value {
     }
 }
 
-/// A call on the register with this key.
+/// A call on the register that `key` identifies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call {
-    /// The name of the register; empty where there is only one.
+    /// The name of the register. It is empty if there is only one register.
     pub key: String,
-    /// The operation on that register.
+    /// The operation to perform on the register.
     pub action: Action,
 }
 
 /// An operation on a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
-    /// Returns the value.
+    /// Returns the register's value.
     Read,
-    /// Replaces the value.
+    /// Replaces the register's value.
     Write(Value),
-    /// Replaces the first value with the second, if the register holds the first.
+    /// Compare-and-set. Stores the second value if the register contains the first value.
     Cas(Value, Value),
 }
 
-/// The result of a call.
+/// The result of a call on a register.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// A read has found this value.
+    /// A read returned this value.
     Read(Value),
-    /// A write or a compare-and-set has taken effect.
+    /// A write or a compare-and-set took effect.
     Done,
-    /// A compare-and-set has found another value.
+    /// A compare-and-set failed because the register did not contain the expected value.
     Differs,
 }
 
-/// The model of a register with read, write and compare-and-set. It starts as [`Value::Nil`].
+/// The model of a register with read, write and compare-and-set. The initial value is
+/// [`Value::Nil`].
 #[derive(Debug)]
 pub struct Register;
 
@@ -96,7 +97,7 @@ impl Model for Register {
     }
 
     fn describe_in_past_tense(Call { key, action }: &Call, answer: Option<&Answer>) -> String {
-        let deed = match (action, answer) {
+        let description = match (action, answer) {
             (Action::Read, Some(Answer::Read(value))) => format!("read {value}"),
             (Action::Read, _) => "read".to_owned(),
             (Action::Write(value), _) => format!("wrote {value}"),
@@ -106,7 +107,7 @@ impl Model for Register {
             }
             (Action::Cas(from, to), _) => format!("changed {from} to {to}"),
         };
-        if key.is_empty() { deed } else { format!("{deed} in {}", quoted(key)) }
+        if key.is_empty() { description } else { format!("{description} in {}", quoted(key)) }
     }
 
     fn describe_operation(call: &Call, answer: Option<&Answer>) -> String {

@@ -1,28 +1,28 @@
-//! Answers to requests, as `labrpc` and as the protocol write them.
+//! Converts RPC results between the types of `labrpc` and the types of the node protocol.
 
 use labrpc::RpcError;
 use protocol::node::{Answer, ByteBuf, CallError};
 
-/// Turns an answer of `labrpc` into one of the protocol.
+/// Converts an RPC result of `labrpc` to an RPC result of the node protocol.
 ///
 /// # Errors
-/// Those of the request.
+/// Returns the converted error if `answer` is an error.
 pub fn encoded(answer: labrpc::Answer) -> Answer {
     answer.map(ByteBuf::from).map_err(|error| match error {
         RpcError::Failed => CallError::Failed,
-        RpcError::NoMethod(why) => CallError::NoMethod(why),
-        RpcError::Codec(why) => CallError::Malformed(why),
+        RpcError::NoMethod(message) => CallError::NoMethod(message),
+        RpcError::Codec(message) => CallError::Malformed(message),
     })
 }
 
-/// Turns an answer of the protocol into one of `labrpc`.
+/// Converts an RPC result of the node protocol to an RPC result of `labrpc`.
 ///
 /// # Errors
-/// Those of the request.
+/// Returns the converted error if `answer` is an error.
 pub fn decoded(answer: Answer) -> labrpc::Answer {
     answer.map(ByteBuf::into_vec).map_err(|error| match error {
         CallError::Failed => RpcError::Failed,
-        CallError::NoMethod(why) => RpcError::NoMethod(why),
-        CallError::Malformed(why) => RpcError::Codec(why),
+        CallError::NoMethod(message) => RpcError::NoMethod(message),
+        CallError::Malformed(message) => RpcError::Codec(message),
     })
 }

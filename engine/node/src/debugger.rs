@@ -1,4 +1,4 @@
-//! Hands the process with the submission's code to gdb, for `grader replay --debug`.
+//! Lets gdb attach to the process that runs the submission's code, for `grader replay --debug`.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -8,33 +8,37 @@ use protocol::debugging;
 
 static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
 
-/// Whether gdb follows this process. A life that is over then only gets no more turns: the end of
-/// its process would stop gdb, even in the middle of a `next`.
+/// Returns whether gdb is attached to this process. In that case, a node whose incarnation has
+/// ended stays alive but is not scheduled again. A process exit would interrupt gdb, even during a
+/// `next` command.
 pub(crate) fn is_attached() -> bool {
     IS_ATTACHED.load(Ordering::Relaxed)
 }
 
-/// Waits until gdb has attached to this process, if the run is debugged. gdb then follows its
-/// forks.
+/// Blocks until gdb has attached to this process. Returns immediately if the run is not being
+/// debugged. gdb also follows the forks of this process.
 pub fn wait() {
     let Some(folder) = debugging::folder() else { return };
-    allow();
+    allow_ptrace();
     IS_ATTACHED.store(true, Ordering::Relaxed);
     labrt::host::show_to_debugger();
-    let (draft, waiting) = (folder.join("draft"), folder.join(debugging::WAITING));
+    let (draft_file, waiting_file) = (folder.join("draft"), folder.join(debugging::WAITING));
     let id = process::id().to_string();
-    if let Err(error) = fs::write(&draft, id).and_then(|()| fs::rename(&draft, &waiting)) {
+    if let Err(error) =
+        fs::write(&draft_file, id).and_then(|()| fs::rename(&draft_file, &waiting_file))
+    {
         eprintln!("error: cannot call the debugger: {error}");
     }
-    while waiting.exists() {
+    while waiting_file.exists() {
         thread::sleep(Duration::from_millis(10));
     }
 }
 
-/// Undoes [`harden`](crate::private::harden), and lets a process attach that is not our ancestor,
-/// which Ubuntu forbids by default. If that fails, gdb says so.
+/// Allows a debugger to attach. This makes the process dumpable again after
+/// [`harden`](crate::private::harden). It also permits a tracer that is not an ancestor, which
+/// Ubuntu forbids by default. Errors are ignored, because gdb reports a failure to attach.
 #[cfg(target_os = "linux")]
-fn allow() {
+fn allow_ptrace() {
     use rustix::process::{DumpableBehavior, PTracer, set_dumpable_behavior, set_ptracer};
 
     let _ = set_dumpable_behavior(DumpableBehavior::Dumpable);
@@ -42,4 +46,4 @@ fn allow() {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn allow() {}
+fn allow_ptrace() {}

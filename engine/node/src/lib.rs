@@ -1,25 +1,25 @@
-//! The program that hosts a submission, and knows no test.
+//! The program that hosts a submission's code. It contains no tests.
 //!
-//! A judge starts it. Most of its processes are *nodes*: each hosts one life of one server, speaks
-//! the [node protocol](protocol::node) with the judge, and has nothing else to do with anybody.
-//! Inside it is a simulated world, whose time is the judge's.
+//! A judge starts this program. Most of its processes are *nodes*. Each node hosts one incarnation
+//! of one server, from its start to its crash. A node communicates only with the judge, using the
+//! [node protocol](protocol::node). It runs a simulation whose clock the judge controls.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`program`] | the part that each process of the program plays |
-//! | [`offer`] | the contracts that the submission implements |
-//! | [`private`] | keeps pipes of a process from the submission in it |
-//! | [`template`] | the process from which lives are split off |
-//! | [`spawner`] | the judge's end of that process |
-//! | [`output_reader`] | a node's reports and output, in the order in which they come |
-//! | `life` | one life, from its first event to its end: [`live`] |
-//! | [`answer`] | answers to requests |
+//! | [`program`] | the entry point, which selects the role of each process |
+//! | [`offer`] | lists the contracts that the submission implements |
+//! | [`private`] | hides a process's pipes from the submission's code |
+//! | [`template`] | the template process, which forks a node for each incarnation |
+//! | [`spawner`] | the judge's handle to the template process |
+//! | [`output_reader`] | reads a node's reports and printed output in order |
+//! | `incarnation` | runs one incarnation of a server, in [`live`] |
+//! | [`answer`] | converts RPC results between `labrpc` and the node protocol |
 //! | `prints` | copies printed lines into the trace |
-//! | `mail` | events from the judge, and outputs for it |
-//! | `link` | the pipes, and the judge as host of the world |
-//! | `verdict` | faults that the runtime finds, as the protocol writes them |
-//! | `debugger` | waits for gdb |
-//! | [`log`] | where `tracing` events go |
+//! | `mailbox` | queues events from the judge and outputs for the judge |
+//! | `link` | connects the node's simulation to the judge |
+//! | `verdict` | converts runtime failures to protocol messages |
+//! | `debugger` | waits for gdb to attach |
+//! | [`log`] | writes `tracing` events to the log |
 
 #![allow(
     clippy::disallowed_methods,
@@ -30,10 +30,10 @@
 pub mod answer;
 #[doc(hidden)]
 pub mod debugger;
-mod life;
+mod incarnation;
 mod link;
 pub mod log;
-mod mail;
+mod mailbox;
 pub mod offer;
 pub mod output_reader;
 #[doc(hidden)]
@@ -44,14 +44,15 @@ pub mod spawner;
 pub mod template;
 mod verdict;
 
-pub use life::live;
+pub use incarnation::live;
 pub use link::Pipes;
 pub use program::main;
 
-/// Makes the submission. It is called only where the submission's code may run.
+/// A function that creates the submission. It is called only in processes that may run the
+/// submission's code.
 pub type Make = &'static (dyn Fn() -> labapi::Submission + Sync);
 
-/// Turns a package's `submission()` into a [`Make`].
+/// Wraps a package's `submission()` function in a [`Make`].
 pub fn maker<S: Into<labapi::Submission> + 'static>(submission: fn() -> S) -> Make {
     Box::leak(Box::new(move || submission().into()))
 }

@@ -1,4 +1,4 @@
-//! The pipes, and the judge as host of the world.
+//! Connects a node's simulation to the judge, which assigns the node its time slices.
 
 use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,109 +11,115 @@ use labrt::world::Busy;
 use protocol::node::frame::{Broken, Channel};
 use protocol::node::{Event, Output, Report, Turn};
 
-use crate::mail::Mail;
-use crate::template::leave;
+use crate::mailbox::Mailbox;
+use crate::template::exit_node;
 use crate::verdict;
 
-/// The conversation with the judge.
+/// A node's message channel to and from the judge.
 pub type Pipes = Channel<File, File>;
 
-/// The judge, who gives the world its time. Clones speak over the same pipes.
+/// A node's connection to the judge, which controls the node's simulated time. Clones share the
+/// same pipes.
 #[derive(Clone)]
-pub(crate) struct Link {
-    line: Arc<Mutex<Line>>,
-    mail: Arc<Mail>,
-    /// The turn that came before there was a world.
-    first: Option<Turn>,
+pub(crate) struct JudgeLink {
+    connection: Arc<Mutex<Connection>>,
+    mailbox: Arc<Mailbox>,
+    /// The first time slice from the judge, which was received before the simulation started.
+    first_turn: Option<Turn>,
 }
 
-struct Line {
+struct Connection {
     pipes: Pipes,
-    /// That of the current turn.
+    /// The random number that the judge sent with the current time slice. The node's report must
+    /// repeat it.
     ticket: u32,
 }
 
-impl Line {
-    fn report(&mut self, report: Report) -> Result<(), Broken> {
+impl Connection {
+    fn send_report(&mut self, send_report: Report) -> Result<(), Broken> {
         let ticket = self.ticket;
-        match self.pipes.send(&Report { ticket, ..report }) {
+        match self.pipes.send(&Report { ticket, ..send_report }) {
             Err(Broken::TooLong(bytes)) => {
-                self.pipes.send(&Report { ticket, ..verdict::instead_of(bytes) })
+                self.pipes.send(&Report { ticket, ..verdict::oversize_failure_report(bytes) })
             }
-            sent => sent,
+            result => result,
         }
     }
 
-    fn turn(&mut self) -> Result<Turn, Broken> {
+    fn receive_turn(&mut self) -> Result<Turn, Broken> {
         let turn: Turn = self.pipes.receive()?;
         self.ticket = turn.ticket;
         Ok(turn)
     }
 }
 
-impl Link {
-    /// A link whose first turn has come already.
-    pub(crate) fn new(pipes: Pipes, mail: Arc<Mail>, first: Turn) -> Self {
-        let line = Line { pipes, ticket: first.ticket };
-        Self { line: Arc::new(Mutex::new(line)), mail, first: Some(first) }
+impl JudgeLink {
+    /// Creates a link to the judge. `first_turn` is the first time slice, which has already been
+    /// received.
+    pub(crate) fn new(pipes: Pipes, mailbox: Arc<Mailbox>, first_turn: Turn) -> Self {
+        let connection = Connection { pipes, ticket: first_turn.ticket };
+        Self { connection: Arc::new(Mutex::new(connection)), mailbox, first_turn: Some(first_turn) }
     }
 
-    fn line(&self) -> MutexGuard<'_, Line> {
-        self.line.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_connection(&self) -> MutexGuard<'_, Connection> {
+        self.connection.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Ends the life with a last report.
-    pub(crate) fn part(&self, pause: Pause) -> ! {
-        let _ = self.report(pause);
-        leave()
+    /// Sends a final report to the judge, and exits the process.
+    pub(crate) fn report_and_exit(&self, pause: Pause) -> ! {
+        let _ = self.send_report(pause);
+        exit_node()
     }
 
-    fn report(&self, pause: Pause) -> Result<(), Broken> {
+    fn send_report(&self, pause: Pause) -> Result<(), Broken> {
         let Pause { now, wakes, waited } = pause;
         let (steps, clue) = diagnosis::take_news();
-        let mut events = self.mail.collect();
-        // They come first, since any other output may end the run.
+        let mut events = self.mailbox.take_outputs();
+        // Put the diagnostic steps and the clue first, because any other output may end the run.
         events.splice(..0, steps.into_iter().map(Output::Step).chain(clue.map(Output::Clue)));
-        self.line().report(Report { now, wakes, waited, ticket: 0, events })
+        self.lock_connection().send_report(Report { now, wakes, waited, ticket: 0, events })
     }
 
-    fn turn(&mut self, pause: Pause) -> Result<Turn, Broken> {
-        if let Some(first) = self.first.take() {
-            return Ok(first);
+    fn next_turn(&mut self, pause: Pause) -> Result<Turn, Broken> {
+        if let Some(first_turn) = self.first_turn.take() {
+            return Ok(first_turn);
         }
-        self.report(pause)?;
-        let mut line = self.line();
+        self.send_report(pause)?;
+        let mut connection = self.lock_connection();
         loop {
-            let turn = line.turn()?;
+            let turn = connection.receive_turn()?;
             if !matches!(turn.events[..], [Event::Look]) {
                 return Ok(turn);
             }
-            let events = vec![Output::Threads(threads())];
+            let events = vec![Output::Threads(submission_threads())];
             let Pause { now, wakes, .. } = pause;
-            line.report(Report { now, wakes, events, ..Report::default() })?;
+            connection.send_report(Report { now, wakes, events, ..Report::default() })?;
         }
     }
 }
 
-impl Host for Link {
+impl Host for JudgeLink {
     fn pause(&mut self, pause: Pause) -> guest::Turn {
-        // A judge that has gone, or says what nobody understands, needs no node.
-        let Ok(Turn { now, until, quiet, events, probe, .. }) = self.turn(pause) else { leave() };
+        // Exit if the judge has disconnected or has sent a malformed message.
+        let Ok(Turn { now, until, quiet, events, probe, .. }) = self.next_turn(pause) else {
+            exit_node()
+        };
         if let Some(probe) = probe {
             diagnosis::set_probe(probe);
         }
-        let news = !events.is_empty();
-        self.mail.deliver(events);
-        guest::Turn { now, until, quiet, news }
+        let has_events = !events.is_empty();
+        self.mailbox.deliver(events);
+        guest::Turn { now, until, quiet, news: has_events }
     }
 
     fn busy(&mut self, Busy { thread, at }: Busy) {
-        self.mail.tell(Output::Busy { thread, at });
+        self.mailbox.send(Output::Busy { thread, at });
     }
 }
 
-/// The threads that the submission has started, and those that are in one of its functions.
-fn threads() -> Vec<Thread> {
+/// Returns the threads that the submission started, and the threads that are currently inside a
+/// function of the submission.
+fn submission_threads() -> Vec<Thread> {
     let mut threads = waits::here();
     threads.retain(|thread| !thread.at.as_deref().is_some_and(is_ours) || !thread.holds.is_empty());
     without_our_places(threads)

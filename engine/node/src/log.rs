@@ -1,12 +1,14 @@
-//! Where `tracing` events go: to standard error, one line and one write each.
+//! Writes `tracing` events to standard error, with one line and one `write` call per event.
 //!
-//! The level must not change what a submission does. Evaluating or formatting an argument of its
-//! own can lock, read the clock, allocate, and suites count its lines; so *every* event of a
-//! submission is formatted, into a buffer that is reused, and the level only decides whether the
-//! line is written. The toolkit's own events, some for each RPC, are free of all that: they are
-//! formatted only to be seen, in a way that allocates nothing.
+//! The log level must not change the behavior of a submission. Evaluating or formatting a log
+//! argument can take a lock, read the clock or allocate, and some suites count the logged lines.
+//! Every event of the submission is therefore formatted into a reusable buffer. The level decides
+//! only whether the line is written.
 //!
-//! Whoever wants them all gets every line of the submission's, whatever the level.
+//! The toolkit's own events, several per RPC, have no such side effects. They are formatted only if
+//! they are written, and formatting them does not allocate.
+//!
+//! A listener receives every log line of the submission, regardless of the level.
 
 use std::cell::Cell;
 use std::fmt::{self, Write};
@@ -18,60 +20,63 @@ use tracing_core::field::{Field, Visit};
 use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Interest, Level, Metadata, Subscriber};
 
-/// Is given every line of the submission's: how severe it is, and `target: message field=value`.
-/// It must not call into labrt where that is a point of choice.
+/// A callback that receives the severity and the text of every log line of the submission. The text
+/// has the form `target: message field=value`. The callback must not call a `labrt` function that
+/// is a scheduling point.
 pub type Listener = Box<dyn Fn(log::Level, &str) + Send + Sync>;
 
-/// Sends the events of this process to standard error from now on, as far as `vlevel` admits them,
-/// and all of the submission's to `listener`. To be called once; the first call counts.
+/// Installs the global `tracing` subscriber. It writes the events that the verbosity `vlevel`
+/// allows to standard error, and passes all events of the submission to `listener`. Only the first
+/// call installs a subscriber.
 pub fn install(vlevel: u8, listener: Listener) {
     labapi::logged::begin();
-    let log = Log { vlevel, listener };
+    let log = LogSubscriber { vlevel, listener };
     let _ = tracing_core::dispatcher::set_global_default(Dispatch::new(log));
 }
 
-struct Log {
+struct LogSubscriber {
     vlevel: u8,
     listener: Listener,
 }
 
-impl Log {
-    /// From this verbosity on the network and the runtime are heard, too.
-    const NETWORK: u8 = 11;
+impl LogSubscriber {
+    /// Minimum verbosity at which the events of the network and the runtime are also written.
+    const TOOLKIT_VERBOSITY: u8 = 11;
 
-    /// Whether a line of this event is to be seen at this level.
-    fn admits(&self, metadata: &Metadata<'_>) -> bool {
-        let of_ours = OURS.iter().any(|name| is_in(metadata.target(), name));
-        let needed = match *metadata.level() {
-            _ if of_ours => Self::NETWORK,
+    /// Returns whether the verbosity is high enough to write an event with this `metadata`.
+    fn should_write(&self, metadata: &Metadata<'_>) -> bool {
+        let has_toolkit_target =
+            TOOLKIT_CRATES.iter().any(|name| is_in_crate(metadata.target(), name));
+        let min_verbosity = match *metadata.level() {
+            _ if has_toolkit_target => Self::TOOLKIT_VERBOSITY,
             Level::TRACE => 3,
             Level::DEBUG => 2,
             _ => 1,
         };
-        self.vlevel >= needed
+        self.vlevel >= min_verbosity
     }
 }
 
-impl Subscriber for Log {
+impl Subscriber for LogSubscriber {
     fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
         if self.enabled(metadata) { Interest::always() } else { Interest::never() }
     }
 
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        !is_ours(metadata) || self.admits(metadata)
+        !is_from_toolkit(metadata) || self.should_write(metadata)
     }
 
     fn event(&self, event: &Event<'_>) {
         let metadata = event.metadata();
-        if is_ours(metadata) {
-            network_line(event);
+        if is_from_toolkit(metadata) {
+            log_toolkit_event(event);
         } else {
-            self.lab_line(event, self.admits(metadata));
+            self.log_submission_event(event, self.should_write(metadata));
         }
     }
 
-    // Lab threads share the OS thread's idea of the current span, so spans say nothing here; a
-    // line's thread label does.
+    // Ignore spans, because all lab threads share the current span of one OS thread. The thread
+    // label in each line identifies the thread instead.
     fn new_span(&self, _span: &Attributes<'_>) -> Id {
         Id::from_u64(1)
     }
@@ -81,80 +86,83 @@ impl Subscriber for Log {
     fn exit(&self, _span: &Id) {}
 }
 
-/// Whether the event comes from code of ours, whatever target it names.
-fn is_ours(metadata: &Metadata<'_>) -> bool {
+/// Returns whether the event was emitted by a toolkit crate. This checks the module path, because
+/// an event can specify any target.
+fn is_from_toolkit(metadata: &Metadata<'_>) -> bool {
     let module = metadata.module_path().unwrap_or_default();
-    OURS.iter().any(|name| is_in(module, name))
+    TOOLKIT_CRATES.iter().any(|name| is_in_crate(module, name))
 }
 
-/// The crates whose events are heard from [`Log::NETWORK`] on, and have no side effects.
-const OURS: [&str; 2] = ["labrpc", "labrt"];
+/// The crates whose log events have no side effects. Their events are written only at
+/// [`LogSubscriber::TOOLKIT_VERBOSITY`] or above.
+const TOOLKIT_CRATES: [&str; 2] = ["labrpc", "labrt"];
 
-/// Whether `path` is that of the crate `name`, or of something in it.
-fn is_in(path: &str, name: &str) -> bool {
+/// Returns whether the module path `path` belongs to the crate `name`.
+fn is_in_crate(path: &str, name: &str) -> bool {
     let rest = path.strip_prefix(name);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }
 
 thread_local! {
-    /// The buffer of the last line of the lab's. An event that comes while another one is being
-    /// formatted, from an argument that logs or that lets another lab thread run, finds none and
-    /// makes its own.
-    static LAB: Cell<Option<String>> = const { Cell::new(None) };
-    /// The buffer of our own lines, and of the head of each line. Nothing comes between its taking
-    /// and its return.
-    static NETWORK: Cell<Option<String>> = const { Cell::new(None) };
+    /// Reusable buffer for the submission's log lines. It is `None` while a line is being
+    /// formatted. An event that occurs during that time allocates a new buffer. This happens if a
+    /// log argument itself logs, or lets another lab thread run.
+    static SUBMISSION_BUFFER: Cell<Option<String>> = const { Cell::new(None) };
+    /// Reusable buffer for the toolkit's log lines and for the prefix of every line. No other event
+    /// can occur while this buffer is in use.
+    static TOOLKIT_BUFFER: Cell<Option<String>> = const { Cell::new(None) };
 }
 
 type Buffer = std::thread::LocalKey<Cell<Option<String>>>;
 
-/// Longer than any line of ours.
+/// Initial capacity of a log line buffer. It is larger than any line that the toolkit logs.
 const BUFFER_BYTES: usize = 4096;
 
-/// Makes the buffers of this thread, so that none is made at a moment that depends on the level. To
-/// be called where a world begins.
+/// Allocates the log buffers of this thread in advance, so that the time of the allocation does not
+/// depend on the log level. Call this function at the start of a run.
 pub fn prepare() {
-    for buffer in [&LAB, &NETWORK] {
-        put_back(buffer, take(buffer));
+    for buffer in [&SUBMISSION_BUFFER, &TOOLKIT_BUFFER] {
+        return_buffer(buffer, take_buffer(buffer));
     }
 }
 
-fn take(buffer: &'static Buffer) -> String {
+fn take_buffer(buffer: &'static Buffer) -> String {
     let line = buffer.take();
     line.unwrap_or_else(|| String::with_capacity(BUFFER_BYTES))
 }
 
-fn put_back(buffer: &'static Buffer, mut line: String) {
+fn return_buffer(buffer: &'static Buffer, mut line: String) {
     line.clear();
     buffer.set(Some(line));
 }
 
-impl Log {
-    /// `virtual seconds  thread  LEVEL target: message field=value`
-    fn lab_line(&self, event: &Event<'_>, seen: bool) {
-        let mut line = take(&LAB);
-        // Formatting an argument can take time.
+impl LogSubscriber {
+    /// Formats an event of the submission and passes it to the listener. If `is_visible` is true,
+    /// also writes it as `virtual seconds  thread  LEVEL target: message field=value`.
+    fn log_submission_event(&self, event: &Event<'_>, is_visible: bool) {
+        let mut line = take_buffer(&SUBMISSION_BUFFER);
+        // Read the clock first, because formatting a log argument can take time.
         let time = labrt::world::elapsed();
-        add_text(&mut line, event);
+        append_text(&mut line, event);
         labapi::logged::count();
         (self.listener)(severity(*event.metadata().level()), &line);
-        if seen {
-            let mut head = take(&NETWORK);
-            add_head(&mut head, time, event);
-            write_line(&head, &line);
-            put_back(&NETWORK, head);
+        if is_visible {
+            let mut prefix = take_buffer(&TOOLKIT_BUFFER);
+            append_prefix(&mut prefix, time, event);
+            write_line(&prefix, &line);
+            return_buffer(&TOOLKIT_BUFFER, prefix);
         }
-        put_back(&LAB, line);
+        return_buffer(&SUBMISSION_BUFFER, line);
     }
 }
 
-/// The same for a line of ours, which is to be seen.
-fn network_line(event: &Event<'_>) {
-    let mut line = take(&NETWORK);
-    add_head(&mut line, labrt::world::elapsed(), event);
-    add_text(&mut line, event);
+/// Formats an event of the toolkit and writes it to standard error.
+fn log_toolkit_event(event: &Event<'_>) {
+    let mut line = take_buffer(&TOOLKIT_BUFFER);
+    append_prefix(&mut line, labrt::world::elapsed(), event);
+    append_text(&mut line, event);
     write_line(&line, "");
-    put_back(&NETWORK, line);
+    return_buffer(&TOOLKIT_BUFFER, line);
 }
 
 fn severity(level: Level) -> log::Level {
@@ -167,27 +175,27 @@ fn severity(level: Level) -> log::Level {
     }
 }
 
-/// Adds the head of a line: the time, the thread's label and the level. It neither allocates nor
-/// has a point of choice.
-fn add_head(line: &mut String, time: Duration, event: &Event<'_>) {
+/// Appends the prefix of a log line, which consists of the time, the thread's label and the level.
+/// This function does not allocate and is not a scheduling point.
+fn append_prefix(line: &mut String, time: Duration, event: &Event<'_>) {
     const LABEL_WIDTH: usize = 20;
     let (time_s, rest_us) = (time.as_secs(), time.subsec_micros());
     let _ = write!(line, "{time_s:5}.{rest_us:06} ");
-    let label = line.len();
+    let label_start = line.len();
     let _ = labrt::thread::write_label(line);
-    let width = LABEL_WIDTH.saturating_sub(line.len() - label);
+    let width = LABEL_WIDTH.saturating_sub(line.len() - label_start);
     let _ = write!(line, "{:width$} {:<5} ", "", event.metadata().level().as_str());
 }
 
-/// Adds `target: message field=value`.
-fn add_text(line: &mut String, event: &Event<'_>) {
+/// Appends the event's text to `line`, in the form `target: message field=value`.
+fn append_text(line: &mut String, event: &Event<'_>) {
     let _ = write!(line, "{}", Target(event.metadata().target()));
-    event.record(&mut Fields(line));
+    event.record(&mut FieldWriter(line));
 }
 
-struct Fields<'a>(&'a mut String);
+struct FieldWriter<'a>(&'a mut String);
 
-impl Fields<'_> {
+impl FieldWriter<'_> {
     fn add(&mut self, field: &Field, value: fmt::Arguments<'_>) {
         self.0.push(' ');
         if field.name() != "message" {
@@ -197,7 +205,7 @@ impl Fields<'_> {
     }
 }
 
-impl Visit for Fields<'_> {
+impl Visit for FieldWriter<'_> {
     fn record_str(&mut self, field: &Field, value: &str) {
         self.add(field, format_args!("{value}"));
     }
@@ -211,15 +219,16 @@ impl Visit for Fields<'_> {
     }
 }
 
-/// Not through std's handle: that has a lock, which another lab thread may hold.
-fn write_line(head: &str, text: &str) {
-    let mut parts = [head, text, "\n"].map(|part| IoSlice::new(part.as_bytes()));
+/// Writes one line directly to the stderr file descriptor. `std::io::stderr` is not used, because
+/// another lab thread may hold its lock.
+fn write_line(prefix: &str, text: &str) {
+    let mut parts = [prefix, text, "\n"].map(|part| IoSlice::new(part.as_bytes()));
     let mut rest = &mut parts[..];
     while !rest.is_empty() {
         match rustix::io::writev(rustix::stdio::stderr(), rest) {
             Ok(written) => IoSlice::advance_slices(&mut rest, written),
             Err(rustix::io::Errno::INTR) => {}
-            // Nobody reads the log; that is no reason to end a run.
+            // Ignore the error, because a log without a reader should not end the run.
             Err(_) => return,
         }
     }

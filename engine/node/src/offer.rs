@@ -1,4 +1,4 @@
-//! Contracts that a submission implements.
+//! Lists the contracts that a submission implements.
 
 use std::io;
 use std::panic;
@@ -10,25 +10,32 @@ use protocol::{Offer, PROTOCOL};
 use crate::Make;
 use crate::private::PrivateOutput;
 
-/// Calls `submission`, and says on standard error how it panics, if it does: then there is none.
+/// Calls `submission` and returns its result. If the call panics, prints the panic to standard
+/// error and returns `None`.
 pub fn make(submission: impl FnOnce() -> Submission) -> Option<Submission> {
     panic::set_hook(Box::new(|info| {
-        let place = info.location().map_or_else(String::new, |at| format!(" at {at}"));
+        let location_text =
+            info.location().map_or_else(String::new, |location| format!(" at {location}"));
         let message = info.payload_as_str().unwrap_or("a value that is not text");
-        eprintln!("error: `submission()` panicked{place}: {message}");
+        eprintln!("error: `submission()` panicked{location_text}: {message}");
     }));
     panic::catch_unwind(panic::AssertUnwindSafe(submission)).ok()
 }
 
-/// Returns the name and the contracts of `submission`; `None` if [`make`] fails.
+/// Returns the name and the contracts of `submission`, or `None` if creating the submission in
+/// [`make`] panics.
 pub fn of(submission: Make) -> Option<Offer> {
-    let made = make(submission)?;
-    Some(Offer { protocol: PROTOCOL, submission: made.name().into(), contracts: made.kinds() })
+    let instance = make(submission)?;
+    Some(Offer {
+        protocol: PROTOCOL,
+        submission: instance.name().into(),
+        contracts: instance.kinds(),
+    })
 }
 
-/// Prints an [`Offer`] as a line of JSON. Code of the submission runs here, so it goes out the way
-/// a record does.
-pub(crate) fn print(submission: Make) -> ExitCode {
+/// Prints the submission's [`Offer`] as one line of JSON. The line is written to a private copy of
+/// stdout, because the submission's code runs in this process and could also print.
+pub(crate) fn print_offer(submission: Make) -> ExitCode {
     let print = || {
         let output = PrivateOutput::take()?;
         let Some(offer) = of(submission) else { return Ok(ExitCode::FAILURE) };

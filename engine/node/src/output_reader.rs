@@ -1,4 +1,4 @@
-//! Reports and output of a node.
+//! Reads a node's reports, and forwards the text that the node prints.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
@@ -11,82 +11,86 @@ use std::time::{Duration, Instant};
 use labrt::guest::Watch;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use crate::spawner::Watcher;
+use crate::spawner::StuckNodeWatcher;
 
-/// Reads a node's reports. What the node has printed before a report is passed on first, so that
-/// the lines of all nodes stand in the log in the order of their turns.
+/// Reads a node's reports. Text that the node printed before a report is forwarded to the log
+/// first, so that the lines of all nodes appear in the order in which the nodes ran.
 #[derive(Debug)]
 pub struct OutputReader {
     reports: File,
-    /// Bytes that were printed since something was reported.
-    heard: usize,
-    /// None when the node has closed it.
+    /// Number of bytes that the node has printed since its last report.
+    bytes_since_report: usize,
+    /// The pipe with the node's printed output. `None` after the node has closed the pipe.
     printed: Option<Printed>,
-    /// None on the real clock.
-    watcher: Option<Watcher>,
+    /// Checks whether a silent node is stuck. `None` on the real clock and during debugging.
+    watcher: Option<StuckNodeWatcher>,
 }
 
-/// How long a node may be silent until it is watched.
-const WATCH_AFTER: Duration = Duration::from_secs(1);
+/// Time without a report after which the judge starts checking whether a node is stuck.
+const STUCK_CHECK_DELAY: Duration = Duration::from_secs(1);
 
-/// Bytes that a node may print before it reports something. Who prints more has nothing to say.
-const MOST_PRINTED: usize = 1 << 30;
+/// Maximum number of bytes that a node may print between two reports. Reading fails if the node
+/// prints more.
+const MAX_BYTES_BETWEEN_REPORTS: usize = 1 << 30;
 
-/// Bytes of what a node prints that are passed on; the rest is read and forgotten.
-const MOST_TOLD: usize = 64 << 20;
+/// Maximum number of printed bytes per node that are forwarded to the log. Further output is read
+/// and discarded.
+const MAX_FORWARDED_BYTES: usize = 64 << 20;
 
-/// The pipe with what a node prints. Clones are the same pipe.
+/// The pipe that carries the text that a node prints. Clones share the same pipe.
 #[derive(Clone, Debug)]
 pub struct Printed {
     pipe: Arc<File>,
-    /// Bytes that it has printed so far.
-    bytes: Arc<AtomicUsize>,
-    /// The text that is taken out of it.
-    hidden: Option<String>,
+    /// Total number of bytes that the node has printed.
+    total_bytes: Arc<AtomicUsize>,
+    /// A folder prefix that is removed from the node's output, so that printed paths are relative.
+    path_prefix: Option<String>,
 }
 
 impl OutputReader {
-    pub(crate) fn new(reports: File, printed: Printed, watcher: Option<Watcher>) -> Self {
-        Self { reports, heard: 0, printed: Some(printed), watcher }
+    pub(crate) fn new(reports: File, printed: Printed, watcher: Option<StuckNodeWatcher>) -> Self {
+        Self { reports, bytes_since_report: 0, printed: Some(printed), watcher }
     }
 }
 
 impl Read for OutputReader {
-    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
-        // When it is looked at next; none as long as it is not known to be silent.
-        let mut next_look = None;
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        // The time of the next check for a stuck node. `None` until the first check is scheduled.
+        let mut next_check = None;
         while let Some(printed) = &self.printed {
             let pipes = [&self.reports, &printed.pipe];
             let mut pipes = pipes.map(|pipe| PollFd::new(pipe, PollFlags::IN));
-            let left = next_look.map_or(WATCH_AFTER, |at: Instant| at - Instant::now());
-            let left = Timespec::try_from(left).map_err(io::Error::other)?;
-            poll(&mut pipes, self.watcher.as_ref().map(|_| &left))?;
+            let timeout =
+                next_check.map_or(STUCK_CHECK_DELAY, |deadline: Instant| deadline - Instant::now());
+            let timeout = Timespec::try_from(timeout).map_err(io::Error::other)?;
+            poll(&mut pipes, self.watcher.as_ref().map(|_| &timeout))?;
             let [has_reported, has_printed] = pipes.map(|pipe| !pipe.revents().is_empty());
             if has_printed {
-                let (bytes, may_come) = printed.pass_on();
-                self.heard += bytes;
-                if !may_come {
+                let (bytes, is_open) = printed.pass_on();
+                self.bytes_since_report += bytes;
+                if !is_open {
                     self.printed = None;
                 }
             }
             if has_reported {
-                self.heard = 0;
+                self.bytes_since_report = 0;
                 break;
             }
-            if self.heard > MOST_PRINTED {
-                let why = format!("it prints more than {} GiB at once", MOST_PRINTED >> 30);
-                return Err(io::Error::new(ErrorKind::QuotaExceeded, why));
+            if self.bytes_since_report > MAX_BYTES_BETWEEN_REPORTS {
+                let message =
+                    format!("it prints more than {} GiB at once", MAX_BYTES_BETWEEN_REPORTS >> 30);
+                return Err(io::Error::new(ErrorKind::QuotaExceeded, message));
             }
             let Some(watcher) = &self.watcher else { continue };
-            // Who prints all the time is looked at, too.
+            // Also check a node that prints continuously, because it may be stuck in a loop.
             let now = Instant::now();
-            let first = if has_printed { now + WATCH_AFTER } else { now };
-            if *next_look.get_or_insert(first) <= now {
-                watcher.look()?;
-                next_look = Some(now + Watch::LOOK_EVERY);
+            let first_check = if has_printed { now + STUCK_CHECK_DELAY } else { now };
+            if *next_check.get_or_insert(first_check) <= now {
+                watcher.check_progress()?;
+                next_check = Some(now + Watch::LOOK_EVERY);
             }
         }
-        self.reports.read(to)
+        self.reports.read(buffer)
     }
 }
 
@@ -97,52 +101,57 @@ impl AsFd for Printed {
 }
 
 impl Printed {
-    /// `pipe` must not block when there is nothing.
+    /// Wraps the read end of a node's output pipe. `pipe` must be in non-blocking mode.
     pub fn new(pipe: File) -> Self {
-        Self { pipe: Arc::new(pipe), bytes: Arc::default(), hidden: None }
+        Self { pipe: Arc::new(pipe), total_bytes: Arc::default(), path_prefix: None }
     }
 
-    /// Makes the printed paths in `folder` relative, since that copy is gone after the run.
+    /// Makes printed paths inside `folder` relative, because `folder` is a temporary copy that is
+    /// removed after the run.
     #[must_use]
     pub fn relative_to(self, folder: &Path) -> Self {
-        Self { hidden: Some(format!("{}/", folder.display())), ..self }
+        Self { path_prefix: Some(format!("{}/", folder.display())), ..self }
     }
 
-    /// Passes on to our standard error what has been printed by now, and of one who does not stop a
-    /// part: how many bytes, and whether more may come.
+    /// Forwards the node's pending output to this process's standard error. Stops after about 64
+    /// MiB if the node keeps printing. Returns the number of bytes read, and whether the pipe is
+    /// still open.
     pub fn pass_on(&self) -> (usize, bool) {
         self.drain(|text| self.tell(text))
     }
 
-    /// Like [`pass_on`](Self::pass_on), but gives the pieces to `take`.
+    /// Reads the node's pending output like [`pass_on`](Self::pass_on), but passes each chunk to
+    /// `on_chunk` instead of the log.
     #[doc(hidden)]
-    pub fn drain(&self, mut take: impl FnMut(&[u8])) -> (usize, bool) {
-        let (mut text, mut passed) = ([0; 2 << 10], 0);
-        while passed <= MOST_TOLD {
-            match (&*self.pipe).read(&mut text) {
-                Ok(0) => return (passed, false),
-                Ok(read) => {
-                    passed += read;
-                    take(&text[..read]);
+    pub fn drain(&self, mut on_chunk: impl FnMut(&[u8])) -> (usize, bool) {
+        let (mut buffer, mut total_read) = ([0; 2 << 10], 0);
+        while total_read <= MAX_FORWARDED_BYTES {
+            match (&*self.pipe).read(&mut buffer) {
+                Ok(0) => return (total_read, false),
+                Ok(len) => {
+                    total_read += len;
+                    on_chunk(&buffer[..len]);
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => return (passed, error.kind() == ErrorKind::WouldBlock),
+                Err(error) => return (total_read, error.kind() == ErrorKind::WouldBlock),
             }
         }
-        (passed, true)
+        (total_read, true)
     }
 
-    /// Writes `text` to the log, unless there is too much already. Who reads the log may have gone.
+    /// Writes `text` to the log, unless the node has exceeded its output limit. Write errors are
+    /// ignored, because the log's reader may have exited.
     #[doc(hidden)]
     pub fn tell(&self, text: &[u8]) {
-        let before = self.bytes.fetch_add(text.len(), Ordering::Relaxed);
-        if before + text.len() <= MOST_TOLD {
-            let shown = self.hidden.as_ref().zip(str::from_utf8(text).ok());
-            let shown = shown.map(|(hidden, text)| text.replace(hidden, ""));
-            let _ = io::stderr().write_all(shown.as_ref().map_or(text, String::as_bytes));
-        } else if before <= MOST_TOLD {
-            let most = MOST_TOLD >> 20;
-            let _ = writeln!(io::stderr(), "\n… it has printed {most} MiB; the rest is left out");
+        let before = self.total_bytes.fetch_add(text.len(), Ordering::Relaxed);
+        if before + text.len() <= MAX_FORWARDED_BYTES {
+            let shortened = self.path_prefix.as_ref().zip(str::from_utf8(text).ok());
+            let shortened = shortened.map(|(prefix, text)| text.replace(prefix, ""));
+            let _ = io::stderr().write_all(shortened.as_ref().map_or(text, String::as_bytes));
+        } else if before <= MAX_FORWARDED_BYTES {
+            let limit_mib = MAX_FORWARDED_BYTES >> 20;
+            let _ =
+                writeln!(io::stderr(), "\n… it has printed {limit_mib} MiB; the rest is left out");
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Copies printed lines into the trace, as log events with the target `print`.
 //!
-//! The lines still go to standard error, so a run leaves the same output with and without a trace.
-//! Copying allocates nothing here, so it does not move the memory that a submission gets.
+//! The lines are still written to standard error, so a run has the same output with and without a
+//! trace. This module does not allocate while it copies, so tracing does not change the addresses
+//! of the submission's allocations.
 
 use std::fmt::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,106 +14,109 @@ use protocol::trace::TraceEvent;
 use protocol::trace::line::MOST_TEXT;
 use protocol::trace::log::Level;
 
-/// The beginning of a printed line's text in the trace.
+/// The prefix that marks a printed line in the trace.
 pub const PREFIX: &str = "print: ";
 
-/// Bytes that printed lines may take in a trace. The log reads four times as many, so they leave
-/// room for the run's other events.
-const MOST_BYTES: usize = 16 << 20;
-/// Bytes that an event takes in a trace besides its text, roughly.
-const EVENT_BYTES: usize = 128;
-const LEFT_OUT: &str = "… too much was printed, and the rest is left out";
+/// Maximum number of bytes that printed lines may occupy in a trace. The log viewer reads four
+/// times this amount, which leaves room for the run's other events.
+const MAX_TOTAL_BYTES: usize = 16 << 20;
+/// Approximate size of a trace event in bytes, excluding its text.
+const EVENT_OVERHEAD_BYTES: usize = 128;
+const TRUNCATION_NOTICE: &str = "… too much was printed, and the rest is left out";
 
-/// Bytes of [`MOST_BYTES`] that this process has used.
-static USED: AtomicUsize = AtomicUsize::new(0);
+/// Number of bytes that this process has counted toward [`MAX_TOTAL_BYTES`].
+static USED_BYTES: AtomicUsize = AtomicUsize::new(0);
 
-/// Takes a printed line: the time on its thread's clock, that thread's label, and the text.
+/// A callback that receives a printed line. Its arguments are the time on the printing thread's
+/// clock, the thread's label, and the text.
 type Sink = Box<dyn Fn(Duration, &str, fmt::Arguments<'_>) + Send>;
 
-/// Joins pieces to lines, since `eprintln!` and `dbg!` write each part of a line by itself.
-struct Lines {
-    /// The line so far.
+/// Joins printed fragments into lines, because `eprintln!` and `dbg!` write each part of a line
+/// separately.
+struct LineAssembler {
+    /// The bytes of the current line, which is not complete yet.
     line: Vec<u8>,
-    /// The number and the label of the thread that prints it.
-    thread: u32,
+    /// Ordinal number of the thread that is printing the current line.
+    thread_ordinal: u32,
     label: String,
     sink: Sink,
 }
 
-static LINES: Mutex<Option<Lines>> = Mutex::new(None);
+static LINE_ASSEMBLER: Mutex<Option<LineAssembler>> = Mutex::new(None);
 
-/// Gives `sink` each line that a lab thread of this process prints, if the lines are `wanted`.
-pub fn listen(wanted: bool, sink: Sink) {
+/// If `is_enabled` is true, passes each line that a lab thread of this process prints to `sink`.
+pub fn listen(is_enabled: bool, sink: Sink) {
     let (line, label) = (Vec::with_capacity(MOST_TEXT), String::with_capacity(MOST_TEXT));
-    *LINES.lock().unwrap_or_else(PoisonError::into_inner) =
-        Some(Lines { line, thread: 0, label, sink });
-    if wanted {
-        labrt::printing::listen(hear);
+    *LINE_ASSEMBLER.lock().unwrap_or_else(PoisonError::into_inner) =
+        Some(LineAssembler { line, thread_ordinal: 0, label, sink });
+    if is_enabled {
+        labrt::printing::listen(on_print);
     }
 }
 
-/// Adds a line to this process's trace. The thread with `label` has printed it `at` this time on
-/// the running thread's clock.
+/// Adds a printed `line` to this process's trace. `label` identifies the thread that printed the
+/// line. `at` is the time of printing, on the clock of the running thread.
 pub fn record(at: Duration, label: &str, line: &[u8]) {
-    admit(line, |text| write(at, label, text));
+    emit_within_limit(line, |text| write(at, label, text));
 }
 
-/// The sink of a process that writes the trace itself.
+/// Writes a printed line directly to the trace. A process that writes the trace itself passes this
+/// function to `listen`.
 pub fn write(at: Duration, label: &str, text: fmt::Arguments<'_>) {
     trace::relay(at, label, TraceEvent::Log, Level::Info.number().into(), text);
 }
 
-fn hear(bytes: &[u8]) {
-    if USED.load(Ordering::Relaxed) > MOST_BYTES {
+fn on_print(bytes: &[u8]) {
+    if USED_BYTES.load(Ordering::Relaxed) > MAX_TOTAL_BYTES {
         return;
     }
     guest::check_stack();
-    if let Some(lines) = &mut *LINES.lock().unwrap_or_else(PoisonError::into_inner) {
-        lines.push(bytes);
+    if let Some(assembler) = &mut *LINE_ASSEMBLER.lock().unwrap_or_else(PoisonError::into_inner) {
+        assembler.push(bytes);
     }
 }
 
-impl Lines {
+impl LineAssembler {
     fn push(&mut self, bytes: &[u8]) {
-        if self.thread != thread::ordinal() {
-            self.finish();
+        if self.thread_ordinal != thread::ordinal() {
+            self.flush_line();
         }
-        self.thread = thread::ordinal();
+        self.thread_ordinal = thread::ordinal();
         self.label.clear();
         let _ = thread::write_label(&mut self.label);
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             self.line.extend(piece.iter().take(MOST_TEXT - self.line.len()));
             if piece.ends_with(b"\n") {
-                self.finish();
+                self.flush_line();
             }
         }
     }
 
-    fn finish(&mut self) {
-        admit(&self.line, |text| (self.sink)(machine::elapsed(), &self.label, text));
+    fn flush_line(&mut self) {
+        emit_within_limit(&self.line, |text| (self.sink)(machine::elapsed(), &self.label, text));
         self.line.clear();
     }
 }
 
-/// Gives `keep` the text of the event for `line`, unless that is blank or there is no room left.
-/// The first line without room becomes a notice.
-fn admit(line: &[u8], keep: impl FnOnce(fmt::Arguments<'_>)) {
+/// Calls `emit` with the trace text for `line`. Skips blank lines, and lines that exceed the total
+/// size limit. The first line that exceeds the limit is replaced by a truncation notice.
+fn emit_within_limit(line: &[u8], emit: impl FnOnce(fmt::Arguments<'_>)) {
     let line = line.trim_ascii_end();
     if line.is_empty() {
         return;
     }
-    let bytes = line.len().min(MOST_TEXT) + EVENT_BYTES;
-    let before = USED.fetch_add(bytes, Ordering::Relaxed);
-    if before + bytes <= MOST_BYTES {
-        keep(format_args!("{PREFIX}{}", fmt::from_fn(|f| write_lossy(f, line))));
-    } else if before <= MOST_BYTES {
-        keep(format_args!("{PREFIX}{LEFT_OUT}"));
+    let bytes = line.len().min(MOST_TEXT) + EVENT_OVERHEAD_BYTES;
+    let before = USED_BYTES.fetch_add(bytes, Ordering::Relaxed);
+    if before + bytes <= MAX_TOTAL_BYTES {
+        emit(format_args!("{PREFIX}{}", fmt::from_fn(|f| write_lossy(f, line))));
+    } else if before <= MAX_TOTAL_BYTES {
+        emit(format_args!("{PREFIX}{TRUNCATION_NOTICE}"));
     }
 }
 
-fn write_lossy(to: &mut impl Write, bytes: &[u8]) -> fmt::Result {
+fn write_lossy(writer: &mut impl Write, bytes: &[u8]) -> fmt::Result {
     bytes.utf8_chunks().try_for_each(|chunk| {
-        to.write_str(chunk.valid())?;
-        to.write_str(if chunk.invalid().is_empty() { "" } else { "\u{fffd}" })
+        writer.write_str(chunk.valid())?;
+        writer.write_str(if chunk.invalid().is_empty() { "" } else { "\u{fffd}" })
     })
 }

@@ -1,9 +1,10 @@
-//! Keeps pipes of a process from the submission in it, and its memory from other processes.
+//! Hides the pipes of a process from the submission's code, and hides its memory from other
+//! processes.
 //!
-//! The submission's output goes to standard error, which is the log; its standard input is empty.
-//! The record's own pipe has a descriptor that no child process inherits. A submission that goes
-//! looking for it under `/proc` can spoil its record, but not forge one: it does not know the
-//! nonce.
+//! The submission's output goes to standard error, which is the log. Its standard input is empty.
+//! The pipe for the run's record is moved to a file descriptor that child processes do not inherit.
+//! A submission that finds this pipe in `/proc` can corrupt the record. It cannot forge a record,
+//! because it does not know the nonce.
 
 use std::fs::File;
 use std::io;
@@ -13,33 +14,34 @@ use rustix::fs::{Mode, OFlags};
 use rustix::io::fcntl_dupfd_cloexec;
 use rustix::stdio::{dup2_stdin, dup2_stdout, stderr, stdin, stdout};
 
-/// Above the descriptors that programs expect to find.
-const FIRST_FD: i32 = 64;
+/// Lowest file descriptor number for the hidden pipes. It is higher than the descriptors that
+/// programs normally use.
+const MIN_PRIVATE_FD: i32 = 64;
 
-/// Standard output as it was when the process started.
+/// A private handle to the original standard output of this process.
 pub struct PrivateOutput(OwnedFd);
 
 impl PrivateOutput {
-    /// Takes standard output away from the rest of the process. Must come before any code of the
-    /// submission runs.
+    /// Moves standard output to a private file descriptor, and redirects stdout to stderr. Call
+    /// this function before any code of the submission runs.
     ///
     /// # Errors
-    /// When there is no descriptor left.
+    /// Fails if no file descriptor is available.
     pub fn take() -> io::Result<Self> {
-        let output = fcntl_dupfd_cloexec(stdout(), FIRST_FD)?;
+        let output = fcntl_dupfd_cloexec(stdout(), MIN_PRIVATE_FD)?;
         dup2_stdout(stderr())?;
         Ok(Self(output))
     }
 
-    /// The descriptor, for whoever says more than one thing.
+    /// Converts the private output into a `File`, for callers that exchange several messages.
     pub fn into_file(self) -> File {
         self.0.into()
     }
 
-    /// Writes all of `bytes`.
+    /// Writes all of `bytes` to the original standard output.
     ///
     /// # Errors
-    /// Those of `write`.
+    /// Fails if the `write` system call fails.
     pub fn write(&self, mut bytes: &[u8]) -> io::Result<()> {
         while !bytes.is_empty() {
             match rustix::io::write(&self.0, bytes) {
@@ -52,52 +54,54 @@ impl PrivateOutput {
     }
 }
 
-/// Takes standard input away from the rest of the process, which finds nothing there.
+/// Moves standard input to a private file descriptor, which is returned. The rest of the process
+/// then sees an empty standard input.
 ///
 /// # Errors
-/// When there is no descriptor left.
+/// Fails if no file descriptor is available.
 pub fn take_input() -> io::Result<OwnedFd> {
-    let input = fcntl_dupfd_cloexec(stdin(), FIRST_FD)?;
+    let input = fcntl_dupfd_cloexec(stdin(), MIN_PRIVATE_FD)?;
     close_input()?;
     Ok(input)
 }
 
-/// Closes standard input for good: whoever reads it finds nothing.
+/// Permanently replaces standard input with `/dev/null`.
 ///
 /// # Errors
-/// When `/dev/null` cannot be opened.
+/// Fails if `/dev/null` cannot be opened.
 pub fn close_input() -> io::Result<()> {
-    let nothing = rustix::fs::open("/dev/null", OFlags::RDWR | OFlags::CLOEXEC, Mode::empty())?;
-    Ok(dup2_stdin(&nothing)?)
+    let dev_null = rustix::fs::open("/dev/null", OFlags::RDWR | OFlags::CLOEXEC, Mode::empty())?;
+    Ok(dup2_stdin(&dev_null)?)
 }
 
-/// Ends with whoever started it, and keeps its memory, with the nonce in it, from being read
-/// through `/proc`. Nothing of this can fail in a way that matters to a run.
+/// Makes this process exit when its parent exits, and makes it non-dumpable. Its memory, which
+/// contains the nonce, then cannot be read through `/proc`. Errors are ignored, because they do not
+/// affect the run.
 #[cfg(target_os = "linux")]
 pub fn harden() {
     use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 
-    end_with_parent();
+    exit_with_parent();
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
 }
 
 #[cfg(not(target_os = "linux"))]
 pub fn harden() {}
 
-/// Ends with whoever started this process, or split it off: a process that is split off does not
-/// inherit that.
+/// Makes the kernel kill this process when its parent exits. A forked process does not inherit this
+/// setting, and must call this function again.
 #[cfg(target_os = "linux")]
-pub(crate) fn end_with_parent() {
+pub(crate) fn exit_with_parent() {
     use rustix::process::{Signal, set_parent_process_death_signal};
 
     let _ = set_parent_process_death_signal(Some(Signal::KILL));
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn end_with_parent() {}
+pub(crate) fn exit_with_parent() {}
 
-/// Keeps what else is there of this process readable to itself. A template does not: its copies
-/// would have a file in common.
+/// Keeps `/proc/self` open, so that it stays readable inside the sandbox. A template process must
+/// not call this function, because all its forks would share the open file.
 pub fn hold_entry() {
     let _ = confine::entry::hold("/proc/self");
 }

@@ -1,4 +1,4 @@
-//! The process from which nodes are split off, as the judge sees it.
+//! Provides the judge's handle to the template process, which forks the nodes.
 
 #![expect(clippy::missing_errors_doc, reason = "each fails when the template is gone")]
 
@@ -21,40 +21,45 @@ use crate::output_reader::{OutputReader, Printed};
 use crate::program::{PROGRAM, SEAL, SIMULATED, STARTER};
 use crate::template::order;
 
-/// The conversation with one node.
+/// The judge's message channel to and from one node.
 pub type Pipes = Channel<OutputReader, File>;
 
-/// Begins and ends lives.
+/// Starts and stops node processes by sending commands to a template process. Each node hosts one
+/// incarnation of a server.
 pub struct Spawner {
-    /// Whether its lives have to be watched, since they have no clock.
-    watches: bool,
-    control: Arc<Mutex<Control>>,
+    /// Whether the judge checks for stuck nodes. Nodes on the simulated clock cannot do this
+    /// themselves, because they have no access to real time.
+    checks_for_stuck_nodes: bool,
+    control: Arc<Mutex<ControlSocket>>,
     process: Mutex<Child>,
 }
 
 #[derive(Debug)]
-struct Control {
+struct ControlSocket {
     stream: UnixStream,
-    begun: u32,
+    started_count: u32,
 }
 
-/// The number of a life.
+/// The ID of a node process, which hosts one incarnation of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Life(u32);
 
 impl Spawner {
-    /// Starts a template for lives of `program` on this clock, in this role.
+    /// Starts a template process that forks nodes of `program` for the given `clock`. `role` is
+    /// passed to `program` in the `ROLE_MARKER` environment variable.
     pub fn start(program: &NodeProgram, role: &str, clock: Clock) -> io::Result<Self> {
         let mut template = if program.anew {
-            // What waits there has none of the submission's code.
-            let mut own = Command::new(std::env::current_exe()?);
-            own.env(ROLE_MARKER, STARTER).env(PROGRAM, &program.path);
-            own
+            // Use the judge's own binary as the template, so that the template contains no code of
+            // the submission.
+            let mut command = Command::new(std::env::current_exe()?);
+            command.env(ROLE_MARKER, STARTER).env(PROGRAM, &program.path);
+            command
         } else {
-            let mut theirs = Command::new(&program.path);
-            // Else each life would look up again what it calls of the C library.
-            theirs.env(ROLE_MARKER, role).env("LD_BIND_NOW", "1");
-            theirs
+            let mut command = Command::new(&program.path);
+            // Set `LD_BIND_NOW`, so that the C library's symbols are resolved once in the template
+            // instead of in every node.
+            command.env(ROLE_MARKER, role).env("LD_BIND_NOW", "1");
+            command
         };
         template.env(SEAL, &program.seal);
         if clock == Clock::Real {
@@ -64,108 +69,123 @@ impl Spawner {
         let seal: Seal = serde_json::from_str(&program.seal)?;
         let mut start = || Self::of(&mut template);
         let template = if seal.calls { host::start_guests(start) } else { start() };
-        Ok(Self { watches: !protocol::debugging::is_on(), ..template? })
+        Ok(Self { checks_for_stuck_nodes: !protocol::debugging::is_on(), ..template? })
     }
 
-    /// Starts `process`, which waits for orders.
+    /// Spawns `process` as a template process. Its standard input is the socket on which it
+    /// receives commands.
     pub fn of(process: &mut Command) -> io::Result<Self> {
-        let (ours, theirs) = UnixStream::pair()?;
+        let (judge_socket, template_socket) = UnixStream::pair()?;
         let process = process
             .env_remove(protocol::RUN_MARKER)
-            .stdin(Stdio::from(OwnedFd::from(theirs)))
+            .stdin(Stdio::from(OwnedFd::from(template_socket)))
             .stdout(Stdio::null())
             .spawn()?;
-        let control = Arc::new(Mutex::new(Control { stream: ours, begun: 0 }));
-        Ok(Self { watches: false, control, process: Mutex::new(process) })
+        let control =
+            Arc::new(Mutex::new(ControlSocket { stream: judge_socket, started_count: 0 }));
+        Ok(Self { checks_for_stuck_nodes: false, control, process: Mutex::new(process) })
     }
 
-    /// Begins a life that talks in frames.
+    /// Starts a node that communicates with the judge through the framed node protocol.
     pub fn begin(&self) -> io::Result<StartedLife> {
         let (life, from, to, printed) = self.begin_with_pipes()?;
         let is_stuck = Arc::new(AtomicBool::new(false));
-        let watcher =
-            Watcher { control: Arc::clone(&self.control), life, is_stuck: Arc::clone(&is_stuck) };
-        // On the real clock it watches itself, and may be silent for as long as it likes.
-        let watcher = self.watches.then_some(watcher);
+        let watcher = StuckNodeWatcher {
+            control: Arc::clone(&self.control),
+            life,
+            is_stuck: Arc::clone(&is_stuck),
+        };
+        // A node on the real clock needs no watcher, because it detects stuck threads itself and
+        // may be silent for any length of time.
+        let watcher = self.checks_for_stuck_nodes.then_some(watcher);
         let pipes = Channel::new(OutputReader::new(from, printed.clone(), watcher), to);
         Ok(StartedLife { life, pipes, printed, is_stuck })
     }
 
-    /// Begins a life. It comes with the pipe to read from, the one to write to, and what it prints.
+    /// Starts a node with raw pipes. Returns the node's ID, the pipe from the node, the pipe to the
+    /// node, and the node's printed output.
     pub fn begin_with_pipes(&self) -> io::Result<(Life, File, File, Printed)> {
-        let (their_from, our_to) = pipe_with(PipeFlags::CLOEXEC)?;
-        let (our_from, their_to) = pipe_with(PipeFlags::CLOEXEC)?;
+        let (node_reader, judge_writer) = pipe_with(PipeFlags::CLOEXEC)?;
+        let (judge_reader, node_writer) = pipe_with(PipeFlags::CLOEXEC)?;
         let (printed, log) = pipe_with(PipeFlags::CLOEXEC)?;
         fcntl_setfl(&printed, OFlags::NONBLOCK)?;
         let mut control = self.control();
-        let descriptors = [their_from.as_fd(), their_to.as_fd(), log.as_fd()];
+        let descriptors = [node_reader.as_fd(), node_writer.as_fd(), log.as_fd()];
         confine::streams::send(&control.stream, &[order::BEGIN, 0, 0, 0, 0], descriptors)?;
-        let life = Life(control.begun);
-        control.begun += 1;
-        Ok((life, File::from(our_from), File::from(our_to), Printed::new(File::from(printed))))
+        let life = Life(control.started_count);
+        control.started_count += 1;
+        Ok((
+            life,
+            File::from(judge_reader),
+            File::from(judge_writer),
+            Printed::new(File::from(printed)),
+        ))
     }
 
-    /// Ends a life, without waiting until it has ended.
+    /// Asks the template process to kill the node `life`. Does not wait for the node to exit.
     pub fn end(&self, life: Life) {
-        // Without a template there is no life, either.
-        let _ = self.control().order(order::END, life);
+        // Ignore errors, because all nodes are killed when the template process exits.
+        let _ = self.control().send_command(order::END, life);
     }
 
-    /// Has a signal sent to a life. `signal` is [`order::INTERRUPT`] or [`order::QUIT`].
+    /// Asks the template process to send a signal to the node `life`. `signal` is
+    /// [`order::INTERRUPT`] or [`order::QUIT`].
     #[doc(hidden)]
     pub fn signal(&self, life: Life, signal: u8) {
-        let _ = self.control().order(signal, life);
+        let _ = self.control().send_command(signal, life);
     }
 
-    /// How a life has ended that did so by itself: its wait status.
+    /// Returns the wait status of a node that has exited by itself.
     pub fn how(&self, life: Life) -> io::Result<i32> {
         let mut control = self.control();
-        control.order(order::HOW, life)?;
+        control.send_command(order::HOW, life)?;
         let mut status = [0; 4];
         control.stream.read_exact(&mut status)?;
         Ok(i32::from_le_bytes(status))
     }
 
-    /// Ends all lives, and waits until they have, so that what they took of the processor is known.
+    /// Kills all nodes and waits for them to exit, so that their CPU time can be measured.
     pub fn stop(&self) {
         let _ = self.control().stream.shutdown(std::net::Shutdown::Write);
         let _ = self.process.lock().unwrap_or_else(PoisonError::into_inner).wait();
     }
 
-    fn control(&self) -> MutexGuard<'_, Control> {
+    fn control(&self) -> MutexGuard<'_, ControlSocket> {
         lock(&self.control)
     }
 }
 
-fn lock(control: &Mutex<Control>) -> MutexGuard<'_, Control> {
+fn lock(control: &Mutex<ControlSocket>) -> MutexGuard<'_, ControlSocket> {
     control.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A life that talks in frames.
+/// A newly started node that communicates through the framed node protocol.
 pub struct StartedLife {
-    /// The life's number.
+    /// The ID of the node process.
     pub life: Life,
-    /// The conversation with it.
+    /// The message channel to and from the node.
     pub pipes: Pipes,
-    /// The process's standard output and error.
+    /// The pipe with the node's standard output and standard error.
     pub printed: Printed,
-    /// Whether it was found to be stuck, and has been asked where. It can only answer that.
+    /// Whether the node was found to be stuck and has been asked to report where. After that, the
+    /// node can send only that report.
     pub is_stuck: Arc<AtomicBool>,
 }
 
-/// Has a life watched that is silent in its turn.
+/// Checks, through the template process, whether a node that is silent during its time slice is
+/// stuck.
 #[derive(Debug)]
-pub(crate) struct Watcher {
-    control: Arc<Mutex<Control>>,
+pub(crate) struct StuckNodeWatcher {
+    control: Arc<Mutex<ControlSocket>>,
     life: Life,
     is_stuck: Arc<AtomicBool>,
 }
 
-impl Watcher {
-    /// Looks once whether it gets on.
-    pub(crate) fn look(&self) -> io::Result<()> {
+impl StuckNodeWatcher {
+    /// Checks once whether the node is making progress, and sets `is_stuck` if it is not.
+    pub(crate) fn check_progress(&self) -> io::Result<()> {
         let mut control = lock(&self.control);
-        control.order(order::WATCH, self.life)?;
+        control.send_command(order::WATCH, self.life)?;
         let mut is_stuck = [0];
         control.stream.read_exact(&mut is_stuck)?;
         self.is_stuck.fetch_or(is_stuck != [0], Ordering::Relaxed);
@@ -173,9 +193,9 @@ impl Watcher {
     }
 }
 
-impl Control {
-    fn order(&mut self, what: u8, life: Life) -> io::Result<()> {
+impl ControlSocket {
+    fn send_command(&mut self, opcode: u8, life: Life) -> io::Result<()> {
         let [a, b, c, d] = life.0.to_le_bytes();
-        self.stream.write_all(&[what, a, b, c, d])
+        self.stream.write_all(&[opcode, a, b, c, d])
     }
 }

@@ -1,12 +1,12 @@
-//! The process from which lives are split off.
+//! Implements the template process, which forks a node for each server incarnation.
 //!
-//! Starting a program takes longer than most lives. So a program is started once a run, and waits
-//! here, before any code of the submission has run. For each life the judge sends a pair of pipes,
-//! and the process splits off a copy of itself that has nothing else. Nobody tells the template
-//! anything but the judge, so no life learns of another by it.
+//! Starting a program takes longer than most incarnations last. The program is therefore started
+//! once per run, and waits in this module before any code of the submission has run. For each
+//! incarnation, the judge sends pipes, and the template forks a node that has only these pipes.
+//! Only the judge communicates with the template, so nodes cannot use it to learn about each other.
 //!
-//! Where a submission may have code that runs before `main`, the template has none of its code, and
-//! each copy becomes the submission's program.
+//! If a submission may have code that runs before `main`, the template does not contain the
+//! submission. Each fork then executes the submission's program.
 
 #![allow(unsafe_code, reason = "a process is split in two")]
 
@@ -32,76 +32,81 @@ use crate::{debugger, private};
 #[cfg(target_os = "linux")]
 pub use reuse::serve_in_own_memory;
 
-/// The exit status of a life that has not come as far as the submission's code, as in a shell.
-pub(crate) const NOT_STARTED: i32 = 126;
+/// Exit code of a node that failed before it reached the submission's code. Shells use the same
+/// code for a command that cannot be executed.
+pub(crate) const EXIT_NOT_STARTED: i32 = 126;
 
-/// Orders of a judge to a template: one byte, and for all but `BEGIN` the life's number in four,
-/// little-endian. Lives are numbered from 0.
+/// The commands that a judge sends to a template process. A command is one opcode byte, followed by
+/// a node ID as four little-endian bytes. `BEGIN` ignores the ID. Node IDs start at 0.
 pub mod order {
     /// Begin a life. Three descriptors come along: the pipe to read from, the pipe to write to, and
     /// the one for what is printed.
     pub const BEGIN: u8 = b'b';
-    /// End that life, if it has not ended.
+    /// The command that kills a node if the node is still running.
     pub const END: u8 = b'e';
-    /// Look whether that life gets on, which has said nothing for long although it is its turn. The
-    /// answer is a byte: 0, or 1 if it is stuck and was asked to say where.
+    /// The command that checks whether a node is making progress after a long silence in its time
+    /// slice. The reply is one byte, which is 1 if the node is stuck and 0 otherwise. A stuck node
+    /// is asked to report where it is.
     pub const WATCH: u8 = b'w';
-    /// Send that life `SIGINT`, for which Python prints its stack.
+    /// The command that sends `SIGINT` to a node, which makes Python print its stack.
     #[doc(hidden)]
     pub const INTERRUPT: u8 = b'i';
-    /// Send that life `SIGQUIT`, for which Go and Java print their stacks.
+    /// The command that sends `SIGQUIT` to a node, which makes Go and Java print their stacks.
     #[doc(hidden)]
     pub const QUIT: u8 = b'q';
-    /// Say how that life ended, once it has: its wait status in four bytes, little-endian.
+    /// The command that waits for a node to exit. The reply is the node's wait status as four
+    /// little-endian bytes.
     pub const HOW: u8 = b'h';
-    /// The status of a life that could not begin: the machine gave no process for it.
+    /// The wait status that is reported for a node whose process could not be created.
     pub const NEVER_BEGAN: i32 = -1;
-    /// Bytes of an order.
+    /// Size of a command to the template process, in bytes.
     pub const BYTES: usize = 5;
 }
 
-/// Waits for orders on `control` until the judge has gone. Each life is sealed by `seal`, and does
-/// what `live` does with its pipes: that to read from, and that to write to. There, this never
-/// returns.
+/// Executes the judge's commands from `control` until the judge disconnects. Each forked node calls
+/// `seal` to isolate itself, and then calls `run_node` with its input and output pipes. This
+/// function never returns in a forked node.
 pub fn serve(
     control: UnixStream,
     seal: impl Fn() -> Result<(), confine::Error>,
-    live: impl Fn(File, File),
+    run_node: impl Fn(File, File),
 ) -> ExitCode {
-    let mut lives = Lives(Vec::new());
-    while let Some(Order { what, number, streams }) = receive(&control) {
-        match (what, streams) {
+    let mut nodes = NodeTable(Vec::new());
+    while let Some(JudgeCommand { opcode, node_id, streams }) = receive_command(&control) {
+        match (opcode, streams) {
             (order::BEGIN, Some([from, to, log])) => {
                 let mut watch = Watch::new();
-                // SAFETY: this process has one thread, so the copy may do what any process may.
+                // SAFETY: This process is single-threaded, so the forked child may run any code.
                 match unsafe { libc::fork() } {
                     0 => {
-                        private::end_with_parent();
+                        private::exit_with_parent();
                         drop(control);
-                        take_streams(log).unwrap_or_else(|error| refuse(&error));
-                        seal().unwrap_or_else(|error| refuse(&error));
-                        live(from.into(), to.into());
-                        leave();
+                        redirect_std_streams(log)
+                            .unwrap_or_else(|error| exit_isolation_failed(&error));
+                        seal().unwrap_or_else(|error| exit_isolation_failed(&error));
+                        run_node(from.into(), to.into());
+                        exit_node();
                     }
-                    // A number that is none must never be signalled: -1 stands for everybody.
+                    // If `fork` failed, store `None` instead of its result -1, because `kill(-1)`
+                    // would signal all processes.
                     process => {
                         watch.begins(process);
                         let process = Pid::from_raw(process.max(0));
-                        lives.0.push(process.map(|process| Life { process, watch }));
+                        nodes.0.push(process.map(|process| ForkedNode { process, watch }));
                     }
                 }
             }
-            (order::END, None) => lives.end(number),
-            (order::INTERRUPT, None) => lives.signal(number, Signal::INT),
-            (order::QUIT, None) => lives.signal(number, Signal::QUIT),
+            (order::END, None) => nodes.kill(node_id),
+            (order::INTERRUPT, None) => nodes.signal(node_id, Signal::INT),
+            (order::QUIT, None) => nodes.signal(node_id, Signal::QUIT),
             (order::WATCH, None) => {
-                let is_stuck = u8::from(lives.watch(number));
+                let is_stuck = u8::from(nodes.check_stuck(node_id));
                 if (&control).write_all(&[is_stuck]).is_err() {
                     break;
                 }
             }
             (order::HOW, None) => {
-                let status = lives.wait(number).unwrap_or(order::NEVER_BEGAN);
+                let status = nodes.wait(node_id).unwrap_or(order::NEVER_BEGAN);
                 if (&control).write_all(&status.to_le_bytes()).is_err() {
                     break;
                 }
@@ -109,21 +114,23 @@ pub fn serve(
             _ => return ExitCode::FAILURE,
         }
     }
-    (0..lives.0.len()).for_each(|number| lives.end(number));
+    (0..nodes.0.len()).for_each(|node_id| nodes.kill(node_id));
     ExitCode::SUCCESS
 }
 
-/// Makes this process, which must have one thread, a judge's fork server on `control`. It returns
-/// only in each fork, which has its own standard streams and is a child of this process's parent.
+/// Runs this process as a judge's fork server, which receives requests on `control`. The process
+/// must be single-threaded. This function returns only in the forked processes. Each fork has its
+/// own standard streams and is a child of this process's parent.
 ///
 /// # Errors
-/// When the fork cannot take its streams.
+/// Fails in a fork if its standard streams cannot be redirected.
 #[cfg(target_os = "linux")]
 pub fn fork_runs(control: UnixStream) -> io::Result<()> {
     while let Ok(Some([input, output, log])) = confine::streams::receive(&control, &mut [0]) {
         let (flags, none) = (libc::c_long::from(libc::CLONE_PARENT | libc::SIGCHLD), 0_usize);
-        // SAFETY: without a new stack this is `fork`, and with one thread no lock is held. The C
-        // library keeps the old id for the first thread, which no other thread signals or joins.
+        // SAFETY: `clone` without a new stack behaves like `fork`, and no lock is held because this
+        // process is single-threaded. The C library keeps the old thread ID for the main thread,
+        // but no other thread signals or joins that thread.
         let fork = unsafe { libc::syscall(libc::SYS_clone, flags, none, none, none, none) } as i32;
         if fork == 0 {
             dup2_stdin(input)?;
@@ -135,82 +142,85 @@ pub fn fork_runs(control: UnixStream) -> io::Result<()> {
             break;
         }
     }
-    leave()
+    exit_node()
 }
 
-/// Gives this life standard streams of its own. Those of the template are the same ones for all
-/// lives: a flag that one sets on them another would see.
-fn take_streams(log: OwnedFd) -> io::Result<()> {
-    let nothing = open("/dev/null", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty())?;
-    dup2_stdin(&nothing)?;
+/// Gives this node its own standard streams. The template's streams are shared by all nodes, so one
+/// node could see a flag that another node sets on them.
+fn redirect_std_streams(log: OwnedFd) -> io::Result<()> {
+    let dev_null = open("/dev/null", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty())?;
+    dup2_stdin(&dev_null)?;
     dup2_stdout(&log)?;
     Ok(dup2_stderr(&log)?)
 }
 
-/// Ends a life that would not be kept from the others.
-pub(crate) fn refuse(why: &dyn Error) -> ! {
-    eprintln!("error: cannot isolate a node from the others: {why}");
-    exit_now(NOT_STARTED)
+/// Prints `error` and exits a node that could not be isolated from the other nodes.
+pub(crate) fn exit_isolation_failed(error: &dyn Error) -> ! {
+    eprintln!("error: cannot isolate a node from the others: {error}");
+    exit_now(EXIT_NOT_STARTED)
 }
 
-/// The lives that were begun, by number; none where one was waited for, or could not begin.
-struct Lives(Vec<Option<Life>>);
+/// The forked nodes, indexed by node ID. An entry is `None` if the node has been reaped or could
+/// not be started.
+struct NodeTable(Vec<Option<ForkedNode>>);
 
-struct Life {
+struct ForkedNode {
     process: Pid,
     watch: Watch,
 }
 
-impl Lives {
-    fn end(&mut self, number: usize) {
-        if let Some(Some(life)) = self.0.get(number).filter(|_| !debugger::is_attached()) {
-            let _ = kill_process(life.process, Signal::KILL);
-            self.wait(number);
+impl NodeTable {
+    fn kill(&mut self, node_id: usize) {
+        if let Some(Some(node)) = self.0.get(node_id).filter(|_| !debugger::is_attached()) {
+            let _ = kill_process(node.process, Signal::KILL);
+            self.wait(node_id);
         }
     }
 
-    fn signal(&self, number: usize, signal: Signal) {
-        if let Some(Some(life)) = self.0.get(number) {
-            let _ = kill_process(life.process, signal);
+    fn signal(&self, node_id: usize, signal: Signal) {
+        if let Some(Some(node)) = self.0.get(node_id) {
+            let _ = kill_process(node.process, signal);
         }
     }
 
-    /// Whether it is stuck.
-    fn watch(&mut self, number: usize) -> bool {
-        let life = self.0.get_mut(number).and_then(Option::as_mut);
-        life.is_some_and(|life| life.watch.look())
+    /// Checks the progress of a node, and returns whether the node is stuck.
+    fn check_stuck(&mut self, node_id: usize) -> bool {
+        let node = self.0.get_mut(node_id).and_then(Option::as_mut);
+        node.is_some_and(|node| node.watch.look())
     }
 
-    /// Waits for the end of a life; its status.
-    fn wait(&mut self, number: usize) -> Option<i32> {
-        let life = self.0.get_mut(number)?.take()?;
-        let (_, status) = waitpid(Some(life.process), WaitOptions::empty()).ok()??;
+    /// Waits for a node to exit and returns its wait status. Returns `None` if there is no such
+    /// node.
+    fn wait(&mut self, node_id: usize) -> Option<i32> {
+        let node = self.0.get_mut(node_id)?.take()?;
+        let (_, status) = waitpid(Some(node.process), WaitOptions::empty()).ok()??;
         Some(status.as_raw())
     }
 }
 
-/// An order of the judge.
-struct Order {
-    what: u8,
-    /// Number of the life.
-    number: usize,
-    /// Descriptors that came along: the pipe to read from, the pipe to write to, and the one for
-    /// what is printed.
+/// A command that the template process has received from the judge.
+struct JudgeCommand {
+    opcode: u8,
+    /// ID of the node that the command applies to.
+    node_id: usize,
+    /// The file descriptors that were sent with the command, for the node's input, its output and
+    /// its printed text.
     streams: Option<[OwnedFd; 3]>,
 }
 
-/// Returns the next order; none when the judge has gone.
-fn receive(control: &UnixStream) -> Option<Order> {
-    let mut order = [0; order::BYTES];
-    let streams = confine::streams::receive(control, &mut order).ok()?;
-    let [what, number @ ..] = order;
-    Some(Order { what, number: u32::from_le_bytes(number) as usize, streams })
+/// Reads the next command from the judge. Returns `None` if the judge has disconnected.
+fn receive_command(control: &UnixStream) -> Option<JudgeCommand> {
+    let mut bytes = [0; order::BYTES];
+    let streams = confine::streams::receive(control, &mut bytes).ok()?;
+    let [opcode, id_bytes @ ..] = bytes;
+    Some(JudgeCommand { opcode, node_id: u32::from_le_bytes(id_bytes) as usize, streams })
 }
 
-/// Ends a life at once: its judge has gone, or it has said its last.
-pub(crate) fn leave() -> ! {
+/// Exits the process immediately, after the judge has disconnected or the final report has been
+/// sent. If gdb is attached, blocks forever instead.
+pub(crate) fn exit_node() -> ! {
     while debugger::is_attached() {
-        // SAFETY: `pause` only waits for a signal.
+        // SAFETY: `pause` takes no arguments and only waits for a signal.
         unsafe { libc::pause() };
     }
     exit_now(0)

@@ -1,17 +1,18 @@
-//! Faults that the runtime finds, as the protocol writes them.
+//! Converts the failures that the runtime detects into messages of the node protocol.
 
 use labrt::world::RuntimeFailure;
 use protocol::node::frame::MOST_BYTES;
 use protocol::node::{Output, Report};
 
-/// Returns the last output of a life.
-pub(crate) fn told(verdict: RuntimeFailure) -> Output {
+/// Converts a runtime failure into the `Verdict` output, which is the last output of a node.
+pub(crate) fn failure_output(verdict: RuntimeFailure) -> Output {
     let RuntimeFailure { kind, message, location, details, .. } = verdict.looked_up();
     Output::Verdict { kind: Some(kind), message, location, details }
 }
 
-/// Returns the report that is sent in place of one of so many bytes, which is too long.
-pub(crate) fn instead_of(bytes: usize) -> Report {
+/// Returns a failure report that is sent instead of an oversized report. `bytes` is the size of the
+/// oversized report.
+pub(crate) fn oversize_failure_report(bytes: usize) -> Report {
     let message = format!(
         "a server sent {} MiB at once, in messages or otherwise; the limit is {} MiB",
         bytes >> 20,

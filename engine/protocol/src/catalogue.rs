@@ -1,4 +1,4 @@
-//! The suites and tests that a harness holds.
+//! Describes the suites and tests that a harness contains.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,29 +8,30 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Clock, Limits};
 
-/// One test.
+/// The description of one test in the catalogue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TestInfo {
-    /// Full id, suite included: `part2/consensus-no-failure`.
+    /// The test's full ID, including the suite, such as `part2/consensus-no-failure`.
     pub id: String,
-    /// The course's own name: `TestConsensusNoFailurePart2`.
+    /// The course's own name for the test, such as `TestConsensusNoFailurePart2`.
     pub course_name: String,
-    /// One line: what a correct solution shows.
+    /// A one-line description of the behaviour that the test checks.
     pub description: String,
-    /// The course's numbered steps.
+    /// The names of the test's numbered steps.
     pub steps: Vec<String>,
-    /// Weight in a score.
+    /// The points that the test contributes to a score.
     pub points: u32,
-    /// Limits for one run.
+    /// The limits for one run of the test.
     pub limits: Limits,
 }
 
-/// Suites whose time a course limits as a whole.
+/// A time limit that applies to several suites together.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Together {
-    /// Common name of the suites, the same in each of them.
+    /// The name of the shared limit. All suites that share the limit use the same name.
     pub name: String,
-    /// Seconds on the clock in use that one iteration of all their tests may take.
+    /// Maximum time for one iteration of all suites that share this limit, in seconds on the run's
+    /// clock (simulated or real).
     pub limit_s: f64,
 }
 
@@ -40,55 +41,57 @@ impl fmt::Display for Together {
     }
 }
 
-/// One suite.
+/// The description of one suite in the catalogue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SuiteInfo {
-    /// Short id: `part2`.
+    /// The suite's ID, such as `part2`.
     pub id: String,
-    /// A title.
+    /// The suite's heading in reports.
     pub title: String,
-    /// The course it comes from.
+    /// The name of the course that the suite comes from.
     pub course: String,
-    /// Seconds on the clock in use within which one iteration of all its tests should end; beyond
-    /// it the run still counts but is marked slow.
+    /// Time budget for one iteration of the suite, in seconds on the run's clock (simulated or
+    /// real). An iteration that takes longer is still graded, but is marked as slow.
     pub budget_s: f64,
-    /// The suites that it is timed with, and their limit; none where nothing limits them as a
-    /// whole.
+    /// The time limit that this suite shares with other suites, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub together: Option<Together>,
-    /// The only clock that its tests run on; none where either will do.
+    /// The only clock that the suite's tests run on, or `None` if they run on both the simulated
+    /// and the real clock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock: Option<Clock>,
-    /// How much of the machine a run takes on the real clock.
+    /// How much load one run puts on the machine when it uses the real clock.
     #[serde(default, skip_serializing_if = "Weight::is_normal")]
     pub effort: Weight,
-    /// How the tests use a submission.
+    /// Whether the suite runs the submission, reads its source code, or explores random scenarios.
     #[serde(default, skip_serializing_if = "SuiteKind::is_runs")]
     pub kind: SuiteKind,
-    /// Whether a run starts further processes, which talk to each other.
+    /// Whether a run starts subprocesses that communicate with each other.
     #[serde(default, skip_serializing_if = "is_false")]
     pub processes: bool,
-    /// Whether the submission's servers live in processes of their own.
+    /// Whether the submission's servers run in separate processes.
     #[serde(default, skip_serializing_if = "is_false")]
     pub nodes: bool,
-    /// The kind of the contract that it tests; none where it tests the toolkit itself.
+    /// The kind of the contract that the suite tests, or `None` if the suite tests the toolkit
+    /// itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needs: Option<String>,
-    /// Whether the submission implements that contract.
+    /// Whether the submission implements the contract that the suite tests.
     pub implemented: bool,
-    /// The tests, in the course's order.
+    /// The suite's tests, in the order that the course defines.
     pub tests: Vec<TestInfo>,
 }
 
 impl SuiteInfo {
-    /// Whether it tests the contract of this kind.
+    /// Returns whether the suite tests the contract of the given `kind`.
     pub fn tests_kind(&self, kind: &str) -> bool {
         self.needs.as_deref() == Some(kind)
     }
 
-    /// The clock that its tests run on when `wanted` is asked for.
-    pub fn clock(&self, wanted: Clock) -> Clock {
-        self.clock.unwrap_or(wanted)
+    /// Returns the clock that the suite's tests run on. This is `requested`, unless the suite
+    /// requires a specific clock.
+    pub fn clock(&self, requested: Clock) -> Clock {
+        self.clock.unwrap_or(requested)
     }
 }
 
@@ -96,12 +99,13 @@ impl SuiteInfo {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SuiteKind {
-    /// They run it, as often as is asked for.
+    /// The tests run the submission as many times as requested.
     #[default]
     Runs,
-    /// They read its sources. Each is done once, and has no seed, no clock and no traffic.
+    /// The tests read the submission's source code. Each test runs once, without a seed, a clock or
+    /// network traffic.
     Reads,
-    /// They run it on scenarios that are drawn, for a time or until one fails.
+    /// The tests run the submission on random scenarios, until the time is up or a scenario fails.
     Explores,
 }
 
@@ -112,22 +116,23 @@ impl SuiteKind {
     }
 }
 
-/// How much of the machine a run takes on the real clock. It decides how many runs are made at a
-/// time.
+/// How much load one run puts on the machine when it uses the real clock. The weight determines how
+/// many runs execute in parallel.
 #[derive(Clone, Copy, Debug, Default, Eq, Serialize, Deserialize)]
 pub enum Weight {
-    /// The run sleeps for nearly all of its time, and being woken late does it no harm.
+    /// The run sleeps nearly all the time, and tolerates late wake-ups.
     #[serde(rename = "least")]
     Light,
-    /// The run mostly sleeps, and must be woken in time.
+    /// The run mostly sleeps, but needs timely wake-ups.
     #[default]
     #[serde(rename = "usual")]
     Normal,
-    /// The run keeps more than one core busy, so it has the machine to itself.
+    /// The run keeps more than one core busy, so no other run executes at the same time.
     #[serde(rename = "most")]
     Heavy,
-    // The names of version 0.3. Unlike constants, variants can be imported. Each is equal to its
-    // successor, and is read back as that.
+    // The following variants are the names from version 0.3. They are variants instead of
+    // associated constants, because only variants can be imported. Each variant compares equal to
+    // its replacement, and deserializes as the replacement.
     #[doc(hidden)]
     #[serde(rename(serialize = "least"), skip_deserializing)]
     Least,
@@ -154,10 +159,11 @@ fn is_false(flag: &bool) -> bool {
     !flag
 }
 
-/// Answer to `list` of a program that hosts a submission and knows no suites.
+/// The response to the `list` command from a program that hosts a submission but contains no
+/// suites.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
-    /// [`PROTOCOL`](crate::PROTOCOL) of the program.
+    /// The [`PROTOCOL`](crate::PROTOCOL) version of the program.
     pub protocol: u32,
     /// Name of the submission.
     pub submission: String,
@@ -165,37 +171,37 @@ pub struct Offer {
     pub contracts: Vec<String>,
 }
 
-/// Answer of `harness list`.
+/// The output of `harness list`, which describes the available suites and tests.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Catalogue {
-    /// [`PROTOCOL`](crate::PROTOCOL) of the harness.
+    /// The [`PROTOCOL`](crate::PROTOCOL) version of the harness.
     pub protocol: u32,
-    /// Name of the submission that is linked in.
+    /// Name of the submission that is linked into the harness.
     pub submission: String,
-    /// Folders of the submission's source, which a suite may look at, as far as the harness was
-    /// told.
+    /// The source folders of the submission that were passed to the harness. A suite may read them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sources: Vec<PathBuf>,
     /// The suites, in the order in which they are run.
     pub suites: Vec<SuiteInfo>,
-    /// The limits that a course can set in the tests of a suite, by the suite's id.
+    /// The limits that a course can override in each suite, keyed by suite ID.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub limits: BTreeMap<String, Vec<NamedLimit>>,
-    /// Full ids of the tests that have no function to run.
+    /// Full IDs of the tests that do not set a `run` function.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_run: Vec<String>,
-    /// Kinds of the contracts to which scenarios can be played; `None` if the harness does not say.
+    /// The kinds of the contracts that support scenarios, or `None` if the harness does not report
+    /// them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explorers: Option<Vec<String>>,
 }
 
-/// A limit inside a test.
+/// A limit that a test uses and that a course can override by name.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NamedLimit {
-    /// The limit's key in the settings: `idle-rpcs`.
+    /// The limit's key in the settings file, such as `idle-rpcs`.
     pub name: String,
-    /// The value in the published test.
+    /// The value that is used if the course does not override the limit.
     pub default: f64,
-    /// A description for `grader list`.
+    /// The description of the limit that `grader list` prints.
     pub about: String,
 }

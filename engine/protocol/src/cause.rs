@@ -1,36 +1,42 @@
-//! How a failed run came to its end, as far as the kernel or one of our limits tells it.
+//! Classifies how a failed run ended, based on information from the kernel or from the grader's own
+//! limits.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use serde::{Deserialize, Serialize};
 
-/// An end of a run that the machine can cause. It follows from a wait status, an error number or a
-/// limit of ours, and never from printed text. A submission can bring about all but
-/// [`Machine`](Self::Machine), so the others earn no more than another run.
+/// A way for a run to end that the machine may have caused. The cause is derived from a wait
+/// status, an error number or one of the grader's limits, never from printed text.
+///
+/// A submission can trigger every variant except [`Machine`](Self::Machine), so those variants
+/// justify at most a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Cause {
-    /// We ended it at a limit on wall time, processor time, memory or disk.
+    /// The grader stopped the run at a limit on wall-clock time, CPU time, memory or disk usage.
     Limit,
-    /// A process got a signal to stop that we did not send, or one of our own processes failed.
+    /// A process received a termination signal that the grader did not send, or one of the grader's
+    /// own processes failed.
     Killed,
-    /// A process of the submission crashed or exited, as it also does when it is refused something.
+    /// A process of the submission crashed or exited. This can also happen if the system denies the
+    /// process a resource.
     Died,
-    /// The kernel refused the judge a process or a thread.
+    /// The kernel refused to create a process or a thread for the judge.
     Refused,
     /// The grader has found that the machine may be at fault.
     Machine,
 }
 
-/// SIGHUP, SIGINT, SIGKILL and SIGTERM, which have these numbers on every Unix.
-const STOPS: [i32; 4] = [1, 2, 9, 15];
+/// The numbers of SIGHUP, SIGINT, SIGKILL and SIGTERM, which are the same on every Unix.
+const TERMINATION_SIGNALS: [i32; 4] = [1, 2, 9, 15];
 
 impl Cause {
-    /// The cause for a process that ended with `status` before its work was done.
+    /// Returns the cause for a process that exited prematurely with `status`.
     pub fn of_status(status: ExitStatus) -> Self {
-        let is_stopped = status.signal().is_some_and(|signal| STOPS.contains(&signal));
-        if is_stopped { Self::Killed } else { Self::Died }
+        let was_terminated =
+            status.signal().is_some_and(|signal| TERMINATION_SIGNALS.contains(&signal));
+        if was_terminated { Self::Killed } else { Self::Died }
     }
 }

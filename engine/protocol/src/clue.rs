@@ -1,16 +1,17 @@
-//! Mistakes that fail no run by themselves, but explain a failure that follows.
+//! Describes mistakes that do not fail a run by themselves, but that explain a later failure.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Failure, FailureKind};
 
-/// Text between the facts of a diagnosis and the code that it points to.
+/// The separator in a failure message between the observed facts and the hint about which code to
+/// inspect.
 pub const LOOK_AT: &str = ". Look at ";
 
-/// The words with which every diagnosis names a wait under a lock.
+/// The phrase that every diagnosis uses for a thread that blocks while it holds a lock.
 pub const WAITS_WITH_LOCK: &str = "holds a lock while it waits for";
 
-/// A mistake that was seen in a run, such as a call of a method that does not exist.
+/// A mistake that was observed during a run, such as a call to an RPC method that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clue {
     fact: String,
@@ -18,13 +19,17 @@ pub struct Clue {
 }
 
 impl Clue {
-    /// `fact` says what was seen, and `code` completes the sentence "Look at …".
+    /// Creates a clue. `fact` describes the observed mistake, and `code` completes the sentence
+    /// "Look at …".
     pub fn new(fact: impl Into<String>, code: impl Into<String>) -> Self {
         Self { fact: fact.into(), code: code.into() }
     }
 
-    /// Adds the clue to a `failure` for something that did not happen, or not in time. It replaces
-    /// that failure's own guess at the code. Other failures name their cause themselves.
+    /// Appends this clue to the message of `failure`, replacing any earlier hint about which code
+    /// to inspect.
+    ///
+    /// This only applies to a failed check, a lack of progress or an exceeded limit. Other failures
+    /// already state their cause, and are returned unchanged.
     pub fn explain(&self, mut failure: Failure) -> Failure {
         use FailureKind::{ByteLimit, Check, Liveness, RpcLimit, TimeLimit};
         let Self { fact, code } = self;

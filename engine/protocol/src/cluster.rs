@@ -1,22 +1,22 @@
-//! The servers of a cluster, as suites, checkers and traces name them.
+//! Defines how suites, checkers and traces refer to the servers of a cluster.
 
-/// A server from one of its starts to the next crash.
+/// One lifetime of a server, from a start to the next crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Incarnation {
-    /// The server.
+    /// The ID of the server.
     pub server: usize,
-    /// Which of its starts this is; the first is 1.
+    /// The sequence number of this incarnation. The server's first start has the number 1.
     pub number: u32,
 }
 
-/// "server 1", "servers 0 and 2", "servers 0, 2 and 3", "no server".
+/// Formats a list of server IDs as text, such as "server 1", "servers 0, 2 and 3" or "no server".
 pub fn name_servers(servers: &[usize]) -> String {
     match servers {
         [] => "no server".to_string(),
-        [one] => format!("server {one}"),
-        [most @ .., last] => {
-            let most: Vec<String> = most.iter().map(usize::to_string).collect();
-            format!("servers {} and {last}", most.join(", "))
+        [server] => format!("server {server}"),
+        [others @ .., last] => {
+            let others: Vec<String> = others.iter().map(usize::to_string).collect();
+            format!("servers {} and {last}", others.join(", "))
         }
     }
 }

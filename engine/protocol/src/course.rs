@@ -1,9 +1,12 @@
-//! The folders in which a course's crates lie according to their debugging information.
+//! Defines the virtual folders that replace the source paths of a course's crates in the debug
+//! information.
 //!
-//! No machine has them, so a stack shows whose code was running wherever the course was built.
+//! These folders do not exist on any machine. A stack trace therefore shows whose code was running,
+//! regardless of where the course was built.
 
-/// The folder of crates that only the judge links: tests and checkers.
+/// The virtual folder for the crates that only the judge links, which contain the tests and
+/// checkers.
 pub const SUITES: &str = "/<suites>";
 
-/// The folder of crates that submissions link, too.
+/// The virtual folder for the API crates, which both the judge and submissions link.
 pub const APIS: &str = "/<apis>";

@@ -1,70 +1,74 @@
-//! Texts of a submission, made short enough to be written down.
+//! Truncates strings from a submission, so that they fit into a record.
 //!
-//! A submission may panic with megabytes. Its text is cut where it is first written down, and says
-//! how much is missing. Cutting it once more, by the same measure, changes nothing.
+//! A submission may panic with a message of several megabytes. Such a string is truncated when it
+//! is first recorded, and gets a note about how much is missing. Truncating it again with the same
+//! limits changes nothing.
 
 use crate::{Failure, Record};
 
-/// Most characters of one text, the note on what was cut included.
-const TEXT_CHARS: usize = 2_000;
+/// Maximum number of characters in one string, including the truncation note.
+const MAX_TEXT_CHARS: usize = 2_000;
 
-/// Room for that note.
-const NOTE_CHARS: usize = 48;
+/// Number of characters reserved for the note that reports a truncation.
+const TRUNCATION_NOTE_CHARS: usize = 48;
 
-/// Characters that each line of a list costs besides its own: quotes and a comma in JSON.
-const LINE_CHARS: usize = 4;
+/// Number of characters that JSON adds to each line in a list, for the quotes and the comma.
+const LINE_OVERHEAD_CHARS: usize = 4;
 
-/// How much of a list of lines is kept.
+/// The size limits for a list of lines.
 #[derive(Clone, Copy)]
-struct Room {
-    /// Lines, the note on what was cut included.
-    lines: usize,
-    /// Characters of all of them.
-    chars: usize,
+struct ListLimits {
+    /// Maximum number of lines, including the truncation note.
+    max_lines: usize,
+    /// Maximum total number of characters in all lines.
+    max_chars: usize,
 }
 
-/// Room for a failure's details, and for warnings.
-const DETAILS: Room = Room { lines: 200, chars: 24_000 };
+/// The size limits for the details of a failure, and for the list of warnings.
+const DETAILS_LIMITS: ListLimits = ListLimits { max_lines: 200, max_chars: 24_000 };
 
-/// Room for the history of an exploration, which is ours and not a submission's.
-const HISTORY: Room = Room { lines: 10_000, chars: 80_000 };
+/// The size limits for the history of an exploration. The toolkit writes this history, not the
+/// submission.
+const HISTORY_LIMITS: ListLimits = ListLimits { max_lines: 10_000, max_chars: 80_000 };
 
-/// Most situations of an exploration's run; a usual one has some hundred.
-const SITUATIONS: usize = 4_000;
+/// Maximum number of coverage IDs in the record of an exploration run. A typical run has a few
+/// hundred.
+const MAX_SITUATIONS: usize = 4_000;
 
-/// `text`, cut where it has more than 2 000 characters; a note at its end says how many are
-/// missing.
+/// Truncates `text` if it has more than 2000 characters. A truncated string ends with a note that
+/// gives the number of removed characters.
 #[must_use]
 pub fn cut(text: &str) -> String {
-    if text.char_indices().nth(TEXT_CHARS).is_none() {
+    if text.char_indices().nth(MAX_TEXT_CHARS).is_none() {
         return text.to_owned();
     }
-    let kept = TEXT_CHARS - NOTE_CHARS;
-    let end = text.char_indices().nth(kept).map_or(text.len(), |(end, _)| end);
+    let prefix_chars = MAX_TEXT_CHARS - TRUNCATION_NOTE_CHARS;
+    let end = text.char_indices().nth(prefix_chars).map_or(text.len(), |(end, _)| end);
     format!("{}… [{} characters cut]", &text[..end], text[end..].chars().count())
 }
 
-/// As many of these lines as there is room for, each of them [`cut`]; a note at the end says how
-/// many are missing.
-fn cut_lines(lines: &[String], room: Room) -> Vec<String> {
-    let all = lines.len();
-    let cost = |line: &String| line.chars().count() + LINE_CHARS;
-    // Nobody looks at more lines than there can be.
-    let mut kept: Vec<String> = lines.iter().take(room.lines).map(|line| cut(line)).collect();
-    let mut chars: usize = kept.iter().map(cost).sum();
-    if kept.len() == all && chars <= room.chars {
-        return kept;
+/// Truncates each line with [`cut`], and drops the lines that do not fit within `limits`. If lines
+/// are dropped, a final note gives their number.
+fn cut_lines(lines: &[String], limits: ListLimits) -> Vec<String> {
+    let total_lines = lines.len();
+    let cost = |line: &String| line.chars().count() + LINE_OVERHEAD_CHARS;
+    // Process at most `max_lines` lines, because the rest would be dropped anyway.
+    let mut kept_lines: Vec<String> =
+        lines.iter().take(limits.max_lines).map(|line| cut(line)).collect();
+    let mut chars: usize = kept_lines.iter().map(cost).sum();
+    if kept_lines.len() == total_lines && chars <= limits.max_chars {
+        return kept_lines;
     }
-    while kept.len() >= room.lines || chars > room.chars - NOTE_CHARS {
-        let Some(last) = kept.pop() else { break };
+    while kept_lines.len() >= limits.max_lines || chars > limits.max_chars - TRUNCATION_NOTE_CHARS {
+        let Some(last) = kept_lines.pop() else { break };
         chars -= cost(&last);
     }
-    kept.push(format!("… [{} lines cut]", all - kept.len()));
-    kept
+    kept_lines.push(format!("… [{} lines cut]", total_lines - kept_lines.len()));
+    kept_lines
 }
 
 impl Failure {
-    /// The same failure with each of its texts cut to a length that can be written down.
+    /// Returns this failure with all of its strings truncated to a length that fits into a record.
     #[must_use]
     pub fn bounded(self) -> Self {
         Self {
@@ -73,20 +77,20 @@ impl Failure {
             property: self.property.as_deref().map(|name| cut(name).into()),
             step: self.step.as_deref().map(cut),
             location: self.location.as_deref().map(cut),
-            details: cut_lines(&self.details, DETAILS),
+            details: cut_lines(&self.details, DETAILS_LIMITS),
         }
     }
 }
 
 impl Record {
-    /// The same record with each text that a submission can make longer cut: as a line of JSON it
-    /// is shorter than [`MAX_RECORD_BYTES`](crate::MAX_RECORD_BYTES), whatever was said.
+    /// Truncates every string in this record whose length a submission can influence. The result is
+    /// always shorter than [`MAX_RECORD_BYTES`](crate::MAX_RECORD_BYTES) as a line of JSON.
     #[must_use]
     pub fn bounded(mut self) -> Self {
         self.failure = self.failure.map(Failure::bounded);
-        self.warnings = cut_lines(&self.warnings, DETAILS);
-        self.history = cut_lines(&self.history, HISTORY);
-        self.situations.truncate(SITUATIONS);
+        self.warnings = cut_lines(&self.warnings, DETAILS_LIMITS);
+        self.history = cut_lines(&self.history, HISTORY_LIMITS);
+        self.situations.truncate(MAX_SITUATIONS);
         for watched in &mut self.watched {
             watched.not_observed = watched.not_observed.as_deref().map(cut);
         }
@@ -102,19 +106,20 @@ mod tests {
     use super::*;
     use crate::{Clock, FailureKind, MAX_RECORD_BYTES, PROTOCOL, Verdict, Watched};
 
-    /// Text that is short, long, of many bytes a character, or longer in JSON than it is.
-    fn text() -> impl Strategy<Value = String> {
+    /// Generates short and long strings, including multi-byte characters and characters that JSON
+    /// must escape.
+    fn arb_text() -> impl Strategy<Value = String> {
         let piece = prop_oneof!["\\PC{0,12}", "[\\x00-\\x1f\"\\\\]{0,12}", Just("ä🦀".to_owned())];
         (piece, prop_oneof![Just(1_usize), 1..700_usize])
             .prop_map(|(piece, times)| piece.repeat(times))
     }
 
-    fn lines() -> impl Strategy<Value = Vec<String>> {
-        (vec(text(), 0..4), prop_oneof![Just(1_usize), 1..80_usize])
+    fn arb_lines() -> impl Strategy<Value = Vec<String>> {
+        (vec(arb_text(), 0..4), prop_oneof![Just(1_usize), 1..80_usize])
             .prop_map(|(lines, times)| vec![lines; times].concat())
     }
 
-    fn record(message: String, details: Vec<String>, more: Vec<String>) -> Record {
+    fn record(message: String, details: Vec<String>, extra_lines: Vec<String>) -> Record {
         let watched = |reason: &String| Watched {
             violated: false,
             property: "log matching".to_owned(),
@@ -131,16 +136,16 @@ mod tests {
             verdict: Verdict::Fail,
             cause: Some(crate::Cause::Refused),
             is_replacement: true,
-            watched: more.iter().take(16).map(watched).collect(),
+            watched: extra_lines.iter().take(16).map(watched).collect(),
             warnings: details.clone(),
-            history: details.iter().chain(&more).cloned().collect(),
+            history: details.iter().chain(&extra_lines).cloned().collect(),
             leads: [crate::Lead::ForgottenVote].into(),
-            situations: vec![u32::MAX; 2 * SITUATIONS],
+            situations: vec![u32::MAX; 2 * MAX_SITUATIONS],
             failure: Some(Failure {
                 property: Some(message.as_str().into()),
                 step: Some(message.clone()),
                 location: Some(message.clone()),
-                details: more,
+                details: extra_lines,
                 ..Failure::new(FailureKind::Panic, message)
             }),
             virtual_s: f64::MAX,
@@ -160,11 +165,11 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn what_is_cut_begins_as_it_did_and_counts_what_is_missing(text in text()) {
+        fn what_is_cut_begins_as_it_did_and_counts_what_is_missing(text in arb_text()) {
             let short = cut(&text);
-            prop_assert!(short.chars().count() <= TEXT_CHARS);
+            prop_assert!(short.chars().count() <= MAX_TEXT_CHARS);
             prop_assert_eq!(&cut(&short), &short);
-            if text.chars().count() <= TEXT_CHARS {
+            if text.chars().count() <= MAX_TEXT_CHARS {
                 prop_assert_eq!(short, text);
             } else {
                 let (head, note) = short.rsplit_once("… [").expect("a note");
@@ -177,17 +182,17 @@ mod tests {
 
         #[test]
         fn a_record_fits_whatever_was_said_and_keeps_its_verdict(
-            message in text(),
-            details in lines(),
-            more in lines(),
+            message in arb_text(),
+            details in arb_lines(),
+            more in arb_lines(),
         ) {
             let long = record(message, details, more);
             let (verdict, kind) = (long.verdict, FailureKind::Panic);
             let short = long.bounded();
             let bytes = serde_json::to_vec(&short).expect("JSON").len();
             prop_assert!(bytes < MAX_RECORD_BYTES, "{} bytes", bytes);
-            let is = (short.verdict, short.failure.as_ref().map(|failure| failure.kind));
-            prop_assert_eq!(is, (verdict, Some(kind)));
+            let actual = (short.verdict, short.failure.as_ref().map(|failure| failure.kind));
+            prop_assert_eq!(actual, (verdict, Some(kind)));
             prop_assert_eq!(&short.clone().bounded(), &short);
         }
     }
@@ -203,9 +208,9 @@ mod tests {
     #[test]
     fn lines_that_are_missing_are_counted() {
         let many: Vec<String> = (0..1_000).map(|number| format!("line {number}")).collect();
-        let kept = cut_lines(&many, DETAILS);
-        assert_eq!(kept.len(), 200);
-        assert_eq!(kept[198..], ["line 198".to_owned(), "… [801 lines cut]".to_owned()]);
-        assert_eq!(cut_lines(&many[..200], DETAILS), many[..200]);
+        let kept_lines = cut_lines(&many, DETAILS_LIMITS);
+        assert_eq!(kept_lines.len(), 200);
+        assert_eq!(kept_lines[198..], ["line 198".to_owned(), "… [801 lines cut]".to_owned()]);
+        assert_eq!(cut_lines(&many[..200], DETAILS_LIMITS), many[..200]);
     }
 }

@@ -1,20 +1,25 @@
-//! How `grader replay --debug` tells the processes of a run that a person may stop them.
+//! Defines how `grader replay --debug` informs the processes of a run that a debugger may stop
+//! them.
 
 use std::path::PathBuf;
 
-/// Set in the environment of such a run: a folder through which the run and its debugger meet. The
-/// runner never passes its own value on, so no shell can set it for a run.
+/// Environment variable that marks a run as being debugged. Its value is the folder through which
+/// the run and the debugger coordinate. The runner never forwards this variable from its own
+/// environment, so a shell cannot set it for a run.
 pub const MARKER: &str = "LAB_HARNESS_DEBUGGER";
 
-/// The file in that folder with the id of the process that waits for gdb. gdb removes it.
+/// Name of the file that contains the ID of the process which is waiting for gdb. The file is in
+/// the folder that `MARKER` specifies, and gdb removes it.
 pub const WAITING: &str = "waiting";
 
-/// The folder, if this process belongs to such a run.
+/// Returns the folder that is shared with the debugger, or `None` if this process is not part of a
+/// debugged run.
 pub fn folder() -> Option<PathBuf> {
     std::env::var_os(MARKER).map(PathBuf::from)
 }
 
-/// Whether this process belongs to such a run. Then no wait has a limit.
+/// Returns whether this process is part of a run under `grader replay --debug`. If so, waits have
+/// no timeout.
 pub fn is_on() -> bool {
     folder().is_some()
 }

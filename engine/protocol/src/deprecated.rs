@@ -1,8 +1,8 @@
-//! Earlier names of public items, which courses' suites may still use.
+//! Supports the deprecated names of public items, which the suites of courses may still use.
 
 use crate::Weight;
 
-/// A weight is the same under either of its names.
+/// Treats each deprecated variant of `Weight` as equal to its replacement.
 impl PartialEq for Weight {
     fn eq(&self, other: &Self) -> bool {
         let rank = |weight: &Self| match weight {
@@ -21,10 +21,10 @@ mod tests {
 
     #[test]
     fn an_earlier_weight_equals_its_successor_and_is_read_back_as_that() {
-        for (earlier, now) in [(Least, Light), (Usual, Normal), (Most, Heavy)] {
-            assert_eq!(earlier, now);
-            let read: Weight = serde_json::from_value(serde_json::json!(earlier)).unwrap();
-            assert_eq!(format!("{read:?}"), format!("{now:?}"));
+        for (deprecated, replacement) in [(Least, Light), (Usual, Normal), (Most, Heavy)] {
+            assert_eq!(deprecated, replacement);
+            let parsed: Weight = serde_json::from_value(serde_json::json!(deprecated)).unwrap();
+            assert_eq!(format!("{parsed:?}"), format!("{replacement:?}"));
         }
         assert_ne!(Least, Heavy);
     }

@@ -1,4 +1,4 @@
-//! Why a run did not pass.
+//! Defines the types that describe why a run did not pass.
 
 use std::fmt;
 
@@ -6,65 +6,68 @@ use serde::{Deserialize, Serialize};
 
 use crate::trace::VerdictKind;
 
-/// The kind of a failure: who found it and what it means for the student.
+/// The category of a failure. It shows which check detected the failure, and whether the submission
+/// is at fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FailureKind {
-    /// The test saw something else than it expected.
+    /// The test observed a different result than it expected.
     Check,
-    /// A property that must hold at every moment did not; the failure says which.
+    /// A property that must always hold was violated. The failure specifies the property.
     Safety,
-    /// Nothing wrong was done, but what must happen in the end did not happen in time.
+    /// The submission did not make the required progress in time, although it did nothing
+    /// incorrect.
     Liveness,
     /// A thread of the submission panicked.
     Panic,
-    /// Two threads used the same memory at the same time, and one of them wrote to it.
+    /// Two threads accessed the same memory concurrently, and at least one of them wrote to it.
     DataRace,
-    /// Threads wait for each other, or nothing is left that can run.
+    /// Threads are waiting for each other, or no runnable thread is left.
     Deadlock,
-    /// A thread took very many steps without ever waiting.
+    /// A thread took a very large number of steps without ever blocking.
     BusyWait,
-    /// A thread runs without ever calling into labrt: an endless loop.
+    /// A thread kept running without ever calling into `labrt`, which indicates an endless loop.
     EndlessLoop,
-    /// A thread waits for something outside labrt, which the simulated clock cannot see.
+    /// A thread blocked on something outside `labrt`, which the simulator cannot see.
     BlockedOutside,
-    /// The submission started an OS thread, or called labrt from one.
+    /// The submission started an OS thread, or called `labrt` from an OS thread.
     ForeignThread,
-    /// More live threads than the world can hold.
+    /// The number of live threads exceeded the runtime's limit.
     TooManyThreads,
     /// A thread's stack overflowed.
     StackOverflow,
-    /// The process was aborted: a panic while panicking, or an explicit abort.
+    /// The process aborted, because of a panic during a panic or an explicit call to `abort`.
     Abort,
-    /// Something called `exit` before the test was over.
+    /// The process called `exit` before the test finished.
     Exit,
-    /// The process died of a signal.
+    /// The process was terminated by a signal.
     Crash,
-    /// More time on the clock in use than the limit.
+    /// The run exceeded its time limit, measured on the run's clock (simulated or real).
     TimeLimit,
-    /// More wall or CPU time than the grader grants a process.
+    /// The process exceeded the grader's limit on wall-clock time or CPU time.
     Killed,
-    /// More memory than the grader grants a run.
+    /// The run exceeded the grader's memory limit.
     Memory,
-    /// More on the disk than the grader grants a run.
+    /// The run exceeded the grader's limit on disk usage.
     Disk,
-    /// More RPCs than the limit.
+    /// The run sent more RPCs than its limit allows.
     RpcLimit,
-    /// More bytes than the limit.
+    /// The run's RPCs transferred more bytes than its limit allows.
     ByteLimit,
-    /// The process ended without an acceptable record.
+    /// The process exited without writing a valid record.
     NoRecord,
-    /// The submission does not implement the contract, or a run reached code that is not written: a
-    /// `todo!()`.
+    /// The submission does not implement the contract, or the run reached unimplemented code, such
+    /// as a `todo!()`.
     NotImplemented,
-    /// The submission's sources break a rule of style.
+    /// The submission's source code violates a style rule.
     Style,
-    /// The simulated clock cannot judge the run, which says nothing about the submission.
+    /// The run cannot be judged on the simulated clock. This is not evidence for or against the
+    /// submission.
     NeedsRealClock,
-    /// A checker has used up its steps, or the suite has a mistake: the run has neither passed nor
-    /// failed.
+    /// The run neither passed nor failed, because a checker exceeded its step limit or the suite
+    /// has a mistake.
     Undetermined,
-    /// The harness itself could not do its work; says nothing about the submission.
+    /// The harness itself failed. This is not evidence for or against the submission.
     Internal,
 }
 
@@ -122,18 +125,20 @@ impl From<VerdictKind> for FailureKind {
 }
 
 impl FailureKind {
-    /// Whether such a run says nothing about the submission, and does not count.
+    /// Returns whether a failure of this kind is inconclusive, so that the run counts neither for
+    /// nor against the submission.
     pub fn says_nothing(self) -> bool {
         matches!(self, Self::NeedsRealClock | Self::Undetermined | Self::Internal)
     }
 
-    /// Returns the kind in words, followed by `property` unless that is `None`: `safety violated
-    /// (election safety)`.
+    /// Returns the name of this kind, followed by the violated `property` if given. An example is
+    /// `safety violated (election safety)`.
     pub fn title(self, property: Option<&str>) -> String {
         use FailureKind::{Crash, Disk, EndlessLoop, Killed, Memory, NoRecord, Safety};
         match (self, property) {
             (_, None) => self.to_string(),
-            // A course's own test goes on after a violation, and may then be ended from outside.
+            // Report both problems, because a course's own test continues after a violation and may
+            // then crash or be killed.
             (Crash | Disk | EndlessLoop | Killed | Memory | NoRecord, Some(property)) => {
                 format!("{Safety} ({property}), then {self}")
             }
@@ -142,33 +147,33 @@ impl FailureKind {
     }
 }
 
-/// Why a run did not pass.
+/// The reason why a run did not pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// Who found the failure, and whether it counts against the submission.
+    /// The category of the failure, which determines whether it counts against the submission.
     pub kind: FailureKind,
-    /// One line for a person: what was expected and what was seen.
+    /// A one-line message for the user that gives the expected and the actual result.
     pub message: String,
-    /// The name of the property that was violated, such as `election safety`; `None` if the failure
-    /// is about no named property. It is boxed to keep a [`Result`] with a failure small.
+    /// The name of the violated property, such as `election safety`, or `None` if the failure is
+    /// not about a named property. The name is boxed to keep a [`Result`] with a `Failure` small.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub property: Option<Box<str>>,
-    /// The step of the test during which it failed. With `None`, the report names the step at which
-    /// the test ended.
+    /// The test step during which the failure occurred. If `None`, the report shows the step at
+    /// which the test ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
-    /// The place in the sources that it points to, such as `src/server.rs:120:9`; `None` if there
-    /// is no such place.
+    /// The source location of the failure, such as `src/server.rs:120:9`, if there is any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// Further lines: the waiting threads of a deadlock, the notes of the run.
+    /// Additional lines of explanation, such as the blocked threads of a deadlock or the run's
+    /// notes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub details: Vec<String>,
 }
 
 impl Failure {
-    /// Returns a failure of this `kind`. `message` is one line that says what was expected and what
-    /// was seen.
+    /// Creates a failure of the given `kind`. `message` should be one line that gives the expected
+    /// and the actual result.
     pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
         Self {
             kind,
@@ -180,40 +185,41 @@ impl Failure {
         }
     }
 
-    /// Returns a failure of the kind [`FailureKind::Check`]. `message` is one line that says what
-    /// was expected and what was seen.
+    /// Creates a failure of the kind [`FailureKind::Check`]. `message` should be one line that
+    /// gives the expected and the actual result.
     pub fn check(message: impl Into<String>) -> Self {
         Self::new(FailureKind::Check, message)
     }
 
-    /// Returns the failure for a mistake in the suite's own code, which leaves the run
-    /// undetermined. `why` says what is wrong. `location` is the place in the sources, or `None` if
-    /// it is not known.
-    pub fn of_suite(why: &str, location: Option<String>) -> Self {
-        let message = format!("a mistake in the course's suite, not in the submission: {why}");
+    /// Creates a failure for a mistake in the suite's own code, which makes the run undetermined.
+    /// `reason` describes the mistake. `location` is its source location, if known.
+    pub fn of_suite(reason: &str, location: Option<String>) -> Self {
+        let message = format!("a mistake in the course's suite, not in the submission: {reason}");
         Self { location, ..Self::new(FailureKind::Undetermined, message) }
     }
 
-    /// Returns the name of the violated property; `None` if the failure names none. A failure of
-    /// any kind may name one.
+    /// Returns the name of the violated property, if any. A failure of any kind may specify a
+    /// property.
     pub fn violated(&self) -> Option<&str> {
         self.property.as_deref()
     }
 
-    /// The kind of the failure, in words: `safety violated (election safety)`.
+    /// Returns the failure's kind and violated property as text, such as
+    /// `safety violated (election safety)`.
     pub fn title(&self) -> String {
         self.kind.title(self.property.as_deref())
     }
 
-    /// The message, after the [title](Self::title) unless that adds nothing to it.
+    /// Returns the message, prefixed with the [title](Self::title) unless the title would be
+    /// redundant.
     pub fn headline(&self) -> String {
         let (title, message) = (self.title(), &self.message);
-        let says_it = match self.kind {
+        let is_title_redundant = match self.kind {
             FailureKind::Check | FailureKind::Crash => self.property.is_none(),
             FailureKind::Panic => message.contains(" panicked"),
             _ => message.starts_with(&title),
         };
-        if says_it { message.clone() } else { format!("{title}: {message}") }
+        if is_title_redundant { message.clone() } else { format!("{title}: {message}") }
     }
 }
 

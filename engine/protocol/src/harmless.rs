@@ -1,154 +1,158 @@
-//! Text of others, made harmless where it enters.
+//! Sanitizes untrusted text at the point where it is read.
 //!
-//! A name, a message or a line of a log may have been written to be obeyed: by a terminal, by the
-//! reader of a file of XML, by a CI service that looks for commands in what a step prints. What was
-//! made harmless here shows what it said and does nothing, wherever it is shown:
+//! A name, a message or a log line may contain commands for a terminal, an XML parser or a CI
+//! service. Sanitized text is still readable, but has no effect wherever it is displayed:
 //!
-//! - Whole sequences that choose a colour or a style (`ESC [ 31 m`) are dropped.
-//! - Other control characters (C0, C1), those that turn the direction of writing, separators of
-//!   lines and paragraphs, invisible ones and noncharacters are spelt out: `\u{1b}`. A tab becomes
-//!   four spaces.
-//! - A `::` at the start of a word becomes `: :`, since GitHub obeys `::error::` at the start of a
-//!   line, and any word may come to stand there.
-//! - `##[`, `##vso[` and the like become `## [`: GitHub, Azure and `TeamCity` obey them anywhere.
+//! - Complete escape sequences that set a colour or a style (`ESC [ 31 m`) are removed.
+//! - Other control characters (C0, C1), bidirectional controls, line and paragraph separators,
+//!   invisible characters and noncharacters are escaped, as in `\u{1b}`. A tab becomes four spaces.
+//! - A `::` at the start of a word becomes `: :`. GitHub interprets `::error::` at the start of a
+//!   line, and any word may end up at the start of a line.
+//! - `##[`, `##vso[` and similar markers get a space, as in `## [`. GitHub, Azure and `TeamCity`
+//!   interpret these markers anywhere in a line.
 //!
-//! Doing it twice changes nothing. Lengths are a matter of their own: see [`cut`](crate::cut()).
+//! Sanitizing is idempotent. It does not limit the length of the text. Use [`cut`](crate::cut())
+//! for that.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::{Failure, Record};
 
-/// `text` as one line that does nothing.
+/// Sanitizes `text` into a single line. Line breaks are escaped.
 #[must_use]
 pub fn line(text: &str) -> String {
-    let mut cleaner = Cleaner::new(text.len());
-    cleaner.take_all(text);
-    cleaner.finish()
+    let mut sanitizer = Sanitizer::new(text.len());
+    sanitizer.feed_str(text);
+    sanitizer.finish()
 }
 
-/// Each line of `text` made harmless; they stay apart.
+/// Sanitizes each line of `text`, and preserves the line breaks.
 #[must_use]
 pub fn lines(text: &str) -> String {
-    let mut cleaner = Cleaner::new(text.len());
-    each_line(text, |part, end| {
-        cleaner.take_all(part);
-        if end {
-            cleaner.end_line();
+    let mut sanitizer = Sanitizer::new(text.len());
+    for_each_line(text, |part, has_newline| {
+        sanitizer.feed_str(part);
+        if has_newline {
+            sanitizer.end_line();
         }
     });
-    cleaner.finish()
+    sanitizer.finish()
 }
 
-/// The same where colours stay: sequences that choose a colour or bold, as the compiler writes
-/// them.
+/// Sanitizes each line of `text` like `lines`, but preserves the colour and bold escape sequences
+/// that the compiler uses.
 #[must_use]
 pub fn colored_lines(text: &str) -> String {
-    let mut cleaner = Cleaner::new(text.len());
-    each_line(text, |part, end| {
+    let mut sanitizer = Sanitizer::new(text.len());
+    for_each_line(text, |part, has_newline| {
         let mut rest = part;
         while let Some(c) = rest.chars().next() {
-            let skipped = if let Some(sequence) = color(rest) {
-                cleaner.flush();
-                cleaner.out.push_str(sequence);
+            let skipped = if let Some(sequence) = leading_color_sequence(rest) {
+                sanitizer.flush();
+                sanitizer.out.push_str(sequence);
                 sequence.len()
             } else {
-                cleaner.take(c);
+                sanitizer.feed(c);
                 c.len_utf8()
             };
             rest = &rest[skipped..];
         }
-        if end {
-            cleaner.end_line();
+        if has_newline {
+            sanitizer.end_line();
         }
     });
-    cleaner.finish()
+    sanitizer.finish()
 }
 
-/// Makes lines harmless that come in pieces, as [`lines`] does with all of them at once.
+/// Sanitizes text that arrives in chunks. The result is the same as calling [`lines`] on the whole
+/// text.
 #[derive(Debug, Default)]
 pub struct Stream {
-    cleaner: Cleaner,
-    /// Bytes that may be the start of a character.
-    held: Vec<u8>,
-    /// Whether the last character was a carriage return, which may belong to the end of a line.
-    returned: bool,
+    sanitizer: Sanitizer,
+    /// Buffered bytes that may be the start of an incomplete UTF-8 character.
+    pending_bytes: Vec<u8>,
+    /// Whether the last character was a carriage return, which may be the start of a CRLF line
+    /// ending.
+    has_pending_cr: bool,
 }
 
 impl Stream {
-    /// Takes the next piece and returns its text. Bytes that are not UTF-8 are replaced.
+    /// Processes the next chunk of bytes, and returns the sanitized text. Invalid UTF-8 is replaced
+    /// with U+FFFD.
     pub fn take(&mut self, piece: &[u8]) -> String {
-        self.held.extend_from_slice(piece);
-        let bytes = std::mem::take(&mut self.held);
+        self.pending_bytes.extend_from_slice(piece);
+        let bytes = std::mem::take(&mut self.pending_bytes);
         let mut chunks = bytes.utf8_chunks().peekable();
         while let Some(chunk) = chunks.next() {
             self.push_all(chunk.valid());
             if chunks.peek().is_none() {
-                self.held = chunk.invalid().to_vec();
+                self.pending_bytes = chunk.invalid().to_vec();
             } else {
                 self.push(char::REPLACEMENT_CHARACTER);
             }
         }
-        std::mem::take(&mut self.cleaner.out)
+        std::mem::take(&mut self.sanitizer.out)
     }
 
-    /// Returns the rest when no more pieces come.
+    /// Returns any remaining buffered text. Call this method after the last chunk.
     pub fn end(&mut self) -> String {
-        if !std::mem::take(&mut self.held).is_empty() {
+        if !std::mem::take(&mut self.pending_bytes).is_empty() {
             self.push(char::REPLACEMENT_CHARACTER);
         }
-        if std::mem::take(&mut self.returned) {
-            self.cleaner.take('\r');
+        if std::mem::take(&mut self.has_pending_cr) {
+            self.sanitizer.feed('\r');
         }
-        self.cleaner.flush();
-        std::mem::take(&mut self.cleaner.out)
+        self.sanitizer.flush();
+        std::mem::take(&mut self.sanitizer.out)
     }
 
-    /// The process that prints waits for us, and some print gigabytes: plain text goes in one
-    /// piece.
+    /// Sanitizes `text`, copying runs of plain characters in bulk. Speed matters here, because the
+    /// printing process blocks until its output is read, and some processes print gigabytes.
     fn push_all(&mut self, mut text: &str) {
         while let Some(c) = text.chars().next() {
             self.push(c);
             text = &text[c.len_utf8()..];
-            if !self.returned {
-                text = self.cleaner.take_plain(text);
+            if !self.has_pending_cr {
+                text = self.sanitizer.copy_plain_prefix(text);
             }
         }
     }
 
     fn push(&mut self, c: char) {
-        if std::mem::take(&mut self.returned) && c != '\n' {
-            self.cleaner.take('\r');
+        if std::mem::take(&mut self.has_pending_cr) && c != '\n' {
+            self.sanitizer.feed('\r');
         }
         match c {
-            '\n' => self.cleaner.end_line(),
-            '\r' => self.returned = true,
-            c => self.cleaner.take(c),
+            '\n' => self.sanitizer.end_line(),
+            '\r' => self.has_pending_cr = true,
+            c => self.sanitizer.feed(c),
         }
     }
 }
 
-/// Reads JSON of others: each text in it is made harmless, as one line, but for those under the
-/// keys of `paths`, as in [`clean_json`].
+/// Parses untrusted JSON, and sanitizes each string in it into a single line. Values under the keys
+/// listed in `paths` are left unchanged, as in [`clean_json`].
 ///
 /// # Errors
-/// When it is no JSON, or not that of a `T`.
+/// Fails if the input is not valid JSON, or cannot be deserialized as a `T`.
 pub fn from_json<T: DeserializeOwned>(json: &[u8], paths: &[&str]) -> Result<T, serde_json::Error> {
     let mut value: Value = serde_json::from_slice(json)?;
     clean_json(&mut value, paths);
     T::deserialize(value)
 }
 
-/// Makes each text in `value` harmless, but for those under the keys of `paths`: they name files,
-/// and another name would be another file. Who shows them makes them harmless then.
+/// Sanitizes every string in `value`, except for the values under the keys listed in `paths`. Those
+/// values are file paths, which would refer to different files if they were changed. The code that
+/// displays such a path must sanitize it.
 pub fn clean_json(value: &mut Value, paths: &[&str]) {
     match value {
-        Value::String(text) => clean(text),
+        Value::String(text) => sanitize_in_place(text),
         Value::Array(values) => values.iter_mut().for_each(|value| clean_json(value, paths)),
         Value::Object(fields) => {
             if fields.keys().any(|key| !is_plain(key) && line(key) != *key) {
-                let renamed = std::mem::take(fields).into_iter();
-                *fields = renamed.map(|(key, value)| (line(&key), value)).collect();
+                let entries = std::mem::take(fields).into_iter();
+                *fields = entries.map(|(key, value)| (line(&key), value)).collect();
             }
             for (key, value) in fields {
                 if !paths.contains(&key.as_str()) {
@@ -161,16 +165,17 @@ pub fn clean_json(value: &mut Value, paths: &[&str]) {
 }
 
 impl Failure {
-    /// The same failure, of which each text is one harmless line. The further lines of its message
-    /// go before its details.
+    /// Sanitizes each string of this failure into a single line. If the message has several lines,
+    /// all but the first move to the start of the details.
     #[must_use]
     pub fn harmless(self) -> Self {
-        let tidy = |text: &str| line(text).trim_end().to_owned();
-        // A colour may stand before the white space.
+        let sanitize_and_trim = |text: &str| line(text).trim_end().to_owned();
+        // Sanitize before trimming, because a colour sequence may precede the leading whitespace.
         let message = lines(&self.message);
         let mut message = message.trim().lines();
-        let first = message.next().map(tidy).unwrap_or_default();
-        let details = message.chain(self.details.iter().flat_map(|line| line.lines())).map(tidy);
+        let first = message.next().map(sanitize_and_trim).unwrap_or_default();
+        let details =
+            message.chain(self.details.iter().flat_map(|line| line.lines())).map(sanitize_and_trim);
         Self {
             kind: self.kind,
             message: first,
@@ -183,103 +188,111 @@ impl Failure {
 }
 
 impl Record {
-    /// The same record, of which each text is one harmless line.
+    /// Sanitizes the messages and other free text of this record, so that each string is a single
+    /// line.
     #[must_use]
     pub fn harmless(mut self) -> Self {
         self.failure = self.failure.map(Failure::harmless);
-        self.warnings.iter_mut().chain(&mut self.history).for_each(clean);
+        self.warnings.iter_mut().chain(&mut self.history).for_each(sanitize_in_place);
         for watched in &mut self.watched {
-            clean(&mut watched.property);
-            watched.not_observed.iter_mut().for_each(clean);
+            sanitize_in_place(&mut watched.property);
+            watched.not_observed.iter_mut().for_each(sanitize_in_place);
         }
-        clean(&mut self.trace_hash);
+        sanitize_in_place(&mut self.trace_hash);
         self
     }
 }
 
-/// Makes `text` one harmless line.
-fn clean(text: &mut String) {
+/// Replaces `text` with a sanitized single line.
+fn sanitize_in_place(text: &mut String) {
     if !is_plain(text) {
         *text = line(text);
     }
 }
 
-/// Whether `text` is harmless at a glance, as most are.
+/// Returns whether `text` contains only characters that never need sanitizing. This is a fast path
+/// for the common case.
 fn is_plain(text: &str) -> bool {
     text.bytes().all(is_plain_byte)
 }
 
-/// Whether a character is harmless whatever stands around it.
+/// Returns whether `byte` is an ASCII character that is safe in any context.
 fn is_plain_byte(byte: u8) -> bool {
     matches!(byte, b' '..=b'~') && !matches!(byte, b':' | b'#')
 }
 
-/// Hands over each line of `text` without its end, and whether it has one.
-fn each_line(text: &str, mut take: impl FnMut(&str, bool)) {
+/// Calls `callback` for each line of `text`. The arguments are the line without its line ending,
+/// and whether it had a line ending.
+fn for_each_line(text: &str, mut callback: impl FnMut(&str, bool)) {
     for part in text.split_inclusive('\n') {
         let line = part.strip_suffix('\n').unwrap_or(part);
-        let ends = line.len() < part.len();
-        let line = if ends { line.strip_suffix('\r').unwrap_or(line) } else { line };
-        take(line, ends);
+        let has_newline = line.len() < part.len();
+        let line = if has_newline { line.strip_suffix('\r').unwrap_or(line) } else { line };
+        callback(line, has_newline);
     }
 }
 
-/// The sequence that `text` begins with, if it chooses a colour or bold, or ends that.
-fn color(text: &str) -> Option<&str> {
+/// Returns the escape sequence at the start of `text` if that sequence sets a colour, sets bold, or
+/// resets the style.
+fn leading_color_sequence(text: &str) -> Option<&str> {
     let after = text.strip_prefix("\u{1b}[")?;
     let end = after.bytes().take(16).position(|byte| !byte.is_ascii_digit() && byte != b';')?;
     let (numbers, rest) = after.split_at(end);
     let is_color = match numbers.split(';').collect::<Vec<_>>()[..] {
         ["" | "0" | "1"] => true,
-        [one] => one.parse().is_ok_and(|code: u8| matches!(code, 31..=36 | 91..=96)),
+        [number] => number.parse().is_ok_and(|code: u8| matches!(code, 31..=36 | 91..=96)),
         ["38", "5", color] => color.parse::<u8>().is_ok(),
         _ => false,
     };
     (is_color && rest.starts_with('m')).then(|| &text[..=text.len() - rest.len()])
 }
 
-/// Writes what it is given and makes it harmless.
+/// A state machine that sanitizes characters and appends them to an output string.
 #[derive(Debug, Default)]
-struct Cleaner {
+struct Sanitizer {
     out: String,
-    /// The character before the last one, and the last one, of this line.
-    before: [Option<char>; 2],
-    marker: Marker,
-    /// The start of what may be a colour sequence, held back until that is known.
-    escape: String,
+    /// The last two characters written on the current line, oldest first.
+    last_two: [Option<char>; 2],
+    marker: MarkerState,
+    /// An incomplete escape sequence, buffered until it is clear whether it is a colour sequence.
+    pending_escape: String,
 }
 
 const ESCAPE: char = '\u{1b}';
-/// Longest colour sequence in bytes: one that sets two 24-bit colours and several styles.
-const LONGEST_COLOR: usize = 64;
+/// Maximum length of a colour sequence, in bytes. This is enough for two 24-bit colours and several
+/// styles.
+const MAX_COLOR_SEQUENCE_BYTES: usize = 64;
 
-/// How much there is of a `##word[`.
+/// Tracks how much of a CI command prefix such as `##word[` has been written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Marker {
+enum MarkerState {
     #[default]
     None,
-    One,
-    /// Two or more.
-    Whole,
+    SingleHash,
+    /// The output ends with two or more `#` characters, optionally followed by letters.
+    DoubleHash,
 }
 
-impl Cleaner {
-    fn new(bytes: usize) -> Self {
-        Self { out: String::with_capacity(bytes), ..Self::default() }
+impl Sanitizer {
+    fn new(capacity: usize) -> Self {
+        Self { out: String::with_capacity(capacity), ..Self::default() }
     }
 
-    fn take(&mut self, c: char) {
-        match (self.escape.len(), c) {
-            (1, '[') | (2..LONGEST_COLOR, '0'..='9' | ';' | ':') => return self.escape.push(c),
-            (2.., 'm') => return self.escape.clear(),
+    fn feed(&mut self, c: char) {
+        match (self.pending_escape.len(), c) {
+            (1, '[') | (2..MAX_COLOR_SEQUENCE_BYTES, '0'..='9' | ';' | ':') => {
+                return self.pending_escape.push(c);
+            }
+            (2.., 'm') => return self.pending_escape.clear(),
             _ => self.flush(),
         }
-        if c == ESCAPE { self.escape.push(c) } else { self.show(c) }
+        if c == ESCAPE { self.pending_escape.push(c) } else { self.push_escaped(c) }
     }
 
-    /// Shows what was held back: it is no colour sequence.
+    /// Writes the buffered escape sequence in escaped form, because it is not a complete colour
+    /// sequence.
     fn flush(&mut self) {
-        std::mem::take(&mut self.escape).chars().for_each(|c| self.show(c));
+        std::mem::take(&mut self.pending_escape).chars().for_each(|c| self.push_escaped(c));
     }
 
     fn finish(mut self) -> String {
@@ -287,31 +300,36 @@ impl Cleaner {
         self.out
     }
 
-    fn show(&mut self, c: char) {
+    fn push_escaped(&mut self, c: char) {
         match c {
             '\t' => "    ".chars().for_each(|space| self.push(space)),
-            c if acts(c) => c.escape_default().for_each(|c| self.push(c)),
+            c if needs_escaping(c) => c.escape_default().for_each(|c| self.push(c)),
             c => self.push(c),
         }
     }
 
-    /// Takes a text that has no end of a line. Most are plain, and there are many.
-    fn take_all(&mut self, text: &str) {
-        let mut rest = self.take_plain(text).chars();
+    /// Sanitizes `text` as part of the current line. Runs of plain characters are copied in bulk,
+    /// because most input is plain.
+    fn feed_str(&mut self, text: &str) {
+        let mut rest = self.copy_plain_prefix(text).chars();
         while let Some(c) = rest.next() {
-            self.take(c);
-            rest = self.take_plain(rest.as_str()).chars();
+            self.feed(c);
+            rest = self.copy_plain_prefix(rest.as_str()).chars();
         }
     }
 
-    /// Takes what `text` begins with as far as it is harmless whatever follows; returns the rest.
-    fn take_plain<'a>(&mut self, text: &'a str) -> &'a str {
+    /// Copies the prefix of `text` that needs no sanitizing to the output, and returns the rest.
+    /// Copies nothing if that prefix is shorter than two bytes, or if an escape sequence or a CI
+    /// marker is in progress.
+    fn copy_plain_prefix<'a>(&mut self, text: &'a str) -> &'a str {
         let end = text.bytes().position(|byte| !is_plain_byte(byte)).unwrap_or(text.len());
         let (plain, rest) = text.split_at(end);
         match plain.as_bytes() {
-            [.., before, last] if self.marker == Marker::None && self.escape.is_empty() => {
+            [.., before, last]
+                if self.marker == MarkerState::None && self.pending_escape.is_empty() =>
+            {
                 self.out.push_str(plain);
-                self.before = [*before, *last].map(|byte| Some(char::from(byte)));
+                self.last_two = [*before, *last].map(|byte| Some(char::from(byte)));
                 rest
             }
             _ => text,
@@ -319,9 +337,10 @@ impl Cleaner {
     }
 
     fn push(&mut self, c: char) {
-        let [before, last] = self.before;
+        let [before, last] = self.last_two;
         let begins_word = before.is_none_or(char::is_whitespace);
-        if c == ':' && last == Some(':') && begins_word || c == '[' && self.marker == Marker::Whole
+        if c == ':' && last == Some(':') && begins_word
+            || c == '[' && self.marker == MarkerState::DoubleHash
         {
             self.write(' ');
         }
@@ -330,42 +349,45 @@ impl Cleaner {
 
     fn write(&mut self, c: char) {
         self.out.push(c);
-        self.before = [self.before[1], Some(c)];
+        self.last_two = [self.last_two[1], Some(c)];
         self.marker = match (c, self.marker) {
-            ('#', Marker::None) => Marker::One,
-            ('#', _) => Marker::Whole,
-            (c, Marker::Whole) if c.is_ascii_alphabetic() => Marker::Whole,
-            _ => Marker::None,
+            ('#', MarkerState::None) => MarkerState::SingleHash,
+            ('#', _) => MarkerState::DoubleHash,
+            (c, MarkerState::DoubleHash) if c.is_ascii_alphabetic() => MarkerState::DoubleHash,
+            _ => MarkerState::None,
         };
     }
 
     fn end_line(&mut self) {
         self.flush();
         self.out.push('\n');
-        self.before = [None; 2];
-        self.marker = Marker::None;
+        self.last_two = [None; 2];
+        self.marker = MarkerState::None;
     }
 }
 
-/// Whether a reader may obey the character instead of showing it, or may not take it at all.
-fn acts(c: char) -> bool {
-    let separates = matches!(c, '\u{2028}' | '\u{2029}');
-    c.is_control() || turns(c) || is_invisible(c) || is_noncharacter(c) || separates
+/// Returns whether `c` must be escaped, because a terminal or parser might interpret or reject it.
+fn needs_escaping(c: char) -> bool {
+    let is_separator = matches!(c, '\u{2028}' | '\u{2029}');
+    c.is_control() || is_bidi_control(c) || is_invisible(c) || is_noncharacter(c) || is_separator
 }
 
-/// Characters that nobody sees and no script needs: a name with one looks like somebody else's.
+/// Returns whether `c` is an invisible character that no writing system needs. Such a character
+/// could make one name look identical to another name.
 fn is_invisible(c: char) -> bool {
     matches!(c, '\u{180e}' | '\u{200b}' | '\u{2060}'..='\u{2064}' | '\u{feff}')
         || matches!(c, '\u{e0000}'..='\u{e007f}')
 }
 
-/// Marks, embeddings, overrides and isolates of direction.
-fn turns(c: char) -> bool {
+/// Returns whether `c` is a bidirectional control character (a mark, embedding, override or
+/// isolate).
+fn is_bidi_control(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}')
         || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Whether Unicode reserves the character and never assigns it; XML has no place for some of them.
+/// Returns whether `c` is a Unicode noncharacter, which is permanently unassigned. XML forbids some
+/// of these characters.
 fn is_noncharacter(c: char) -> bool {
     matches!(c, '\u{fdd0}'..='\u{fdef}') || u32::from(c) & 0xfffe == 0xfffe
 }
@@ -377,8 +399,8 @@ mod tests {
     use super::*;
     use crate::FailureKind;
 
-    /// Text with much of what may do harm.
-    fn text() -> impl Strategy<Value = String> {
+    /// Generates strings with many control characters, escape sequences and CI commands.
+    fn arb_hostile_text() -> impl Strategy<Value = String> {
         let piece = prop_oneof![
             any::<String>(),
             any::<char>().prop_map(String::from),
@@ -392,52 +414,52 @@ mod tests {
         proptest::collection::vec(piece, 0..8).prop_map(|pieces| pieces.concat())
     }
 
-    /// Whether the line holds nothing that a reader obeys.
+    /// Returns whether `line` is free of control characters and CI commands.
     fn is_harmless(line: &str) -> bool {
-        let marker = |at: usize| {
-            let rest = line[at..].trim_start_matches('#');
+        let is_marker_at = |offset: usize| {
+            let rest = line[offset..].trim_start_matches('#');
             rest.trim_start_matches(|c: char| c.is_ascii_alphabetic()).starts_with('[')
         };
-        !line.chars().any(acts)
+        !line.chars().any(needs_escaping)
             && !line.trim_start().starts_with("::")
             && !line.contains(" ::")
-            && !line.match_indices("##").any(|(at, _)| marker(at))
+            && !line.match_indices("##").any(|(offset, _)| is_marker_at(offset))
     }
 
     proptest! {
         #[test]
-        fn no_text_does_harm_and_once_is_enough(text in text()) {
-            let one = line(&text);
-            prop_assert!(is_harmless(&one), "{one:?}");
-            prop_assert_eq!(&line(&one), &one);
-            let many = lines(&text);
-            prop_assert!(many.split('\n').all(is_harmless), "{many:?}");
-            prop_assert_eq!(&lines(&many), &many);
-            prop_assert_eq!(many.matches('\n').count(), text.matches('\n').count());
+        fn no_text_does_harm_and_once_is_enough(text in arb_hostile_text()) {
+            let single_line = line(&text);
+            prop_assert!(is_harmless(&single_line), "{single_line:?}");
+            prop_assert_eq!(&line(&single_line), &single_line);
+            let multi_line = lines(&text);
+            prop_assert!(multi_line.split('\n').all(is_harmless), "{multi_line:?}");
+            prop_assert_eq!(&lines(&multi_line), &multi_line);
+            prop_assert_eq!(multi_line.matches('\n').count(), text.matches('\n').count());
         }
 
         #[test]
-        fn pieces_become_what_the_whole_becomes(text in text(), bytes in 1_usize..40) {
+        fn pieces_become_what_the_whole_becomes(text in arb_hostile_text(), bytes in 1_usize..40) {
             let mut stream = Stream::default();
-            let mut said = String::new();
-            text.as_bytes().chunks(bytes).for_each(|piece| said += &stream.take(piece));
-            said += &stream.end();
-            prop_assert_eq!(said, lines(&text));
+            let mut output = String::new();
+            text.as_bytes().chunks(bytes).for_each(|piece| output += &stream.take(piece));
+            output += &stream.end();
+            prop_assert_eq!(output, lines(&text));
         }
 
         #[test]
-        fn colours_hide_nothing(text in text()) {
+        fn colours_hide_nothing(text in arb_hostile_text()) {
             let colored = colored_lines(&text);
-            let mut shown = String::new();
+            let mut uncolored = String::new();
             let mut rest = colored.as_str();
             while let Some(c) = rest.chars().next() {
-                let skipped = color(rest).map_or(0, str::len);
+                let skipped = leading_color_sequence(rest).map_or(0, str::len);
                 if skipped == 0 {
-                    shown.push(c);
+                    uncolored.push(c);
                 }
                 rest = &rest[skipped.max(if skipped == 0 { c.len_utf8() } else { 0 })..];
             }
-            prop_assert!(shown.split('\n').all(is_harmless), "{shown:?}");
+            prop_assert!(uncolored.split('\n').all(is_harmless), "{uncolored:?}");
             prop_assert_eq!(&colored_lines(&colored), &colored);
         }
 
@@ -447,27 +469,30 @@ mod tests {
         }
 
         #[test]
-        fn every_text_of_a_failure_is_one_line(message in text(), detail in text()) {
+        fn every_text_of_a_failure_is_one_line(
+            message in arb_hostile_text(),
+            detail in arb_hostile_text(),
+        ) {
             let mut failure = Failure::new(FailureKind::Panic, message.clone());
             failure.step = Some(detail.clone());
             failure.location = Some(message);
             failure.details = vec![detail];
             let clean = failure.harmless();
             let optional = [&clean.step, &clean.location].into_iter().flatten();
-            let mut all = clean.details.iter().chain(optional).chain([&clean.message]);
-            prop_assert!(all.all(|line| is_harmless(line)), "{clean:?}");
+            let mut strings = clean.details.iter().chain(optional).chain([&clean.message]);
+            prop_assert!(strings.all(|line| is_harmless(line)), "{clean:?}");
             prop_assert_eq!(&clean.clone().harmless(), &clean);
         }
 
         #[test]
-        fn what_is_read_is_harmless(text in text()) {
+        fn what_is_read_is_harmless(text in arb_hostile_text()) {
             let json = serde_json::json!({ text.clone(): [text.clone()], "path": text.clone() });
             let bytes = serde_json::to_vec(&json).expect("JSON");
-            let read: serde_json::Map<String, Value> = from_json(&bytes, &[]).expect("read");
-            prop_assert!(read.contains_key(&line(&text)));
-            let mut kept = json;
-            clean_json(&mut kept, &["path"]);
-            prop_assert_eq!(kept["path"].as_str(), Some(text.as_str()));
+            let parsed: serde_json::Map<String, Value> = from_json(&bytes, &[]).expect("read");
+            prop_assert!(parsed.contains_key(&line(&text)));
+            let mut cleaned = json;
+            clean_json(&mut cleaned, &["path"]);
+            prop_assert_eq!(cleaned["path"].as_str(), Some(text.as_str()));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Whether a run's servers have processes of their own.
+//! Defines whether the servers of a run get separate processes.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,33 +7,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::Clock;
 
-/// How the runs of a session are hosted. A process for each server makes a pass unforgeable, and
-/// costs several times the time. A failure that is found in one process is as true as any.
+/// Whether the runs of a session host each server in a separate process.
+///
+/// Separate processes prevent a submission from faking a pass, but make a run several times slower.
+/// A failure is equally valid with or without isolation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Isolation {
-    /// The first run of each test is isolated, which shows servers that share a static. So are runs
-    /// on the real clock, which would gain nothing. All others have one process.
+    /// Isolates the first run of each test, to detect servers that share a static variable. Also
+    /// isolates runs on the real clock, which would not be faster in one process. All other runs
+    /// use one process.
     #[default]
     Auto,
-    /// The judge and each server have a process of their own.
+    /// The judge and each server run in separate processes.
     Full,
     /// The judge and the servers share one process.
     None,
 }
 
 impl Isolation {
-    /// The hosting of one run on `clock`: [`Full`](Self::Full) or [`None`](Self::None).
+    /// Resolves this setting to [`Full`](Self::Full) or [`None`](Self::None) for one run on
+    /// `clock`. `is_first` specifies whether the run is the first of its test.
     #[must_use]
     pub fn of_run(self, is_first: bool, clock: Clock) -> Self {
         match self {
             Self::Auto if is_first || clock == Clock::Real => Self::Full,
             Self::Auto => Self::None,
-            given => given,
+            explicit => explicit,
         }
     }
 
-    /// The hosting in words, for reports.
+    /// Returns a description of this isolation mode for reports.
     pub fn words(self) -> &'static str {
         match self {
             Self::Auto => "in one process after each test's first run",
@@ -43,7 +47,8 @@ impl Isolation {
     }
 }
 
-/// Whether a service that runs on every push has started this. Its result is for others.
+/// Returns whether this process runs in a CI service, according to the `CI` environment variable.
+/// Other people rely on the result of such a run.
 pub fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| !matches!(&*value, "" | "0" | "false"))
 }
@@ -62,8 +67,8 @@ impl FromStr for Isolation {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let known =
-            [Self::Auto, Self::Full, Self::None].into_iter().find(|it| it.to_string() == text);
-        known.ok_or("expected `auto`, `full` or `none`")
+        let parsed =
+            [Self::Auto, Self::Full, Self::None].into_iter().find(|mode| mode.to_string() == text);
+        parsed.ok_or("expected `auto`, `full` or `none`")
     }
 }

@@ -1,68 +1,70 @@
-//! Limits for one run.
+//! Defines the limits on the time and the network traffic of one run.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Failure, FailureKind};
 
-/// Limits for one run. `None` means: the next outer setting decides (flag, then settings file, then
-/// the test's own limit).
+/// The limits for one run. A field that is `None` falls back to the next source, in this order:
+/// command-line flag, settings file, the test's own limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Limits {
-    /// Seconds on the clock in use.
+    /// Maximum duration of the run, in seconds on the run's clock (simulated or real).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_s: Option<f64>,
-    /// RPCs sent, in total.
+    /// Maximum total number of RPCs that the run may send.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rpcs: Option<u64>,
-    /// Bytes of requests and delivered replies, encoded.
+    /// Maximum total size of the encoded requests and delivered replies, in bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bytes: Option<u64>,
-    /// Threads that look again and again instead of waiting; each is a warning as long as there are
-    /// no more. They are seen on the simulated clock.
+    /// Maximum number of busy-waiting threads. Up to this number, each such thread only causes a
+    /// warning. Busy waiting is detected on the simulated clock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub busy: Option<u64>,
 }
 
 impl Limits {
-    /// These limits, with `outer` filling what they leave open.
+    /// Returns these limits, with each unset field taken from `fallback`.
     #[must_use]
-    pub fn or(self, outer: Self) -> Self {
+    pub fn or(self, fallback: Self) -> Self {
         Self {
-            time_s: self.time_s.or(outer.time_s),
-            rpcs: self.rpcs.or(outer.rpcs),
-            bytes: self.bytes.or(outer.bytes),
-            busy: self.busy.or(outer.busy),
+            time_s: self.time_s.or(fallback.time_s),
+            rpcs: self.rpcs.or(fallback.rpcs),
+            bytes: self.bytes.or(fallback.bytes),
+            busy: self.busy.or(fallback.busy),
         }
     }
 
-    /// The first of these limits that a run went over, as a failure that names the limit and the
-    /// figure. `time_s` is in seconds on the clock in use.
+    /// Returns a failure for the first limit that the given measurements exceed, or `None` if they
+    /// are within all limits. The message gives the limit and the measured value. `time_s` is in
+    /// seconds on the run's clock (simulated or real).
     pub fn exceeded(&self, time_s: f64, rpcs: u64, bytes: u64) -> Option<Failure> {
         if let Some(limit) = self.time_s
             && time_s > limit
         {
             let message = format!("took {time_s:.3} s on the clock in use, the limit is {limit} s");
-            return Some(over(FailureKind::TimeLimit, message, "time-limit"));
+            return Some(limit_failure(FailureKind::TimeLimit, message, "time-limit"));
         }
         if let Some(limit) = self.rpcs
             && rpcs > limit
         {
             let message = format!("sent {rpcs} RPCs, the limit is {limit}");
-            return Some(over(FailureKind::RpcLimit, message, "rpc-limit"));
+            return Some(limit_failure(FailureKind::RpcLimit, message, "rpc-limit"));
         }
         if let Some(limit) = self.bytes
             && bytes > limit
         {
             let message = format!("sent and received {bytes} bytes, the limit is {limit}");
-            return Some(over(FailureKind::ByteLimit, message, "byte-limit"));
+            return Some(limit_failure(FailureKind::ByteLimit, message, "byte-limit"));
         }
         None
     }
 }
 
-/// The failure of a run that went over the limit with this `key` in the settings.
-fn over(kind: FailureKind, message: String, key: &str) -> Failure {
+/// Creates the failure for an exceeded limit, with a hint that a course can raise the setting
+/// `key`.
+fn limit_failure(kind: FailureKind, message: String, key: &str) -> Failure {
     let details =
         vec![format!("a course can raise this limit: `{key}` under [limits] in grader.toml")];
     Failure { details, ..Failure::new(kind, message) }

@@ -1,17 +1,20 @@
-//! Locks in a submission's code that the runtime does not see.
+//! Describes the locks in a submission's code that the runtime cannot see.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// Functions from which a submission's code comes to a lock, as they were found when it was
-/// compiled: by their symbols, each with the place and the name of the nearest lock, as in
-/// `src/lib.rs:3: std::sync::Mutex`.
+/// The functions in a submission's compiled code that can reach a lock which the runtime cannot
+/// see.
+///
+/// Each map is keyed by function symbol. A value gives the location and the name of the nearest
+/// lock, such as `src/lib.rs:3: std::sync::Mutex`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Locks {
-    /// Locks of other libraries than the runtime. Under the kind of a contract, such as `bank`,
-    /// stands one that its solution uses, followed by the remedy.
+    /// The uses of locks from libraries other than `labrt`, keyed by function symbol. A key may
+    /// also be a contract kind, such as `bank`. Its value then describes a lock that the contract's
+    /// solution uses, followed by advice on how to fix it.
     pub foreign: BTreeMap<String, String>,
-    /// Locks that the submission makes itself, of atomics.
+    /// The uses of locks that the submission builds itself from atomics, keyed by function symbol.
     pub atomic: BTreeMap<String, String>,
 }

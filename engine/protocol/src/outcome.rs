@@ -1,4 +1,4 @@
-//! One run that ended.
+//! Defines the result of one finished run.
 
 use std::path::PathBuf;
 
@@ -6,47 +6,51 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Failure, FailureKind, Record, Verdict, harmless};
 
-/// One run that ended, as the grader judged it.
+/// The result of one finished run, as determined by the grader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunOutcome {
-    /// Full id of the test: `part2/consensus-no-failure`.
+    /// Full ID of the test, such as `part2/consensus-no-failure`.
     pub test: String,
-    /// Number of the run within its test, from 0; each is taken in once.
+    /// Zero-based index of the run within its test. Each index is counted only once.
     pub iteration: u64,
     /// Seed of the run.
     pub seed: u64,
-    /// Reason why the run did not pass; `None` when it passed.
+    /// The reason why the run did not pass, or `None` if it passed.
     pub failure: Option<Failure>,
-    /// Whether it has no result because the machine may have disturbed it.
+    /// Whether the run has no result because a problem with the machine may have affected it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_disturbed: bool,
-    /// The run's own record, where an acceptable one came.
+    /// The record from the harness, or `None` if no valid record was received.
     pub record: Option<Record>,
-    /// Wall seconds from the start of its process to its end.
+    /// Wall-clock time from the start to the exit of the run's process, in seconds.
     pub wall_s: f64,
-    /// CPU seconds of its process as the grader saw them; `None` leaves it to the record.
+    /// CPU time of the run's process as measured by the grader, in seconds. If `None`, the value in
+    /// the record applies.
     pub cpu_s: Option<f64>,
-    /// Log of the run, where one was kept.
+    /// Path of the run's log file, if the log was saved.
     pub log: Option<PathBuf>,
-    /// The last lines that it printed, its log among them, where it failed.
+    /// The last lines of output of a failed run, including its log messages.
     pub output: Vec<String>,
-    /// The command that repeats it.
+    /// The command line that replays this run.
     pub replay: String,
 }
 
 impl RunOutcome {
-    /// Reads a run that was written as JSON, by whomever: each text is made one harmless line. It
-    /// stands here because this crate is optimized: a report may have millions of runs.
+    /// Parses a `RunOutcome` from untrusted JSON, and sanitizes each string into a single line.
+    ///
+    /// This function is in this crate because the crate is compiled with optimizations, and a
+    /// report may contain millions of runs.
     ///
     /// # Errors
-    /// When it is no JSON, or not that of a run.
+    /// Fails if the input is not valid JSON, or does not describe a run.
     pub fn from_json(json: &[u8]) -> Result<Self, serde_json::Error> {
         let run: Self = serde_json::from_slice(json)?;
         let (test, replay) = (harmless::line(&run.test), harmless::line(&run.replay));
         Ok(Self { test, replay, ..run.harmless() })
     }
 
-    /// The same run, of which each text is one harmless line, but for the command that repeats it.
+    /// Sanitizes the failure, the record and the output lines of this run. The test ID and the
+    /// replay command are left unchanged.
     #[must_use]
     pub fn harmless(self) -> Self {
         Self {
@@ -57,8 +61,8 @@ impl RunOutcome {
         }
     }
 
-    /// Why the run did not pass. Only a record that says "pass" is a pass, whatever else is
-    /// claimed.
+    /// Returns the reason why the run did not pass, or `None` if it passed. A run passes only if it
+    /// has a record with a passing verdict and no failure is reported.
     pub fn verdict(&self) -> Option<Failure> {
         if let Some(failure) = &self.failure {
             return Some(failure.clone());
@@ -97,10 +101,10 @@ mod tests {
             replay: text(),
         };
         let json = serde_json::to_vec(&run).expect("JSON");
-        let read = RunOutcome::from_json(&json).expect("a run");
-        let message = read.failure.expect("a failure").message;
-        for said in [&read.test, &read.replay, &read.output[0], &message] {
-            assert!(!said.contains(['\u{1b}', '\n']), "{said:?}");
+        let parsed = RunOutcome::from_json(&json).expect("a run");
+        let message = parsed.failure.expect("a failure").message;
+        for field in [&parsed.test, &parsed.replay, &parsed.output[0], &message] {
+            assert!(!field.contains(['\u{1b}', '\n']), "{field:?}");
         }
     }
 }

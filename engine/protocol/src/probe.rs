@@ -1,30 +1,34 @@
-//! Probes let `grader replay --why` change a run, or watch its threads.
+//! Defines probes, with which `grader replay --why` changes a run or observes its threads.
 
 use serde::{Deserialize, Serialize};
 
-/// A change to a run, or a closer look at it. Times are virtual nanoseconds since it began.
+/// An instruction to change a run or to trace it in more detail. All times are in simulated
+/// nanoseconds since the start of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Probe {
-    /// The run is the usual one up to a moment, and goes on with other random numbers.
+    /// Repeats the original run up to a given time, and then continues with different random
+    /// numbers.
     Branch {
-        /// That moment.
+        /// The simulated time at which the run switches to the new seed, in nanoseconds.
         at_ns: u64,
-        /// The seed of the other numbers.
+        /// The seed for the random numbers after the branch point.
         seed: u64,
     },
-    /// The run is the usual one. Its trace has each [`ThreadStep`] within a window.
+    /// Repeats the original run unchanged, and writes each [`ThreadStep`] within a time window to
+    /// the trace.
     Watch {
-        /// The start of that window.
+        /// The start of the traced time window, in simulated nanoseconds.
         from_ns: u64,
-        /// The end of that window.
+        /// The end of the traced time window, in simulated nanoseconds.
         to_ns: u64,
     },
 }
 
 impl Probe {
-    /// Returns the same probe for another clock. `convert` gives that clock's time for a moment.
+    /// Returns this probe with its times converted to another clock. `convert` maps each time to
+    /// the corresponding time on that clock.
     #[must_use]
     pub fn on_clock(self, convert: impl Fn(u64) -> u64) -> Self {
         match self {
@@ -36,17 +40,18 @@ impl Probe {
     }
 }
 
-/// A thread passes a line of the submission at which it locks, waits, sends or the like.
+/// A record that a thread passed a line of the submission's code that locks, waits, sends or does a
+/// similar operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ThreadStep {
-    /// Virtual nanoseconds since the run began.
+    /// The time of the step, in simulated nanoseconds since the start of the run.
     pub at_ns: u64,
-    /// The thread's name: `server 2/ticker`.
+    /// The thread's name, such as `server 2/ticker`.
     pub thread: String,
-    /// The line, as `file:line`.
+    /// The source location of the step, as `file:line`.
     pub place: String,
-    /// Microseconds for which the scheduler delays the thread there; usually 0.
+    /// The delay that the scheduler injects at this step, in microseconds. It is usually 0.
     pub delay_us: u32,
 }
 

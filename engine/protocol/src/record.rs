@@ -1,4 +1,4 @@
-//! One run, as the harness reports it.
+//! Defines the record in which the harness reports the result of one run.
 
 use std::fmt;
 
@@ -8,55 +8,58 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Cause, Clock, Failure, Request};
 
-/// How a run ended.
+/// Whether a run passed or failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// Everything that the test expects was seen.
+    /// The run met all expectations of the test.
     Pass,
-    /// Something was not.
+    /// The run did not meet at least one expectation of the test.
     Fail,
 }
 
-/// How closely a run was watched for one property that must hold at every moment.
+/// Statistics on how thoroughly a run checked one property that must always hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watched {
-    /// The property's name: `election safety`.
+    /// The property's name, such as `election safety`.
     pub property: String,
-    /// How often something was seen that could have violated it.
+    /// Number of observed events that could have violated the property.
     pub checks: u64,
-    /// Why the run says nothing about it although it was not seen violated; none when it was
-    /// observed. A property with no checks was not observed either.
+    /// The reason why the run could not observe the property, or `None` if it could. A property
+    /// with zero `checks` also counts as not observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_observed: Option<String>,
-    /// Whether that reason is a choice of the submission; it then ends with the remedy.
+    /// Whether a change to the submission could make the property observable. If so, the text in
+    /// `not_observed` ends with a description of that change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub avoidable: bool,
-    /// Whether it was violated in a run that went on, as the run of a course's own test does.
+    /// Whether the property was violated and the run continued anyway, as a course's own tests do.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub violated: bool,
 }
 
-/// The reason in [`Watched::not_observed`] for a property that needs events which a correct
-/// solution may keep to itself. It does not make an exploration undetermined.
+/// The value of [`Watched::not_observed`] if the property depends on events that a correct solution
+/// need not report. This reason does not make an exploration undetermined.
 pub const NOT_SHOWN: &str = "the servers do not report the events that would show it";
 
-/// The reason in [`Watched::not_observed`] of a test whose situation did not arise.
+/// The value of [`Watched::not_observed`] if the test could not create the situation that it needs.
 pub const NOT_REACHED: &str = "the test could not bring about the situation that it needs";
 
 /// Result of one run for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observation<'a> {
-    /// Something was seen that could have violated it, and nothing that did.
+    /// The property was checked at least once and was never violated.
     Held,
-    /// Nothing was observed, for this reason: the property may hold or not.
+    /// The property could not be checked for the given reason, so it is unknown whether the
+    /// property holds.
     NotObserved(&'a str),
-    /// Something was seen that violated it.
+    /// The run violated the property.
     Violated,
 }
 
 impl Watched {
-    /// Returns the run's result for the property, if `failure` is why the run did not pass.
+    /// Returns the run's result for this property. `failure` is the run's failure, or `None` if the
+    /// run passed.
     pub fn observation(&self, failure: Option<&Failure>) -> Observation<'_> {
         let violated = failure.and_then(Failure::violated);
         match (&self.not_observed, self.checks) {
@@ -68,86 +71,90 @@ impl Watched {
     }
 }
 
-/// A sign of a bug that has done no harm yet. An exploration aims further scenarios at it.
+/// A sign of a bug that has not caused a failure yet. An exploration generates further scenarios
+/// that target the bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Lead {
     /// A server has changed or lost its vote.
     ForgottenVote,
-    /// A server has acted in an earlier term than it had shown.
+    /// A server has acted in a lower term than a term that it had used before.
     ForgottenTerm,
-    /// A server seems to lack an entry that it has acknowledged.
+    /// A server appears to have lost a log entry that it had acknowledged.
     ForgottenEntry,
 }
 
-/// Report on one run.
+/// The result of one run, which the harness sends to the grader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
-    /// [`PROTOCOL`](crate::PROTOCOL) of the harness.
+    /// The [`PROTOCOL`](crate::PROTOCOL) version of the harness.
     pub protocol: u32,
-    /// The request's nonce.
+    /// The nonce, echoed from the request.
     pub nonce: String,
-    /// The request's test.
+    /// The test ID, echoed from the request.
     pub test: String,
-    /// The request's seed.
+    /// The seed, echoed from the request.
     pub seed: u64,
-    /// The clock that was in use.
+    /// The clock that the run used.
     pub clock: Clock,
-    /// How it ended.
+    /// Whether the run passed or failed.
     pub verdict: Verdict,
-    /// Why it did not pass; present exactly when the verdict is a failure.
+    /// The reason why the run did not pass. This is `Some` if and only if the verdict is `Fail`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
-    /// How the judge has seen a failed run end, if the machine can cause that.
+    /// How a failed run ended, if the judge saw an abnormal end that the machine may have caused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<Cause>,
-    /// Whether this result replaces that of a simulated attempt which did not pass.
+    /// Whether this run is a retry whose result replaces an earlier simulated run that did not
+    /// pass.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_replacement: bool,
-    /// Things that a person should know although they are no failure.
+    /// Warnings for the user. A warning does not fail the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// The properties that were watched all the time; empty where the test has none.
+    /// The properties that were checked throughout the run. Empty if the test checks no such
+    /// properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub watched: Vec<Watched>,
-    /// Actions on the cluster, each with its time, in order; only where they were not known before:
-    /// in an exploration.
+    /// The actions performed on the cluster, in order and with timestamps. They are only recorded
+    /// in an exploration, where they are not known in advance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub history: Vec<String>,
-    /// The situations that the cluster got into, each by a number that means nothing else: only in
-    /// an exploration, which looks for new ones.
+    /// Opaque coverage IDs of the states that the cluster reached. They are only recorded in an
+    /// exploration, which searches for new states.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<u32>,
-    /// The leads among its warnings.
+    /// The signs of possible bugs that the run's warnings describe.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub leads: BTreeSet<Lead>,
-    /// Seconds on the clock in use.
+    /// Duration of the run, in seconds on the run's clock (simulated or real).
     pub virtual_s: f64,
-    /// Wall seconds.
+    /// Wall-clock duration of the run, in seconds.
     pub wall_s: f64,
-    /// CPU seconds of the process.
+    /// CPU time of the process, in seconds.
     pub cpu_s: f64,
-    /// Servers in the cluster; 0 where the test has none.
+    /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: u32,
-    /// RPCs sent.
+    /// Number of RPCs sent.
     pub rpcs: u64,
-    /// Bytes of requests and delivered replies, encoded.
+    /// Total size of the encoded requests and delivered replies, in bytes.
     pub bytes: u64,
-    /// Log entries committed.
+    /// Number of log entries committed.
     pub commits: u64,
-    /// Whether the lab has no log, so that there are no commits to count.
+    /// Whether the lab has no replicated log, and therefore no commits to count.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_log: bool,
-    /// Scheduling steps; 0 on the real clock.
+    /// Number of scheduling steps. This is 0 on the real clock.
     pub steps: u64,
-    /// Hash of all events, 16 hexadecimal digits; empty on the real clock, and where the simulated
-    /// world was stuck and had to be interrupted.
+    /// Hash of all trace events, as 16 hexadecimal digits. The string is empty on the real clock,
+    /// or if the simulation was stuck and had to be interrupted.
     pub trace_hash: String,
 }
 
 impl Record {
-    /// The record of a run that passed and took nothing: the answer to `request`, to be completed.
+    /// Creates a passing record for `request` with all counters set to zero. The caller fills in
+    /// the actual results.
     pub fn passed(request: &Request) -> Self {
         Self {
             protocol: request.protocol,
@@ -177,32 +184,34 @@ impl Record {
         }
     }
 
-    /// Cost of the run, in the five numbers that a course asks for.
+    /// Returns the five statistics that a course reports for a run: time, servers, RPCs, bytes and
+    /// commits.
     pub fn figures(&self) -> Figures {
         let Self { virtual_s, servers, rpcs, bytes, commits, lacks_log, .. } = *self;
         Figures { virtual_s, servers, rpcs, bytes, commits: (!lacks_log).then_some(commits) }
     }
 }
 
-/// The five numbers of the line with which CS350's tester ends a test that passed: time, peers,
-/// RPCs, bytes, commits.
+/// The five statistics that the tester of the course CS350 prints after a passed test: time, peers,
+/// RPCs, bytes and commits.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Figures {
-    /// Seconds on the clock in use.
+    /// Duration of the run, in seconds on the run's clock (simulated or real).
     pub virtual_s: f64,
-    /// Servers in the cluster; 0 where the test has none.
+    /// Number of servers in the cluster, or 0 if the test has no cluster.
     pub servers: u32,
-    /// RPCs sent.
+    /// Number of RPCs sent.
     pub rpcs: u64,
-    /// Bytes of requests and delivered replies, encoded.
+    /// Total size of the encoded requests and delivered replies, in bytes.
     pub bytes: u64,
-    /// Log entries committed; none where the lab has no log.
+    /// Number of log entries committed, or `None` if the lab has no replicated log.
     pub commits: Option<u64>,
 }
 
 impl Figures {
-    /// RPCs, bytes and commits, as far as the lab has them: one without calls has none to count,
-    /// and without a cluster nothing is committed. Some testers count neither bytes nor commits.
+    /// Returns the numbers of RPCs, bytes and commits, with `None` for each number that does not
+    /// apply. For example, a lab may not use RPCs, or may have no cluster that commits entries.
+    /// Some testers count neither bytes nor commits.
     pub fn traffic(&self) -> [Option<u64>; 3] {
         let has_commits = self.commits.is_some_and(|commits| commits > 0);
         let has_calls = self.rpcs > 0 || has_commits;
@@ -216,14 +225,15 @@ impl Figures {
 }
 
 impl fmt::Display for Figures {
-    /// Leaves out the numbers that the lab does not have.
+    /// Formats the statistics, omitting the numbers that do not apply to the lab.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:.3} s", self.virtual_s)?;
         let [rpcs, bytes, commits] = self.traffic();
         let servers = (self.servers > 0).then_some(self.servers.into());
         let counts = [(servers, "server"), (rpcs, "RPC"), (bytes, "byte"), (commits, "commit")];
-        let mut told = counts.into_iter().filter_map(|(count, noun)| Some((count?, noun)));
-        told.try_for_each(|(count, noun)| {
+        let mut present_counts =
+            counts.into_iter().filter_map(|(count, noun)| Some((count?, noun)));
+        present_counts.try_for_each(|(count, noun)| {
             write!(f, ", {count} {noun}{}", if count == 1 { "" } else { "s" })
         })
     }

@@ -1,4 +1,4 @@
-//! One run, as the grader asks for it.
+//! Defines the request with which the grader starts one run.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -8,34 +8,34 @@ use serde::{Deserialize, Serialize};
 use crate::probe::Probe;
 use crate::{Limits, Locks, PROTOCOL};
 
-/// Which clock a run is on.
+/// The clock that a run uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Clock {
-    /// Virtual time: sleeping costs nothing, the same seed gives the same run.
+    /// Simulated time. Sleeping takes no real time, and the same seed gives the same run.
     Sim,
-    /// Wall time on real threads.
+    /// Wall-clock time, with real OS threads.
     Real,
 }
 
-/// The policy for which thread runs next in a simulated world.
+/// The policy with which the simulator chooses the next thread to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase", tag = "name")]
 pub enum Policy {
-    /// In order of becoming ready; no delays.
+    /// Runs threads in the order in which they became ready, without delays.
     Fifo,
-    /// Uniformly at random; at one point of choice in `delay_one_in` the thread is also delayed, by
-    /// 10 µs to 10 ms of virtual time.
+    /// Chooses the next thread uniformly at random. At one in `delay_one_in` scheduling points, the
+    /// thread is also delayed by 10 µs to 10 ms of simulated time.
     Random {
-        /// Mean number of points of choice between two delays; 0 for no delays.
+        /// Average number of scheduling points between two delays, or 0 for no delays.
         delay_one_in: u32,
     },
-    /// Probabilistic concurrency testing: random priorities, lowered at `depth` random points of
-    /// the first `length` steps.
+    /// Probabilistic concurrency testing (PCT). Threads get random priorities, and a priority is
+    /// lowered at `depth` random points within the first `length` steps.
     Pct {
         /// Number of priority changes.
         depth: u32,
-        /// Number of steps over which they are spread.
+        /// Number of scheduling steps over which the priority changes are spread.
         length: u64,
     },
 }
@@ -46,65 +46,68 @@ impl Default for Policy {
     }
 }
 
-/// Request for one run.
+/// The parameters of one run, which the grader sends to the harness.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Request {
-    /// [`PROTOCOL`] of the sender.
+    /// The [`PROTOCOL`] version of the sender.
     pub protocol: u32,
-    /// A secret of this run, to be echoed in its record.
+    /// A secret value that is specific to this run. The run's record must echo it.
     pub nonce: String,
-    /// Full id of the test: `part2/consensus-no-failure`; `explore` for a scenario.
+    /// Full ID of the test, such as `part2/consensus-no-failure`, or `explore` for a scenario.
     pub test: String,
-    /// Seed of every random choice of the run.
+    /// The seed for all random choices in the run.
     pub seed: u64,
-    /// The clock in use.
+    /// The clock that the run uses.
     pub clock: Clock,
-    /// The scheduling policy; ignored on the real clock.
+    /// The scheduling policy. It is ignored on the real clock.
     pub policy: Policy,
-    /// Verbosity: 0 nothing, 1 info, 2 debug, 3–10 trace of the submission, 11 and more also the
-    /// network.
+    /// The log verbosity. 0 is silent, 1 is info, 2 is debug, and 3 to 10 is trace level for the
+    /// submission. 11 and above also logs the network.
     pub vlevel: u8,
-    /// Where to write the full trace of events; none when absent.
+    /// The file to write the full event trace to, or `None` to write no trace.
     pub trace: Option<PathBuf>,
-    /// The scenario that is played, in words that `scenario` reads; none for a test in code.
+    /// The scenario to execute, in the text format that the `scenario` crate parses. `None` for a
+    /// test that is written in code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scenario: Option<String>,
-    /// Order that confines the process of the run, which obeys it before anything else; none where
-    /// something else has done so, or nothing does.
+    /// The serialized sandbox rules that the run's process applies to itself before doing anything
+    /// else. `None` if the process is already sandboxed or runs without a sandbox.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// The processor core that all processes of the run share, as the system counts; none where
-    /// each has what it gets.
+    /// The OS index of the CPU core that all processes of the run share, or `None` if they are not
+    /// pinned to a core.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub core: Option<u32>,
-    /// File with the [`Schedule`](crate::Schedule) of the run's processes, which is written anew
-    /// several times a second; none for a run that has only its own.
+    /// The file with the [`Schedule`](crate::Schedule) of the run's processes, which is rewritten
+    /// several times per second. `None` if the run has only one process.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<PathBuf>,
-    /// Program that hosts the submission's code; none where that runs in the process of the run.
+    /// The program that hosts the submission's code, or `None` if that code runs in the harness
+    /// process.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeProgram>,
-    /// Command whose processes are the submission's servers and speak JSON lines; none where the
-    /// submission is a program of Rust's.
+    /// The command that starts the submission's servers if they speak the JSON lines protocol.
+    /// `None` for other submissions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<NodeCommand>,
-    /// Locks that were found in the submission's code, where it is linked into the judge: see
-    /// [`NodeProgram::locks`].
+    /// The locks that were found in the submission's code, if that code is linked into the judge.
+    /// See [`NodeProgram::locks`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<Locks>,
-    /// Limits that replace the test's own where given.
+    /// Overrides for the test's own limits. Unset fields keep the test's values.
     pub limits: Limits,
     /// Values for the [named limits](crate::NamedLimit) of the test.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub named_limits: BTreeMap<String, f64>,
-    /// The probe that `grader replay --why` applies to this run; none for an ordinary run.
+    /// The probe that `grader replay --why` applies to this run, or `None` for a normal run.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probe: Option<Probe>,
 }
 
 impl Request {
-    /// A quiet run of `test` on the simulated clock, with the test's own limits.
+    /// Creates a request to run `test` on the simulated clock, without logging and with the test's
+    /// own limits.
     pub fn new(test: impl Into<String>, seed: u64, nonce: impl Into<String>) -> Self {
         Self {
             protocol: PROTOCOL,
@@ -129,65 +132,72 @@ impl Request {
     }
 }
 
-/// The program whose processes host a submission's servers, or its coordinator and workers.
+/// The program whose processes host a submission's servers, or its MapReduce coordinator and
+/// workers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProgram {
     /// Path of the executable.
     pub path: PathBuf,
-    /// The seal that keeps its processes from each other, as the program itself understands it.
+    /// The serialized sandbox settings (`confine::Seal`) that isolate the program's processes from
+    /// each other. The program itself parses this string.
     pub seal: String,
-    /// Locks in the submission's code that the runtime does not see. None where nobody but the
-    /// program itself has looked.
+    /// The locks in the submission's code that the runtime cannot see, or `None` if the code was
+    /// not scanned in advance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<Locks>,
-    /// Whether each of its processes that hosts a server is started anew, from one that has none of
-    /// its code. Else they are split off from one that has, before any of that runs; which holds
-    /// only of code that cannot run before `main`.
+    /// Whether each server process is started afresh from a parent that contains none of the
+    /// submission's code.
+    ///
+    /// Otherwise, server processes are forked from a parent that has loaded that code but has not
+    /// run it. Forking is only safe if the submission cannot run code before `main`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub anew: bool,
 }
 
-/// Instructions for a process that is a whole solution. They stand in
-/// [`ROLE_MARKER`](crate::ROLE_MARKER), as JSON.
+/// The instructions for a subprocess that runs a complete solution. They are passed as JSON in the
+/// environment variable [`ROLE_MARKER`](crate::ROLE_MARKER).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
-    /// The kind of its contract.
+    /// The kind of the contract that the process implements.
     pub kind: String,
-    /// See [`Request::vlevel`].
+    /// The log verbosity, with the same levels as [`Request::vlevel`].
     pub vlevel: u8,
-    /// The role's instructions, in its lab's format.
+    /// The instructions for the role, in a format that the lab defines.
     pub instructions: String,
 }
 
-/// A command whose processes host one server each.
+/// The command that starts one server process of a submission which speaks the JSON lines protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeCommand {
     /// Path of the executable.
     pub program: PathBuf,
-    /// Its arguments.
+    /// The command-line arguments for the executable.
     pub arguments: Vec<String>,
-    /// The folder that it is started in, with the submission's files.
+    /// The working directory of the command, which contains the submission's files.
     pub folder: PathBuf,
-    /// The seal that keeps its processes from each other, as the harness itself understands it;
-    /// empty where nothing does.
+    /// The serialized sandbox settings that isolate the server processes from each other. The
+    /// harness parses this string. It is empty if the processes are not sandboxed.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub seal: String,
-    /// Whether its servers are told all events a second time after each run, to see if they answer
-    /// the same. Else that happens after a run that fails.
+    /// Whether to replay all events to the servers after every run, to check that they give the
+    /// same responses. If `false`, this check happens only after a failed run.
     #[serde(default, rename = "retold", skip_serializing_if = "std::ops::Not::not")]
     pub check_determinism: bool,
-    /// Kinds of the contracts that its servers implement.
+    /// The kinds of the contracts that the command's servers implement.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub implements: Vec<String>,
 }
 
-/// The test `conversation:ID` runs the test `ID`, and judges only whether the servers of a
-/// [`NodeCommand`] keep to their protocol. The trace gets all lines that were exchanged.
+/// Prefix of the test ID `conversation:ID`, which runs the test `ID` but only checks that the
+/// servers of a [`NodeCommand`] follow the line protocol. All exchanged lines are written to the
+/// trace.
 pub const CONVERSATION: &str = "conversation";
 
-/// The test `examples:ID` runs the test `ID` without a submission. The trace gets a JSON object
-/// with example lines for each kind of contract that the test has started.
+/// Prefix of the test ID `examples:ID`, which runs the test `ID` without a submission. For each
+/// kind of contract that the test starts, a JSON object with example protocol lines is written to
+/// the trace.
 pub const EXAMPLES: &str = "examples";
 
-/// The test `greeting:ID` is a [`CONVERSATION`] that ends when a server has answered one event.
+/// Prefix of the test ID `greeting:ID`, which works like [`CONVERSATION`] but stops as soon as a
+/// server has responded to one event.
 pub const GREETING: &str = "greeting";

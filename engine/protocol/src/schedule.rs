@@ -1,70 +1,75 @@
-//! What the kernel's scheduler gave to the processes of a run.
+//! Describes how much CPU time the kernel's scheduler gave to the processes of a run.
 //!
-//! What a process has used of the processor says little on a busy machine: there, a thread that
-//! never sleeps uses no more than one that seldom wakes up. Whoever judges a run may not look at
-//! the machine's processes, so whoever started it writes down what there is to see.
+//! CPU time alone is misleading on a busy machine, where a spinning thread may get no more CPU time
+//! than a thread that rarely wakes up. The judge is not allowed to inspect the machine's processes,
+//! so the process that started the run writes these statistics to a file.
 
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-/// The threads of a run's processes, at one moment.
+/// A snapshot of the scheduler statistics for all threads in the processes of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schedule {
-    /// When that was: nanoseconds since the run began.
+    /// The time of the snapshot, in nanoseconds since the start of the run.
     pub at_ns: u64,
-    /// The threads.
+    /// The scheduler statistics of each thread.
     pub threads: Vec<Thread>,
 }
 
-/// A thread, as the kernel counts.
+/// The kernel's scheduler statistics for one OS thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thread {
-    /// Id of its process.
+    /// The ID of the process that the thread belongs to.
     pub process: u32,
-    /// Its own id.
+    /// The thread ID.
     pub id: u32,
-    /// Nanoseconds that it has had a processor core.
+    /// Total time that the thread has run on a CPU core, in nanoseconds.
     pub worked_ns: u64,
-    /// Nanoseconds that it has waited for one.
+    /// Total time that the thread has waited for a free CPU core, in nanoseconds.
     pub waited_ns: u64,
 }
 
 impl Schedule {
-    /// Reads the file that a [`Request`](crate::Request) names; none when there is nothing yet.
+    /// Reads the schedule file that a [`Request`](crate::Request) specifies. Returns `None` if the
+    /// file does not exist yet or cannot be parsed.
     pub fn read(file: &Path) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(file).ok()?).ok()
     }
 
-    /// Whether the system tells nothing of the threads.
+    /// Returns whether no thread has any recorded CPU time, which means that the system does not
+    /// provide these statistics.
     pub fn is_blank(&self) -> bool {
         self.threads.iter().all(|thread| thread.worked_ns == 0)
     }
 
-    /// What the processes that are `meant` have had since `before`.
-    pub fn used(&self, before: &Self, meant: impl Fn(u32) -> bool) -> Used {
-        let all_ns = self.at_ns.saturating_sub(before.at_ns).max(1) as f64;
+    /// Returns the CPU usage since the snapshot `before`, for the processes whose ID `is_selected`
+    /// accepts.
+    pub fn used(&self, before: &Self, is_selected: impl Fn(u32) -> bool) -> Used {
+        let interval_ns = self.at_ns.saturating_sub(before.at_ns).max(1) as f64;
         let (mut worked, mut waited) = (0.0, 0.0);
-        for now in self.threads.iter().filter(|thread| meant(thread.process)) {
-            let then = before.threads.iter().find(|then| then.id == now.id);
-            let (on_ns, off_ns) = then.map_or((0, 0), |then| (then.worked_ns, then.waited_ns));
-            worked += now.worked_ns.saturating_sub(on_ns) as f64 / all_ns;
-            waited += now.waited_ns.saturating_sub(off_ns) as f64 / all_ns;
+        for current in self.threads.iter().filter(|thread| is_selected(thread.process)) {
+            let previous = before.threads.iter().find(|previous| previous.id == current.id);
+            let (old_worked_ns, old_waited_ns) =
+                previous.map_or((0, 0), |previous| (previous.worked_ns, previous.waited_ns));
+            worked += current.worked_ns.saturating_sub(old_worked_ns) as f64 / interval_ns;
+            waited += current.waited_ns.saturating_sub(old_waited_ns) as f64 / interval_ns;
         }
-        // While one of them waits for a core, others may wait for that one: that is no sleep.
+        // Time spent waiting for a core does not count as sleep, because the other selected threads
+        // may be blocked on the waiting thread.
         let slept = (1.0 - worked - waited).max(0.0);
         let wanted = if worked > 0.0 { worked / (worked + slept) } else { 0.0 };
         Used { worked, wanted }
     }
 }
 
-/// What some processes had of the processor for a while.
+/// The CPU usage of a set of processes during a time interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Used {
-    /// The cores that they used.
+    /// Average number of CPU cores that the processes used.
     pub worked: f64,
-    /// The part of the time in which at least one of them would have worked if nobody else had
-    /// wanted a core, from 0 to 1.
+    /// Fraction of the time, from 0 to 1, during which at least one of the processes would have run
+    /// if the machine had been otherwise idle.
     pub wanted: f64,
 }
 
@@ -83,7 +88,8 @@ mod tests {
         let before = Schedule { at_ns: 0, threads: vec![thread(1, 5, 5), thread(2, 0, 0)] };
         let after = Schedule {
             at_ns: 3_000_000_000,
-            // One that spins, one that wakes up now and then, and two that ask each other.
+            // Process 1 spins, process 2 wakes up occasionally, and processes 3 and 4 send requests
+            // to each other.
             threads: vec![
                 thread(1, 105, 2905),
                 thread(2, 20, 1000),
@@ -91,7 +97,8 @@ mod tests {
                 thread(4, 150, 1500),
             ],
         };
-        let used = |meant: &[u32]| after.used(&before, |process| meant.contains(&process));
+        let used =
+            |process_ids: &[u32]| after.used(&before, |process| process_ids.contains(&process));
         assert!(used(&[1]).wanted > 0.99, "{:?}", used(&[1]));
         assert!(used(&[2]).wanted < 0.02, "{:?}", used(&[2]));
         assert!(used(&[3, 4]).wanted > 0.99, "{:?}", used(&[3, 4]));

@@ -1,33 +1,42 @@
-//! Clocks and policies as people type them in flags and replay lines.
+//! Parses and formats clocks and scheduling policies, as they appear in command-line flags and
+//! replay commands.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::{Clock, Policy};
 
-/// Priority changes of `pct`, unless said otherwise: most races need three or fewer.
-const PCT_DEPTH: u32 = 3;
-/// Priority changes of `pct` at most: beyond that every step is one.
-const PCT_DEPTH_MOST: u32 = 1_000;
-/// Steps over which `pct` spreads them, unless said otherwise: about what a test takes.
-const PCT_LENGTH: u64 = 10_000;
+/// Default number of priority changes for the `pct` policy. Most races need three or fewer.
+const DEFAULT_PCT_DEPTH: u32 = 3;
+/// Maximum number of priority changes for the `pct` policy. With more changes, practically every
+/// step would change a priority.
+const MAX_PCT_DEPTH: u32 = 1_000;
+/// Default number of steps over which the `pct` policy spreads its priority changes. This is about
+/// the length of a typical test.
+const DEFAULT_PCT_LENGTH: u64 = 10_000;
 
-/// Serializes a policy as its text. Its JSON has a tag inside, which the node protocol cannot read.
+/// Serializes a `Policy` as a string. The derived serde format is internally tagged, which the node
+/// protocol's postcard encoding cannot deserialize.
 pub(crate) mod as_text {
     use serde::{Deserialize, Deserializer, Serializer, de};
 
     use crate::Policy;
 
-    pub(crate) fn serialize<S: Serializer>(policy: &Policy, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(policy)
+    pub(crate) fn serialize<S: Serializer>(
+        policy: &Policy,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(policy)
     }
 
-    pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Policy, D::Error> {
-        String::deserialize(from)?.parse().map_err(de::Error::custom)
+    pub(crate) fn deserialize<'a, D: Deserializer<'a>>(
+        deserializer: D,
+    ) -> Result<Policy, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
     }
 }
 
-/// A clock or a policy that could not be read; says what would be right.
+/// The error for an invalid clock or policy string. The message lists the valid values.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError(String);
 
@@ -40,7 +49,7 @@ impl fmt::Display for ParseError {
 impl std::error::Error for ParseError {}
 
 impl Clock {
-    /// The clock's name in a sentence: the `simulated` clock, the `real` clock.
+    /// Returns the clock's name for use in a sentence, either `simulated` or `real`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Sim => "simulated",
@@ -83,11 +92,15 @@ impl fmt::Display for Policy {
 impl FromStr for Policy {
     type Err = ParseError;
 
-    /// Reads `fifo`, `random`, `random:N` (a delay at one point of choice in N, 0 for none) and
-    /// `pct` or `pct:D:L` (D changes of priority, 1 to 1 000, spread over the first L steps,
-    /// 1 or more).
+    /// Parses a policy in one of these forms:
+    ///
+    /// - `fifo`
+    /// - `random` or `random:N`, which delays a thread at one in N scheduling points (0 for no
+    ///   delays)
+    /// - `pct` or `pct:D:L`, which spreads D priority changes (1 to 1000) over the first L steps
+    ///   (at least 1)
     fn from_str(text: &str) -> Result<Self, ParseError> {
-        let wrong = || {
+        let unknown_policy = || {
             ParseError(format!(
                 "unknown policy `{text}`: it is `fifo`, `random`, `random:N`, `pct` or \
                  `pct:DEPTH:LENGTH`"
@@ -95,7 +108,7 @@ impl FromStr for Policy {
         };
         let out_of_range = || {
             ParseError(format!(
-                "policy `{text}` is out of range: DEPTH is 1 to {PCT_DEPTH_MOST}, LENGTH 1 or more"
+                "policy `{text}` is out of range: DEPTH is 1 to {MAX_PCT_DEPTH}, LENGTH 1 or more"
             ))
         };
         let mut parts = text.split(':');
@@ -103,21 +116,23 @@ impl FromStr for Policy {
             (Some("fifo"), None, _) => Self::Fifo,
             (Some("random"), None, _) => Self::default(),
             (Some("random"), Some(n), None) => {
-                Self::Random { delay_one_in: n.parse().map_err(|_| wrong())? }
+                Self::Random { delay_one_in: n.parse().map_err(|_| unknown_policy())? }
             }
-            (Some("pct"), None, _) => Self::Pct { depth: PCT_DEPTH, length: PCT_LENGTH },
+            (Some("pct"), None, _) => {
+                Self::Pct { depth: DEFAULT_PCT_DEPTH, length: DEFAULT_PCT_LENGTH }
+            }
             (Some("pct"), Some(depth), Some(length)) => {
-                let depth = depth.parse().map_err(|_| wrong())?;
-                let length = length.parse().map_err(|_| wrong())?;
-                if !(1..=PCT_DEPTH_MOST).contains(&depth) || length == 0 {
+                let depth = depth.parse().map_err(|_| unknown_policy())?;
+                let length = length.parse().map_err(|_| unknown_policy())?;
+                if !(1..=MAX_PCT_DEPTH).contains(&depth) || length == 0 {
                     return Err(out_of_range());
                 }
                 Self::Pct { depth, length }
             }
-            _ => return Err(wrong()),
+            _ => return Err(unknown_policy()),
         };
         if parts.next().is_some() {
-            return Err(wrong());
+            return Err(unknown_policy());
         }
         Ok(policy)
     }
@@ -150,9 +165,9 @@ mod tests {
             assert!(text.parse::<Policy>().is_err(), "{text}");
         }
         for text in ["pct:0:0", "pct:0:10", "pct:3:0", "pct:1001:10", "pct:4294967295:1"] {
-            let why = text.parse::<Policy>().unwrap_err().to_string();
+            let message = text.parse::<Policy>().unwrap_err().to_string();
             let expected = "is out of range: DEPTH is 1 to 1000, LENGTH 1 or more";
-            assert!(why.contains(expected), "{text}: {why}");
+            assert!(message.contains(expected), "{text}: {message}");
         }
         assert!("virtual".parse::<Clock>().is_err());
     }

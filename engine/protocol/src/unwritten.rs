@@ -1,13 +1,14 @@
-//! Code that is not written, reached in a further process of a run.
+//! Defines how a subprocess of a run reports that it has reached unimplemented code, such as a
+//! `todo!()`.
 
 use serde::{Deserialize, Serialize};
 
-/// Message of such a process before it ends with
-/// [`EXIT_NOT_IMPLEMENTED`](crate::EXIT_NOT_IMPLEMENTED), as a line of JSON.
+/// The message that a subprocess prints as a line of JSON when it reaches unimplemented code. The
+/// subprocess then exits with [`EXIT_NOT_IMPLEMENTED`](crate::EXIT_NOT_IMPLEMENTED).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unwritten {
-    /// The code that was reached: `` `todo!()` was reached: run a task ``.
+    /// A description of the unimplemented code, such as `` `todo!()` was reached: run a task ``.
     pub message: String,
-    /// The place of that code: `src/worker.rs:17:5`.
+    /// The source location of the unimplemented code, such as `src/worker.rs:17:5`.
     pub location: Option<String>,
 }

@@ -1,18 +1,20 @@
-//! Switches the randomisation of addresses off.
+//! Disables address space layout randomization (ASLR) for child processes.
 //!
-//! A hasher that mixes addresses into its seed (hashbrown's default does) orders a map differently
-//! in every process. With fixed addresses the same seed gives the same order.
+//! Some hashers, such as hashbrown's default hasher, mix memory addresses into their seed. With
+//! ASLR, their maps have a different iteration order in every process. With fixed addresses, the
+//! same run seed gives the same order.
 
 use std::fmt;
 
 use nix::errno::Errno;
 
-/// Why addresses stay random. Its text is for a report.
+/// The reason why address randomization could not be disabled. The `Display` text appears in
+/// reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StayRandom {
-    /// The kernel, or a sandbox, does not let a process switch that off.
+    /// The kernel or a sandbox does not allow the process to disable address randomization.
     Refused(Errno),
-    /// The platform has no such switch.
+    /// The platform does not support disabling address randomization.
     NotOnThisPlatform,
 }
 
@@ -28,11 +30,11 @@ impl fmt::Display for StayRandom {
 
 impl std::error::Error for StayRandom {}
 
-/// Asks the kernel for the same addresses in every process that this one starts from now on. Call
-/// it once, before the first run.
+/// Disables address randomization for all programs that this process starts afterwards. Call this
+/// function once, before the first run.
 ///
 /// # Errors
-/// When addresses stay random: why.
+/// Fails if the kernel refuses the change.
 #[cfg(target_os = "linux")]
 pub fn fix() -> Result<(), StayRandom> {
     use nix::sys::personality::{self, Persona};
@@ -43,10 +45,10 @@ pub fn fix() -> Result<(), StayRandom> {
         .map_err(StayRandom::Refused)
 }
 
-/// Asks the kernel for the same addresses in every process that this one starts from now on.
+/// Would disable address randomization for child processes, which only Linux supports.
 ///
 /// # Errors
-/// Always: this platform has no such switch.
+/// Always fails on this platform.
 #[cfg(not(target_os = "linux"))]
 pub fn fix() -> Result<(), StayRandom> {
     Err(StayRandom::NotOnThisPlatform)

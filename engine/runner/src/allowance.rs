@@ -1,4 +1,4 @@
-//! Resources of the machine that one run may use.
+//! Defines the resource limits of one run.
 
 use std::time::Duration;
 
@@ -7,53 +7,61 @@ use protocol::{Clock, Isolation};
 use crate::memory;
 use crate::shares::cores;
 
-/// Resources of the machine that one run may use, whatever the clock of its world says.
+/// The resource limits of one run. They apply to real resources, even if the run uses the simulated
+/// clock.
 #[derive(Clone, Debug)]
 pub struct Allowance {
-    /// Wall time from the start of its process to the end, without that in which others had the
-    /// processor.
+    /// Maximum wall-clock time of the run's process. Time spent waiting for a CPU that other
+    /// processes use is not counted.
     pub wall: Duration,
-    /// CPU time of each of its processes, in whole seconds; none for no limit. Kept on Linux only.
+    /// Maximum CPU time of each process of the run, in whole seconds, or `None` for no limit.
+    /// Enforced on Linux only.
     pub cpu: Option<Duration>,
-    /// Bytes of memory that its processes hold, in sum; none for no limit. Kept on Linux only.
+    /// Maximum total memory of the run's processes in bytes, or `None` for no limit. Enforced on
+    /// Linux only.
     pub memory_bytes: Option<u64>,
-    /// Bytes on the disk in its folder for temporary files; none for no limit.
+    /// Maximum size of the run's temporary folder in bytes, or `None` for no limit.
     pub disk_bytes: Option<u64>,
-    /// Whether it starts processes of the submission itself, which talk over local sockets, and
-    /// runs in one that is not the submission's.
+    /// Whether the test starts the submission as separate processes that communicate over Unix
+    /// sockets. The test's own process then contains no code of the submission.
     pub processes: bool,
-    /// Whether the submission's servers live in processes of their own, and the run in one that is
-    /// not the submission's.
+    /// Whether each server of the submission runs in a separate node process. The test's own
+    /// process then contains no code of the submission.
     pub nodes: bool,
-    /// Bytes kept of the first that it prints, and as many of the last.
+    /// Number of bytes to keep from the start of the run's output. The same number is kept from the
+    /// end.
     pub log_bytes: usize,
-    /// Whether the first 64 MiB that it prints are also copied to our standard error as they come.
+    /// Whether the first 64 MiB of the run's output are also copied to this process's stderr while
+    /// the run executes.
     pub live_log: bool,
 }
 
 impl Allowance {
-    /// Wall time for a run on the simulated clock, which needs milliseconds.
-    const SIM_WALL: Duration = Duration::from_mins(1);
-    /// Time that a run on the real clock gets beyond the limit of its test, to start and to end.
-    const REAL_MARGIN: Duration = Duration::from_secs(10);
-    /// Disk space of a run: many times what the reference needs in any test.
-    const DISK_BYTES: u64 = 1 << 30;
+    /// Wall-clock limit for a run on the simulated clock. Such a run normally takes milliseconds.
+    const SIM_WALL_TIME_LIMIT: Duration = Duration::from_mins(1);
+    /// Extra time for startup and shutdown that a real-clock run gets in addition to its test's
+    /// time limit.
+    const REAL_CLOCK_MARGIN: Duration = Duration::from_secs(10);
+    /// Default disk space limit of a run. It is many times what the reference solution needs in any
+    /// test.
+    const MAX_DISK_BYTES: u64 = 1 << 30;
 
-    /// A generous allowance for a test with a limit of `time_limit_s` seconds on `clock`, all of it
-    /// in one process.
+    /// Returns generous resource limits for a single-process test whose time limit is
+    /// `time_limit_s` seconds on `clock`.
     pub fn for_test(clock: Clock, time_limit_s: f64) -> Self {
         let wall = match clock {
-            Clock::Sim => Self::SIM_WALL,
+            Clock::Sim => Self::SIM_WALL_TIME_LIMIT,
             Clock::Real => Duration::try_from_secs_f64(time_limit_s)
                 .unwrap_or(Duration::MAX)
-                .saturating_add(Self::REAL_MARGIN),
+                .saturating_add(Self::REAL_CLOCK_MARGIN),
         };
         Self {
             wall,
-            // More than it can use in that time: the wall decides, and this holds if we are gone.
+            // Allow as much CPU time as all cores can provide, so that the wall-clock limit applies
+            // first. The CPU limit still stops the run if the grader has exited.
             cpu: Some(wall.saturating_mul(cores() as u32)),
-            memory_bytes: Some(memory::of_run()),
-            disk_bytes: Some(Self::DISK_BYTES),
+            memory_bytes: Some(memory::limit_per_run()),
+            disk_bytes: Some(Self::MAX_DISK_BYTES),
             processes: false,
             nodes: false,
             log_bytes: 1 << 20,
@@ -61,14 +69,15 @@ impl Allowance {
         }
     }
 
-    /// This allowance for a run that is hosted so.
+    /// Returns a copy of these limits for a run with the given `isolation`. `Isolation::None`
+    /// disables node processes.
     #[must_use]
     pub fn with(&self, isolation: Isolation) -> Self {
         Self { nodes: self.nodes && isolation != Isolation::None, ..self.clone() }
     }
 
-    /// Whether the submission runs in other processes than the run's first.
-    pub(crate) fn is_apart(&self) -> bool {
+    /// Returns whether the submission runs outside the main process of the run.
+    pub(crate) fn is_multi_process(&self) -> bool {
         self.processes || self.nodes
     }
 }

@@ -1,7 +1,8 @@
-//! The limits of a process group that is not a run, such as a compiler.
+//! Enforces resource limits on a process group that is not a test run, such as a compiler.
 //!
-//! Time counts while the group computes, or sleeps of its own accord. It does not count while the
-//! group waits for a core or a disk, or is stopped. So a busy machine uses up nobody's time.
+//! Time counts toward the limit while the group computes or sleeps voluntarily. Time does not count
+//! while the group waits for a CPU or a disk, or is suspended. A busy machine therefore does not
+//! use up the time limit.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -10,87 +11,91 @@ use protocol::Clock;
 use rustix::process::Pid;
 
 use crate::stall::{self, MOST_LOST};
-use crate::usage::{Excess, Meter, in_words};
+use crate::usage::{Excess, UsageMeter, format_bytes};
 use crate::{Allowance, CancelToken};
 
 /// The limit that a process group has exceeded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Overrun {
-    /// It has used up its time.
+    /// The process group has exceeded its time limit.
     Time,
-    /// It has been held up for several times its time, which says nothing about its work.
+    /// The process group has been suspended or waiting for the machine for several times its time
+    /// limit. This does not mean that its own work is too slow.
     Starved,
-    /// It holds too much memory or disk. The text says so, and begins with "it".
+    /// The process group uses too much memory or disk space. The string describes the problem, and
+    /// begins with the word "it".
     Space(String),
 }
 
-/// The limits of one process group, and the time that it has used.
+/// The resource limits of one process group, and the time that the group has used.
 #[derive(Debug)]
 pub struct Budget<'a> {
     allowance: Allowance,
-    /// The folder whose size is limited.
+    /// The folder to which the disk space limit applies.
     folder: Option<&'a Path>,
     last_check: Instant,
-    /// The group's processor time at the last check.
-    cpu: Duration,
-    used: Duration,
-    lost: Duration,
+    /// Total CPU time of the process group at the last check.
+    last_cpu_time: Duration,
+    used_time: Duration,
+    lost_time: Duration,
 }
 
 impl<'a> Budget<'a> {
-    /// How often to call [`check`](Self::check).
+    /// Interval at which [`check`](Self::check) should be called.
     pub const INTERVAL: Duration = Duration::from_millis(200);
 
-    /// For a submission's own code: `time` from now on, and a run's limits on memory and on the
-    /// size of `folder`.
+    /// Creates a budget for a submission's code, with the time limit `time` starting at this call.
+    /// The limits on memory and on the size of `folder` are the same as for a test run.
     pub fn for_submission(time: Duration, folder: Option<&'a Path>) -> Self {
-        let of_run = Allowance::for_test(Clock::Sim, 0.0);
+        let run_limits = Allowance::for_test(Clock::Sim, 0.0);
         Self {
-            allowance: Allowance { wall: time, processes: true, ..of_run },
+            allowance: Allowance { wall: time, processes: true, ..run_limits },
             folder,
             last_check: stall::now(),
-            cpu: Duration::ZERO,
-            used: Duration::ZERO,
-            lost: Duration::ZERO,
+            last_cpu_time: Duration::ZERO,
+            used_time: Duration::ZERO,
+            lost_time: Duration::ZERO,
         }
     }
 
-    /// For one of the machine's tools: `time` from now on, and no other limit.
+    /// Creates a budget for an installed tool, such as a compiler. Its only limit is `time`,
+    /// starting at this call.
     pub fn for_tool(time: Duration) -> Self {
         let mut budget = Self::for_submission(time, None);
         budget.allowance.memory_bytes = None;
         budget
     }
 
-    /// Looks at the group that `leader` leads. The time that it has lost is added to that of
-    /// `cancel`, so that a session's deadline makes up for it.
+    /// Measures the process group of `leader`, and returns the limit that it has exceeded, if any.
+    /// The time that the group was delayed is added to `cancel`, so that the session's deadline is
+    /// extended.
     pub fn check(&mut self, leader: Pid, cancel: &CancelToken) -> Option<Overrun> {
-        let meter = Meter::new(leader, &self.allowance, self.folder, None);
-        let span = stall::elapsed(std::mem::replace(&mut self.last_check, stall::now()));
-        let cpu = meter.cpu();
-        let computed = cpu.saturating_sub(std::mem::replace(&mut self.cpu, cpu));
-        let used = if meter.is_asleep() { span } else { computed.min(span) };
-        let lost = span.saturating_sub(used);
-        self.used += used;
-        self.lost += lost;
-        cancel.with_run(|lose| lose(lost));
+        let meter = UsageMeter::new(leader, &self.allowance, self.folder, None);
+        let interval = stall::elapsed(std::mem::replace(&mut self.last_check, stall::now()));
+        let cpu = meter.cpu_time();
+        let cpu_delta = cpu.saturating_sub(std::mem::replace(&mut self.last_cpu_time, cpu));
+        let used = if meter.is_asleep() { interval } else { cpu_delta.min(interval) };
+        let lost = interval.saturating_sub(used);
+        self.used_time += used;
+        self.lost_time += lost;
+        cancel.track_run(|add_lost_time| add_lost_time(lost));
 
         let Allowance { wall, memory_bytes, disk_bytes, .. } = self.allowance;
-        let too_much = |limit: Option<u64>, what: &str| {
-            Some(Overrun::Space(format!("it took over {} of {what}", in_words(limit?))))
+        let too_much = |limit: Option<u64>, resource: &str| {
+            Some(Overrun::Space(format!("it took over {} of {resource}", format_bytes(limit?))))
         };
-        match meter.excess() {
+        match meter.exceeded_limit() {
             Some(Excess::Memory(_)) => too_much(memory_bytes, "memory"),
             Some(Excess::Disk(_)) => too_much(disk_bytes, "disk space"),
-            None if self.used > wall => Some(Overrun::Time),
-            None => (self.lost > patience(wall)).then_some(Overrun::Starved),
+            None if self.used_time > wall => Some(Overrun::Time),
+            None => (self.lost_time > max_lost_time(wall)).then_some(Overrun::Starved),
         }
     }
 }
 
-/// How long a group with this `time` may be held up. It needs a bound, since a submission can stop
-/// itself.
-fn patience(time: Duration) -> Duration {
+/// Returns the maximum time that a process group with the time limit `time` may be delayed. This
+/// needs a bound, because a submission can suspend itself.
+fn max_lost_time(time: Duration) -> Duration {
     time.saturating_mul(MOST_LOST)
 }

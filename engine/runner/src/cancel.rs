@@ -1,4 +1,4 @@
-//! How to stop runs from another thread.
+//! Provides a token that cancels runs from another thread.
 
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -12,89 +12,92 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::pipe::{PipeFlags, pipe_with};
 use rustix::process::Signal;
 
-/// Stops every run that was given it, or a clone of it, at once. It cannot be taken back.
+/// A token that immediately cancels all runs that use it or one of its clones. Cancellation is
+/// permanent.
 ///
-/// It also adds up the time that these runs [lose](Self::lost), for whoever limits their time.
+/// The token also accumulates the time that these runs [were delayed](Self::lost), so that the
+/// caller can extend its deadline.
 #[derive(Clone, Debug)]
 pub struct CancelToken(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
     cancelled: AtomicBool,
-    /// Closing it makes `hung_up` readable, which wakes whoever polls that.
-    open: Mutex<Option<OwnedFd>>,
-    hung_up: OwnedFd,
-    /// Runs that are watched at the moment.
-    runs: AtomicU32,
+    /// Write end of the cancellation pipe. Closing it wakes all threads that poll `pipe_reader`.
+    pipe_writer: Mutex<Option<OwnedFd>>,
+    pipe_reader: OwnedFd,
+    /// Number of runs that are currently in progress.
+    active_runs: AtomicU32,
     lost_ns: AtomicU64,
 }
 
 impl CancelToken {
-    /// A token that cancels nothing yet.
+    /// Creates a token that is not cancelled.
     ///
     /// # Errors
-    /// When the process has no file descriptors left.
+    /// Fails if the process has no file descriptors left.
     pub fn new() -> io::Result<Self> {
-        let (hung_up, open) = pipe_with(PipeFlags::CLOEXEC)?;
+        let (pipe_reader, pipe_writer) = pipe_with(PipeFlags::CLOEXEC)?;
         Ok(Self(Arc::new(Inner {
             cancelled: AtomicBool::new(false),
-            open: Mutex::new(Some(open)),
-            hung_up,
-            runs: AtomicU32::new(0),
+            pipe_writer: Mutex::new(Some(pipe_writer)),
+            pipe_reader,
+            active_runs: AtomicU32::new(0),
             lost_ns: AtomicU64::new(0),
         })))
     }
 
-    /// Stops the runs.
+    /// Cancels all runs that use this token.
     pub fn cancel(&self) {
         self.0.cancelled.store(true, Ordering::Release);
-        let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
-        drop(open.take());
+        let mut pipe_writer = self.0.pipe_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        drop(pipe_writer.take());
     }
 
-    /// Whether the runs were stopped.
+    /// Returns whether this token has been cancelled.
     pub fn is_cancelled(&self) -> bool {
         self.0.cancelled.load(Ordering::Acquire)
     }
 
-    /// Whether `status` is the end of a process that was stopped together with us, and not on its
-    /// own account.
+    /// Returns whether a child process with this exit `status` was killed by a signal that also
+    /// cancelled this process.
     ///
-    /// Ctrl-C, and the end of a terminal, reach all processes of our group at once; a child that is
-    /// being started is still one of them. Whoever stops a container, a service or a job of a
-    /// cluster sends SIGTERM to all that is in it. The child's end may be noticed before the signal
-    /// to us, so this waits for the cancellation: a second at most, and only after such a signal.
+    /// Ctrl-C and a terminal hangup signal the whole process group, which includes a child that is
+    /// still starting. Stopping a container, a service or a cluster job sends SIGTERM to all of its
+    /// processes. The child may exit before this process handles the signal. After such a signal,
+    /// this function therefore waits up to one second for the cancellation.
     pub fn explains(&self, status: ExitStatus) -> bool {
-        let to_all = [Signal::INT, Signal::QUIT, Signal::HUP, Signal::TERM].map(Signal::as_raw);
-        if !status.signal().is_some_and(|signal| to_all.contains(&signal)) {
+        let shutdown_signals =
+            [Signal::INT, Signal::QUIT, Signal::HUP, Signal::TERM].map(Signal::as_raw);
+        if !status.signal().is_some_and(|signal| shutdown_signals.contains(&signal)) {
             return false;
         }
-        let noticed = PollFd::new(&self.0.hung_up, PollFlags::IN);
-        let _ = poll(&mut [noticed], Some(&Timespec { tv_sec: 1, tv_nsec: 0 }));
+        let poll_fd = PollFd::new(&self.0.pipe_reader, PollFlags::IN);
+        let _ = poll(&mut [poll_fd], Some(&Timespec { tv_sec: 1, tv_nsec: 0 }));
         self.is_cancelled()
     }
 
-    /// Returns the wall time in which the runs were stopped, or waited for a processor. Of runs at
-    /// the same time it is the mean.
+    /// Returns the wall-clock time during which the runs were suspended or waiting for a CPU. The
+    /// time is averaged over concurrent runs.
     pub fn lost(&self) -> Duration {
         Duration::from_nanos(self.0.lost_ns.load(Ordering::Relaxed))
     }
 
-    /// Counts a run as under way while `watch` lasts. `watch` gets a function that takes each span
-    /// of time which the run loses.
-    pub(crate) fn with_run<R>(&self, watch: impl FnOnce(&dyn Fn(Duration)) -> R) -> R {
-        let Inner { runs, lost_ns, .. } = &*self.0;
-        runs.fetch_add(1, Ordering::Relaxed);
+    /// Counts one run as active while `watch` executes. `watch` receives a callback that records
+    /// time in which the run was suspended or waiting for a CPU.
+    pub(crate) fn track_run<R>(&self, watch: impl FnOnce(&dyn Fn(Duration)) -> R) -> R {
+        let Inner { active_runs, lost_ns, .. } = &*self.0;
+        active_runs.fetch_add(1, Ordering::Relaxed);
         let result = watch(&|lost| {
-            let part = lost / runs.load(Ordering::Relaxed);
+            let part = lost / active_runs.load(Ordering::Relaxed);
             lost_ns.fetch_add(part.as_nanos() as u64, Ordering::Relaxed);
         });
-        runs.fetch_sub(1, Ordering::Relaxed);
+        active_runs.fetch_sub(1, Ordering::Relaxed);
         result
     }
 
-    /// A descriptor that hangs up when the runs are stopped.
-    pub(crate) fn hung_up(&self) -> BorrowedFd<'_> {
-        self.0.hung_up.as_fd()
+    /// Returns a file descriptor that becomes readable when the token is cancelled.
+    pub(crate) fn cancellation_fd(&self) -> BorrowedFd<'_> {
+        self.0.pipe_reader.as_fd()
     }
 }

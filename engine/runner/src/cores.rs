@@ -1,55 +1,57 @@
-//! Which processor core a run gets whose processes take turns.
+//! Assigns a CPU core to a run whose processes execute one at a time.
 //!
-//! They never run side by side, and a turn that changes cores costs three times as much, so all of
-//! them stay on one. Runs of one program are spread here over the cores that it may use.
+//! Such processes never run in parallel, and switching between them is three times slower across
+//! cores. All processes of the run therefore use one core. This module spreads concurrent runs over
+//! the available cores.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Runs on each core now, by its number.
-static RUNS: Mutex<BTreeMap<u32, usize>> = Mutex::new(BTreeMap::new());
+/// Number of active runs on each CPU core, keyed by the core's number.
+static RUNS_PER_CORE: Mutex<BTreeMap<u32, usize>> = Mutex::new(BTreeMap::new());
 
-fn runs() -> MutexGuard<'static, BTreeMap<u32, usize>> {
-    RUNS.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock_runs_per_core() -> MutexGuard<'static, BTreeMap<u32, usize>> {
+    RUNS_PER_CORE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A core that a run has until this is dropped.
+/// A CPU core that is assigned to a run until this value is dropped.
 #[derive(Debug)]
-pub(crate) struct Core(u32);
+pub(crate) struct AssignedCore(u32);
 
-impl Core {
-    /// The one with the fewest runs; none where the system does not say which there are.
-    pub(crate) fn take() -> Option<Self> {
-        let mut runs = runs();
-        let core = usable().min_by_key(|core| runs.get(core).copied())?;
+impl AssignedCore {
+    /// Assigns the CPU core that has the fewest runs. Returns `None` if the system does not report
+    /// the usable cores.
+    pub(crate) fn least_busy() -> Option<Self> {
+        let mut runs = lock_runs_per_core();
+        let core = usable_cores().min_by_key(|core| runs.get(core).copied())?;
         *runs.entry(core).or_default() += 1;
         Some(Self(core))
     }
 
-    /// Returns the core's number, as the system counts.
+    /// Returns the operating system's number for this core.
     pub(crate) fn number(&self) -> u32 {
         self.0
     }
 }
 
-impl Drop for Core {
+impl Drop for AssignedCore {
     fn drop(&mut self) {
-        runs().entry(self.0).and_modify(|runs| *runs -= 1);
+        lock_runs_per_core().entry(self.0).and_modify(|runs| *runs -= 1);
     }
 }
 
-/// The cores that this process may use.
+/// Returns the numbers of the CPU cores that this process may use.
 #[cfg(target_os = "linux")]
-fn usable() -> impl Iterator<Item = u32> {
+fn usable_cores() -> impl Iterator<Item = u32> {
     use rustix::thread::{CpuSet, sched_getaffinity};
 
-    let usable = sched_getaffinity(None).unwrap_or_default();
-    (0..CpuSet::MAX_CPU).filter(move |&core| usable.is_set(core)).map(|core| core as u32)
+    let cpu_set = sched_getaffinity(None).unwrap_or_default();
+    (0..CpuSet::MAX_CPU).filter(move |&core| cpu_set.is_set(core)).map(|core| core as u32)
 }
 
-/// Elsewhere a process cannot be kept on one.
+/// Returns no cores, because a process can be pinned to a core only on Linux.
 #[cfg(not(target_os = "linux"))]
-fn usable() -> impl Iterator<Item = u32> {
+fn usable_cores() -> impl Iterator<Item = u32> {
     std::iter::empty()
 }
 
@@ -60,13 +62,14 @@ mod tests {
     #[test]
     #[cfg(target_os = "linux")]
     fn runs_are_spread_over_all_cores_and_give_them_back() {
-        let all = crate::shares::cores();
-        let taken: Vec<_> = (0..2 * all).map(|_| Core::take().unwrap()).collect();
-        let mut numbers: Vec<_> = taken.iter().map(Core::number).collect();
+        let core_count = crate::shares::cores();
+        let assigned: Vec<_> =
+            (0..2 * core_count).map(|_| AssignedCore::least_busy().unwrap()).collect();
+        let mut numbers: Vec<_> = assigned.iter().map(AssignedCore::number).collect();
         numbers.sort_unstable();
         numbers.dedup();
-        assert_eq!(numbers.len(), all);
-        drop(taken);
-        assert!(runs().values().all(|&runs| runs == 0));
+        assert_eq!(numbers.len(), core_count);
+        drop(assigned);
+        assert!(lock_runs_per_core().values().all(|&runs| runs == 0));
     }
 }

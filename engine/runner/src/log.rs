@@ -1,4 +1,4 @@
-//! Output of a process, bounded, and the last panic in it.
+//! Stores the output of a process up to a size limit, and finds panics in it.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -7,50 +7,52 @@ use std::path::Path;
 use confine::Job;
 use protocol::trace::stderr::{OVERFLOW, Panic};
 
-/// Output of a process: its first and its last bytes, and how many were cut between them.
+/// The first and last bytes of a process's output, and the number of bytes that were omitted
+/// between them.
 #[derive(Clone, Debug, Default)]
 pub struct Log {
     limit: usize,
     head: Vec<u8>,
     tail: VecDeque<u8>,
-    cut: u64,
+    omitted_bytes: u64,
 }
 
 impl Log {
-    /// An empty log that keeps up to `limit` bytes of the first and as many of the last.
+    /// Creates an empty log that keeps the first `limit` bytes and the last `limit` bytes.
     pub(crate) fn new(limit: usize) -> Self {
         Self { limit, ..Self::default() }
     }
 
-    /// Appends `bytes`.
+    /// Appends `bytes` to the log, and drops bytes from the middle if the log is full.
     pub(crate) fn push(&mut self, bytes: &[u8]) {
         let room = self.limit - self.head.len();
         let (first, rest) = bytes.split_at(room.min(bytes.len()));
         self.head.extend_from_slice(first);
-        // Of one very long piece only its end can stay.
+        // If the new chunk is longer than the limit, keep only its end.
         let skipped = rest.len().saturating_sub(self.limit);
         let rest = &rest[skipped..];
         let overflow = (self.tail.len() + rest.len()).saturating_sub(self.limit);
         self.tail.drain(..overflow);
         self.tail.extend(rest);
-        self.cut += (skipped + overflow) as u64;
+        self.omitted_bytes += (skipped + overflow) as u64;
     }
 
-    /// Whether nothing was printed.
+    /// Returns whether the log is empty.
     pub fn is_empty(&self) -> bool {
         self.head.is_empty() && self.tail.is_empty()
     }
 
-    /// Bytes that were cut from the middle.
+    /// Returns the number of bytes that were omitted from the middle of the output.
     pub fn cut(&self) -> u64 {
-        self.cut
+        self.omitted_bytes
     }
 
-    /// All that was kept, with a line that says what was cut.
+    /// Returns the stored output. If bytes were omitted, a line with their count appears in their
+    /// place.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.head.clone();
-        if self.cut > 0 {
-            bytes.extend(format!("\n[… {} bytes cut …]\n", self.cut).into_bytes());
+        if self.omitted_bytes > 0 {
+            bytes.extend(format!("\n[… {} bytes cut …]\n", self.omitted_bytes).into_bytes());
         }
         let (front, back) = self.tail.as_slices();
         bytes.extend_from_slice(front);
@@ -58,15 +60,15 @@ impl Log {
         bytes
     }
 
-    /// Writes all that was kept to the file at `path`, replacing it.
+    /// Writes the stored output to the file at `path`, and replaces any existing file.
     ///
     /// # Errors
-    /// Those of writing a file.
+    /// Fails if the file cannot be created or written.
     pub fn write_to(&self, path: &Path) -> io::Result<()> {
         std::fs::File::create(path)?.write_all(&self.to_bytes())
     }
 
-    /// The last `lines` lines that are not empty.
+    /// Returns the last `lines` non-blank lines of the output, in their original order.
     pub fn last_lines(&self, lines: usize) -> Vec<String> {
         let text = self.to_bytes();
         let text = String::from_utf8_lossy(&text);
@@ -79,37 +81,40 @@ impl Log {
         last
     }
 
-    /// Why the program was not started, where its launcher says so.
-    pub(crate) fn refusal(&self, job: &Job) -> Option<String> {
+    /// Returns the error message of the sandbox launcher, if the launcher failed to start the
+    /// program.
+    pub(crate) fn launcher_error(&self, job: &Job) -> Option<String> {
         job.refusal(&String::from_utf8_lossy(&self.to_bytes())).map(str::to_owned)
     }
 
-    /// The allocation that failed, as std reports it before it aborts.
+    /// Returns the last message about a failed memory allocation, which the standard library prints
+    /// before it aborts.
     pub(crate) fn failed_allocation(&self) -> Option<String> {
         let text = self.to_bytes();
         let text = String::from_utf8_lossy(&text);
-        let failed = |line: &&str| line.starts_with(ALLOCATION) && line.ends_with(" failed");
+        let failed =
+            |line: &&str| line.starts_with(ALLOCATION_ERROR_PREFIX) && line.ends_with(" failed");
         text.lines().rev().find(failed).map(str::to_owned)
     }
 
-    /// Whether `text` is in what was kept.
+    /// Returns whether the stored output contains `text`.
     pub fn contains(&self, text: &str) -> bool {
         String::from_utf8_lossy(&self.to_bytes()).contains(text)
     }
 
-    /// The panics that the runtime or std reported, in order, other than those that std itself
-    /// raises on the way to an abort.
+    /// Returns the panics in the output, in order. Panics that are located in the standard library
+    /// are skipped, such as those that precede an abort.
     pub fn panics(&self) -> Vec<Panic> {
         let text = self.to_bytes();
         let text = String::from_utf8_lossy(&text);
         let lines: Vec<_> = text.lines().collect();
         (0..lines.len())
             .filter_map(|i| Panic::read(&lines[i..]))
-            .filter(|panic| !is_of_std(panic))
+            .filter(|panic| !is_in_std(panic))
             .collect()
     }
 
-    /// What the runtime reported of a stack overflow.
+    /// Returns the runtime's last message about a stack overflow, if the output contains one.
     pub(crate) fn stack_overflow(&self) -> Option<String> {
         let text = self.to_bytes();
         let text = String::from_utf8_lossy(&text);
@@ -117,11 +122,11 @@ impl Log {
     }
 }
 
-/// How std's line about a failed allocation begins.
-const ALLOCATION: &str = "memory allocation of ";
+/// The start of the standard library's message about a failed memory allocation.
+const ALLOCATION_ERROR_PREFIX: &str = "memory allocation of ";
 
-/// Whether a panic was raised inside the standard library and is about no line of the program's.
-fn is_of_std(panic: &Panic) -> bool {
+/// Returns whether the location of `panic` is in the standard library instead of in the program.
+fn is_in_std(panic: &Panic) -> bool {
     panic.location.starts_with("/rustc/") || panic.location.starts_with("library/")
 }
 

@@ -1,39 +1,40 @@
-//! How much memory runs get, where a container limits it.
+//! Computes the memory limit for runs, taking a container's memory limit into account.
 //!
-//! At a container's limit the kernel kills a process without a word, and it may be the grader. So
-//! runs stay below that limit.
+//! When a container reaches its limit, the kernel kills a process without warning, and that process
+//! may be the grader. Runs must therefore stay below the container's limit.
 
 use std::fs;
 use std::path::Path;
 use std::sync::LazyLock;
 
-/// Memory of a run: many times what the reference needs in any test, and what a student's laptop
-/// can spare.
-const RUN_BYTES: u64 = 2 << 30;
+/// Default memory limit of a run. It is many times what the reference solution needs in any test,
+/// and still fits on a student's laptop.
+const MAX_RUN_BYTES: u64 = 2 << 30;
 
-/// Memory for each core that makes runs. A container may see all cores of its host, and have the
-/// memory for one.
-const CORE_BYTES: u64 = 512 << 20;
+/// Memory that is needed for each core that executes runs. A container may see all cores of its
+/// host but have enough memory for only one core.
+const BYTES_PER_CORE: u64 = 512 << 20;
 
-/// Bytes that all runs may hold together. A third of the container's limit is left for the grader,
-/// and for what a run allocates between two checks.
-static FOR_RUNS: LazyLock<u64> = LazyLock::new(|| {
+/// Bytes of memory that all runs may use together. A third of the container's limit is reserved for
+/// the grader, and for the memory that a run allocates between two checks.
+static TOTAL_BYTES_FOR_RUNS: LazyLock<u64> = LazyLock::new(|| {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     cgroup_limit(&groups, Path::new("/sys/fs/cgroup")).map_or(u64::MAX, |bytes| bytes / 3 * 2)
 });
 
-/// Bytes of memory that one run may hold.
-pub(crate) fn of_run() -> u64 {
-    RUN_BYTES.min(*FOR_RUNS)
+/// Returns the memory limit of one run, in bytes.
+pub(crate) fn limit_per_run() -> u64 {
+    MAX_RUN_BYTES.min(*TOTAL_BYTES_FOR_RUNS)
 }
 
-/// The number of cores whose runs fit into memory; at least 1.
+/// Returns the number of cores for whose runs there is enough memory. The result is at least 1.
 pub fn room_for_cores() -> usize {
-    usize::try_from(*FOR_RUNS / CORE_BYTES).unwrap_or(usize::MAX).max(1)
+    usize::try_from(*TOTAL_BYTES_FOR_RUNS / BYTES_PER_CORE).unwrap_or(usize::MAX).max(1)
 }
 
-/// The lowest memory limit, in bytes, of the control groups in `groups` (the text of
-/// `/proc/self/cgroup`) and their parents. In a container, only the top one may exist in `mount`.
+/// Returns the lowest memory limit, in bytes, of the listed control groups and their ancestors.
+/// `groups` is the content of `/proc/self/cgroup`. In a container, only the top-level group may
+/// exist under `mount`.
 fn cgroup_limit(groups: &str, mount: &Path) -> Option<u64> {
     let limit = |line: &str| {
         let (controllers, group) = line.split_once(':')?.1.split_once(':')?;
@@ -72,9 +73,9 @@ mod tests {
 
     #[test]
     fn cgroup_v2_limit_is_the_lowest_of_the_group_and_its_parents() {
-        let own = ("job/step/memory.max", "max\n");
+        let own_group = ("job/step/memory.max", "max\n");
         let parents = [("job/memory.max", "1000\n"), ("memory.max", "2000\n")];
-        assert_eq!(limit("0::/job/step\n", &[own, parents[0], parents[1]]), Some(1000));
-        assert_eq!(limit("0::/job/step\n", &[own]), None);
+        assert_eq!(limit("0::/job/step\n", &[own_group, parents[0], parents[1]]), Some(1000));
+        assert_eq!(limit("0::/job/step\n", &[own_group]), None);
     }
 }

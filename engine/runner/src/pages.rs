@@ -1,4 +1,5 @@
-//! The pages that a course's own tester writes about a failure, as MIT's does.
+//! Collects the HTML pages that a course's tester writes about a failure. MIT's tester writes such
+//! pages.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,22 +8,25 @@ use std::path::Path;
 use confine::walk;
 use rustix::fs::{Mode, OFlags};
 
-/// The most pages of a run, and the most bytes of one.
-const MOST_PAGES: usize = 2;
-const MOST_BYTES: u64 = 16 << 20;
+/// Maximum number of HTML pages that are collected from one run.
+const MAX_PAGES: usize = 2;
+const MAX_PAGE_BYTES: u64 = 16 << 20;
 
-/// The contents of the HTML files in a run's `folder`, in the order of their names.
-pub(crate) fn left_in(folder: &Path) -> Vec<Vec<u8>> {
+/// Returns the contents of the HTML files in a run's `folder`, sorted by file name.
+pub(crate) fn read_html_pages(folder: &Path) -> Vec<Vec<u8>> {
     let files = walk::entries(folder).filter(|file| file.path.extension() == Some("html".as_ref()));
-    files.filter_map(|file| read(&file.path)).take(MOST_PAGES).collect()
+    files.filter_map(|file| read_regular_file(&file.path)).take(MAX_PAGES).collect()
 }
 
-/// Reads a plain file. A link could lead to one that the run itself may not read.
-fn read(file: &Path) -> Option<Vec<u8>> {
+/// Reads a regular file. Symlinks are rejected, because they could point to a file that the run is
+/// not allowed to read.
+fn read_regular_file(file: &Path) -> Option<Vec<u8>> {
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let file = File::from(rustix::fs::open(file, flags, Mode::empty()).ok()?);
-    file.metadata().ok().filter(|it| it.is_file() && (1..=MOST_BYTES).contains(&it.len()))?;
+    file.metadata()
+        .ok()
+        .filter(|metadata| metadata.is_file() && (1..=MAX_PAGE_BYTES).contains(&metadata.len()))?;
     let mut bytes = Vec::new();
-    file.take(MOST_BYTES).read_to_end(&mut bytes).ok()?;
+    file.take(MAX_PAGE_BYTES).read_to_end(&mut bytes).ok()?;
     Some(bytes)
 }

@@ -1,4 +1,4 @@
-//! The pool of worker threads, for uploads, submissions and runs.
+//! Provides a pool of worker threads that process uploads, submissions and runs in parallel.
 
 use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -7,20 +7,21 @@ use std::time::Duration;
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
 
-/// What the workers tell the calling thread about jobs `J` and their results `R`.
+/// A progress message that the worker pool delivers to the calling thread. `J` is the job type, and
+/// `R` is the result type.
 #[derive(Debug)]
 pub enum Message<J, R> {
-    /// A worker begins this job.
+    /// A worker has started this job.
     Started(J),
-    /// The job has ended.
+    /// A worker has finished this job with the given result.
     Finished(J, Box<R>),
-    /// No worker has said anything for half a second.
+    /// No worker has sent a message for half a second.
     Quiet,
 }
 
-/// Lets `workers` threads `take` jobs until there is none, and do `work` on each. The messages
-/// that `work` sends go to `on_message` on the calling thread. Once `backlog` messages wait, so do
-/// the workers.
+/// Runs jobs on `workers` threads. Each thread calls `take` until it returns `None`, and calls
+/// `work` on each job. The messages that `work` sends are passed to `on_message` on the calling
+/// thread. Workers block when `backlog` messages are queued.
 pub fn run<J: Send, R: Send>(
     workers: usize,
     backlog: usize,
@@ -29,7 +30,8 @@ pub fn run<J: Send, R: Send>(
     mut on_message: impl FnMut(Message<J, R>),
 ) {
     thread::scope(|scope| {
-        // Should `on_message` panic, the receiver goes, and no worker waits for it.
+        // Create the channel inside the scope. If `on_message` panics, the receiver is then
+        // dropped, and no worker stays blocked on sending.
         let (sender, messages) = bounded(backlog);
         for _ in 0..workers {
             let (sender, take, work) = (sender.clone(), &take, &work);
@@ -50,7 +52,7 @@ pub fn run<J: Send, R: Send>(
     });
 }
 
-/// Does `work` for each of `items`, on all processors, and returns what it gave, in their order.
+/// Calls `work` on each item in parallel on all cores. Returns the results in the order of `items`.
 pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let threads = thread::available_parallelism().map_or(1, NonZero::get);
     let next = AtomicUsize::new(0);
@@ -75,8 +77,8 @@ mod tests {
 
     #[test]
     fn results_come_in_the_order_of_the_items() {
-        for many in [0, 1, 2, 7, 100] {
-            let items: Vec<usize> = (0..many).collect();
+        for count in [0, 1, 2, 7, 100] {
+            let items: Vec<usize> = (0..count).collect();
             let doubled: Vec<usize> = items.iter().map(|item| item * 2).collect();
             assert_eq!(map(&items, |item| item * 2), doubled);
         }

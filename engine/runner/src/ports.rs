@@ -1,7 +1,7 @@
-//! The ports of the machine's network, which one run has at a time.
+//! Gives one run at a time exclusive use of the machine's network ports.
 //!
-//! The lock is an abstract socket. It holds for all users, reaches exactly as far as the network
-//! does, and goes when its holder ends, however that happens.
+//! The lock is an abstract Unix socket. Such a socket is visible to all users in the same network
+//! namespace. The kernel releases it when the owning process exits, even after a crash.
 
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixDatagram;
@@ -10,37 +10,41 @@ use std::time::{Duration, Instant};
 
 use crate::CancelToken;
 
-/// How often to ask for a lock.
-const PAUSE: Duration = Duration::from_millis(5);
+/// Delay between two attempts to acquire the lock on the network ports.
+const RETRY_INTERVAL: Duration = Duration::from_millis(5);
 
-/// Longest wait: many runs on the real clock. The holder may be a process that was suspended.
-const PATIENCE: Duration = Duration::from_mins(30);
+/// Maximum time to wait for the lock, which is enough for many real-clock runs. A limit is needed
+/// because the lock's owner may be a suspended process.
+const LOCK_TIMEOUT: Duration = Duration::from_mins(30);
 
-/// The ports, until this is dropped.
-pub(crate) struct Ports {
+/// A guard that reserves the machine's network ports until it is dropped.
+pub(crate) struct PortsGuard {
     _lock: Option<UnixDatagram>,
 }
 
-impl Ports {
-    /// Waits until no other run on this machine has them, or `cancel` says so.
-    pub(crate) fn take(cancel: &CancelToken) -> io::Result<Self> {
-        // Without this one, a process that makes run after run would keep all others waiting.
+impl PortsGuard {
+    /// Waits until no other run on this machine uses the network ports, and reserves them. Returns
+    /// early if `cancel` is triggered.
+    pub(crate) fn acquire(cancel: &CancelToken) -> io::Result<Self> {
+        // Take the `next` lock first, so that a process that starts many runs in a row cannot
+        // starve other processes.
         let _next = lock("next", cancel)?;
         Ok(Self { _lock: lock("now", cancel)? })
     }
 }
 
-/// Takes the lock `name`; none where the system has no such locks, or after `cancel`.
+/// Waits for the lock called `name` and acquires it. Returns `None` if the system does not support
+/// such locks, or if `cancel` is triggered.
 fn lock(name: &str, cancel: &CancelToken) -> io::Result<Option<UnixDatagram>> {
     let start = Instant::now();
     while !cancel.is_cancelled() {
         match try_lock(name) {
-            Err(error) if error.kind() == ErrorKind::AddrInUse => sleep(PAUSE),
-            taken => return taken,
+            Err(error) if error.kind() == ErrorKind::AddrInUse => sleep(RETRY_INTERVAL),
+            result => return result,
         }
-        if start.elapsed() > PATIENCE {
-            let why = "another grader keeps this machine's network; end it, or let it go on";
-            return Err(io::Error::other(why));
+        if start.elapsed() > LOCK_TIMEOUT {
+            let message = "another grader keeps this machine's network; end it, or let it go on";
+            return Err(io::Error::other(message));
         }
     }
     Ok(None)

@@ -1,4 +1,4 @@
-//! The first process of a run, whether it was executed or forked.
+//! Manages the main process of a run, which is either executed or forked.
 
 use std::io::{self, PipeReader, PipeWriter, Write};
 use std::os::fd::OwnedFd;
@@ -9,7 +9,7 @@ use confine::children::{self, Registration};
 use rustix::io::retry_on_intr;
 use rustix::process::{Pid, WaitOptions, waitpid};
 
-/// A child of ours that leads a process group, and our ends of its standard streams.
+/// A child process that leads a process group, together with the pipes to its standard streams.
 pub(crate) struct Process {
     registration: Registration,
     stdin: Option<PipeWriter>,
@@ -18,7 +18,8 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Lets `start` make and register the process from its three standard streams.
+    /// Creates pipes for the three standard streams, and passes the child's ends to `start`.
+    /// `start` must create and register the process.
     pub(crate) fn new(
         start: impl FnOnce([OwnedFd; 3]) -> io::Result<Registration>,
     ) -> io::Result<Self> {
@@ -28,11 +29,11 @@ impl Process {
         Ok(Self { registration, stdin: Some(stdin), stdout: Some(stdout), stderr: Some(stderr) })
     }
 
-    /// Executes `command`.
+    /// Spawns `command` with pipes for its standard streams.
     pub(crate) fn spawn(mut command: Command) -> io::Result<Self> {
         Self::new(|[input, output, log]| {
             command.stdin(input).stdout(output).stderr(log);
-            children::register(|| command.spawn().map(|it| Pid::from_child(&it)))
+            children::register(|| command.spawn().map(|child| Pid::from_child(&child)))
         })
     }
 
@@ -40,18 +41,19 @@ impl Process {
         self.registration.pid()
     }
 
-    /// Writes the request and closes the pipe. It fits into the pipe's buffer, so this does not
-    /// block. A process that is gone already is found out when it is watched.
-    pub(crate) fn hand_over(&mut self, request: &[u8]) {
+    /// Writes `request` to the child's stdin and closes the pipe. The request fits in the pipe's
+    /// buffer, so the write does not block. Write errors are ignored, because `watch` detects a
+    /// process that has already exited.
+    pub(crate) fn send_request(&mut self, request: &[u8]) {
         if let Some(mut stdin) = self.stdin.take() {
             let _ = stdin.write_all(request);
         }
     }
 
-    /// Waits for its end.
+    /// Waits for the process to exit, and returns its exit status.
     pub(crate) fn wait(&self) -> io::Result<ExitStatus> {
-        let ended = retry_on_intr(|| waitpid(Some(self.pid()), WaitOptions::empty()))?;
-        let (_, status) = ended.expect("the wait blocks");
+        let wait_result = retry_on_intr(|| waitpid(Some(self.pid()), WaitOptions::empty()))?;
+        let (_, status) = wait_result.expect("the wait blocks");
         Ok(ExitStatus::from_raw(status.as_raw()))
     }
 }

@@ -1,4 +1,4 @@
-//! Which process to start.
+//! Describes the program that executes a run, and builds the command that starts it.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,67 +14,76 @@ use protocol::{Locks, NodeCommand, NodeProgram};
 use crate::Observer;
 use crate::fork_server::ForkServers;
 
-/// A harness binary without a submission.
+/// A harness binary that runs tests and does not contain the submission's code.
 #[derive(Clone, Debug)]
 pub struct Judge {
-    /// The file to execute.
+    /// Path of the judge's executable.
     pub path: PathBuf,
-    /// Locks that were found in the submission's code when it was compiled: see
+    /// The locks that were found in the submission's code during compilation. See
     /// [`NodeProgram::locks`].
     pub locks: Locks,
-    /// Whether the submission may have code that runs before `main`: see [`NodeProgram::anew`].
+    /// Whether the submission may have code that runs before `main`, so that each node must be
+    /// executed separately. See [`NodeProgram::anew`].
     pub anew: bool,
-    /// Whether it confines itself, as it is ordered; else the launcher confines it.
+    /// Whether the judge applies the sandbox configuration to itself. Otherwise, the launcher
+    /// confines the judge.
     pub obeys: bool,
 }
 
-/// A program with a submission inside, and how to start it.
+/// A program that contains a submission, and the settings for starting it.
 #[derive(Clone, Debug)]
 pub struct Program {
-    /// The file to execute.
+    /// Path of the executable that contains the submission.
     pub path: PathBuf,
-    /// Binary that judges the program's runs; the submission's processes are started from `path`.
-    /// None where `path` is a harness binary that does both.
+    /// A separate binary that runs the tests and starts the submission's processes from `path`.
+    /// `None` if `path` is a harness binary that contains both the tests and the submission.
     pub judge: Option<Judge>,
-    /// The judge with the submission linked in, for runs in one process.
+    /// Path of a judge binary that has the submission linked in. It is used for single-process
+    /// runs.
     pub joined: Option<PathBuf>,
-    /// The course's changes to tests, by full test id.
+    /// The course's changes to individual tests, keyed by full test ID.
     pub adjustments: Arc<BTreeMap<String, Adjustment>>,
-    /// Command whose processes are the submission's servers; none where they are processes of
-    /// `path`.
+    /// The command that starts one of the submission's servers. `None` if the servers are started
+    /// from `path`.
     pub command: Option<NodeCommand>,
-    /// Arguments of the program.
+    /// Command-line arguments of the program.
     pub args: Vec<OsString>,
-    /// Variables that are added to its environment.
+    /// Additional environment variables for the program.
     pub env: Vec<(OsString, OsString)>,
-    /// Folders with the submission's source, which its runs may read.
+    /// Folders that contain the submission's source code. Runs may read these folders.
     pub sources: Vec<PathBuf>,
-    /// Sandbox that confines its runs. They then have no environment but what is added; without a
-    /// sandbox, they have ours as well, and may do what we may.
+    /// The sandbox that confines the runs. A sandboxed run gets only the environment variables that
+    /// are added explicitly. Without a sandbox, a run inherits the environment and the permissions
+    /// of this process.
     pub sandbox: Option<Sandbox>,
-    /// Whether its runs may use a network: each one of its own, or else
-    /// [the machine's](Self::shares_network).
+    /// Whether runs may use a network. Each run gets a private network if possible, and otherwise
+    /// uses [the machine's network](Self::shares_network).
     pub network: bool,
-    /// Folders with further programs that its runs may start; none if they start no others. A run
-    /// that does has its folder at `/tmp`, where the machine can mount it there.
+    /// Folders with additional programs that runs may start, or `None` if runs start no other
+    /// programs. If this is set, a run's temporary folder is mounted at `/tmp` on machines that
+    /// allow it.
     pub starts: Option<Vec<PathBuf>>,
-    /// What checks its runs and writes their traces, where a course's own tests make them.
+    /// The observer that checks runs and writes their traces, if the runs execute a course's own
+    /// tests.
     pub observer: Option<Arc<dyn Observer>>,
-    /// The processes from which its runs are forked, where its judge obeys.
+    /// The fork servers that create the processes of runs. They are used only if the judge confines
+    /// itself.
     pub fork_servers: ForkServers,
 }
 
-/// A course's changes to one test.
+/// The settings that a course overrides for one test.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Adjustment {
-    /// See [`Request::scenario`](protocol::Request::scenario).
+    /// The scenario that the test plays. See [`Request::scenario`](protocol::Request::scenario).
     pub scenario: Option<String>,
-    /// See [`Request::named_limits`](protocol::Request::named_limits).
+    /// Values for the test's named limits. See
+    /// [`Request::named_limits`](protocol::Request::named_limits).
     pub limits: BTreeMap<String, f64>,
 }
 
 impl Program {
-    /// The harness binary at `path`, with our environment and our rights.
+    /// Creates a `Program` for the harness binary at `path`, without a sandbox. Its runs inherit
+    /// the environment and the permissions of this process.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self {
             path: path.into(),
@@ -93,32 +102,36 @@ impl Program {
         }
     }
 
-    /// The harness binary at `path`, [placed](Sandbox::place) where `sandbox` can start it.
+    /// Creates a `Program` for the harness binary at `path`, whose runs are confined by `sandbox`.
+    /// The binary must be [placed](Sandbox::place) where the sandbox can execute it.
     pub fn confined(path: impl Into<PathBuf>, sandbox: &Sandbox) -> Self {
         Self { sandbox: Some(sandbox.clone()), ..Self::new(path) }
     }
 
-    /// Whether its runs use the machine's network. They are then made one at a time, since they
-    /// would take each other's ports.
+    /// Returns whether runs use the machine's network. Such runs execute one at a time, because
+    /// they would compete for the same ports.
     pub fn shares_network(&self) -> bool {
         self.network && self.sandbox.as_ref().is_none_or(|sandbox| sandbox.own_network().is_err())
     }
 
-    /// The program that makes a run in one process, where that is another one.
-    pub(crate) fn in_one_process(&self) -> Option<Self> {
+    /// Returns the variant of this program for single-process runs, or `None` if there is no
+    /// separate binary for such runs.
+    pub(crate) fn single_process_variant(&self) -> Option<Self> {
         let (path, judge) = (self.joined.clone()?, self.judge.clone()?);
-        // Code that runs before `main` would run before the judge has confined itself.
+        // If the submission may have code before `main`, use the launcher. That code would run
+        // before the judge could confine itself.
         let judge = Judge { path: path.clone(), obeys: judge.obeys && !judge.anew, ..judge };
         Some(Self { path, judge: Some(judge), ..self.clone() })
     }
 
-    /// A job for one run; none where runs are not confined.
-    pub(crate) fn job(&self) -> io::Result<Option<Arc<Job>>> {
-        self.sandbox.as_ref().map(|it| it.job().map(Arc::new)).transpose()
+    /// Creates a sandbox job for one run. Returns `None` if the program has no sandbox.
+    pub(crate) fn create_job(&self) -> io::Result<Option<Arc<Job>>> {
+        self.sandbox.as_ref().map(|sandbox| sandbox.job().map(Arc::new)).transpose()
     }
 
-    /// The same as host of a submission's processes.
-    pub(crate) fn node(&self) -> io::Result<NodeProgram> {
+    /// Returns the settings with which the judge starts this program as a node, which hosts the
+    /// submission's code.
+    pub(crate) fn node_program(&self) -> io::Result<NodeProgram> {
         let seal = self.sandbox.as_ref().map(Seal::of).unwrap_or_default();
         let (path, seal) = (self.path.clone(), serde_json::to_string(&seal)?);
         let locks = self.judge.as_ref().map(|judge| judge.locks.clone());
@@ -126,21 +139,26 @@ impl Program {
         Ok(NodeProgram { path, seal, locks, anew })
     }
 
-    /// The command whose processes are the submission's servers, with what seals each of them.
-    pub(crate) fn servers(&self) -> io::Result<Option<NodeCommand>> {
+    /// Returns the command that starts the submission's servers, including the settings that
+    /// isolate each server. Returns `None` if the program has no such command.
+    pub(crate) fn server_command(&self) -> io::Result<Option<NodeCommand>> {
         let Some(command) = &self.command else { return Ok(None) };
         let seal = self.sandbox.as_ref().map(Seal::of).filter(|seal| *seal != Seal::default());
         let seal = seal.map(|seal| serde_json::to_string(&(seal, &self.sources)));
         Ok(Some(NodeCommand { seal: seal.transpose()?.unwrap_or_default(), ..command.clone() }))
     }
 
-    /// The command that starts a run: in a process group of its own. The order that comes along,
-    /// if any, belongs into its request.
-    pub(crate) fn command(&self, job: Option<&Job>, rules: &Rules) -> (Command, Option<String>) {
-        let obeys = self.judge.as_ref().is_some_and(|judge| judge.obeys);
+    /// Returns the command that starts a run in a new process group. If a sandbox configuration is
+    /// also returned, the caller must put it in the run's request.
+    pub(crate) fn build_command(
+        &self,
+        job: Option<&Job>,
+        rules: &Rules,
+    ) -> (Command, Option<String>) {
+        let confines_itself = self.judge.as_ref().is_some_and(|judge| judge.obeys);
         let program = self.judge.as_ref().map_or(&self.path, |judge| &judge.path);
-        let (mut command, order) = match job {
-            Some(job) if obeys => job.command_of_ours(program, rules),
+        let (mut command, sandbox_config) = match job {
+            Some(job) if confines_itself => job.command_of_ours(program, rules),
             Some(job) => (job.command(program, rules), None),
             None => {
                 let mut command = Command::new(program);
@@ -150,6 +168,6 @@ impl Program {
             }
         };
         command.args(&self.args).process_group(0);
-        (command, order)
+        (command, sandbox_config)
     }
 }

@@ -1,7 +1,8 @@
-//! A pipe through which a run tells what happens in it, while it runs.
+//! Reads the events of a run from a named pipe while the run executes.
 //!
-//! A judge in another language cannot link our checkers. They read its recording here instead, on
-//! a thread of their own, so that it takes neither disk nor memory.
+//! A judge that is written in another language cannot link the toolkit's checkers. The checkers
+//! instead read the judge's recording on a separate thread of this process. The recording is
+//! streamed, so it is not stored on disk or in memory.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -17,81 +18,89 @@ use rustix::fs::{CWD, FileType, Mode, OFlags};
 
 use crate::{Ending, RunResult};
 
-/// The name of the pipe in the run's folder. The judge opens it and takes it away.
-const PIPE: &str = "grader-recording";
-/// Bytes that the pipe holds, and that are read at a time.
+/// File name of the recording pipe in the run's temporary folder. The judge opens the pipe and then
+/// unlinks it.
+const PIPE_NAME: &str = "grader-recording";
+/// Capacity of the recording pipe and of its read buffer, in bytes.
 const PIPE_BYTES: usize = 256 << 10;
 
-/// Changes the result of a run by what was read of it.
+/// A callback that updates the result of a run with the findings from the run's recording.
 pub type Amendment = Box<dyn FnOnce(&mut RunResult) + Send>;
 
-/// Reads the recordings of a program's runs.
+/// Reads and checks the event recordings of a program's runs.
 pub trait Observer: Debug + Send + Sync {
-    /// Puts `request` into the form that the program's judge reads.
+    /// Converts `request` to the form that the program's judge expects.
     ///
     /// # Errors
-    /// When that judge cannot make the run.
+    /// Fails if the judge cannot execute the requested run.
     fn translate(&self, _request: &mut Request) -> io::Result<()> {
         Ok(())
     }
 
-    /// Whether the run of `request` is to be recorded.
+    /// Returns whether the run for `request` should be recorded.
     fn wants(&self, request: &Request) -> bool;
 
-    /// Reads the `recording` of that run as it comes, and writes the trace that it asks for.
+    /// Reads the `recording` of a run while the run executes, and writes a trace if `request` asks
+    /// for one. Returns a callback that updates the run's result.
     ///
     /// # Errors
-    /// When the trace cannot be written.
+    /// Fails if the trace cannot be written.
     fn read(&self, request: &Request, recording: &mut dyn BufRead) -> io::Result<Amendment>;
 
-    /// What it has to say of a run that it does not want.
+    /// Returns an optional update for the result of a run that was not recorded.
     fn unrecorded(&self, _request: &Request) -> Option<Amendment> {
         None
     }
 
-    /// Whether it can fail a run that the test has passed.
+    /// Returns whether this observer can fail a run that passed its test.
     fn is_strict(&self) -> bool;
 }
 
-/// Makes the `run` of `request`, whose folder is `scratch`, while `observer` reads its recording.
-pub(crate) fn observed<T>(
+/// Calls `run` while `observer` reads the run's recording on another thread. The recording pipe is
+/// created in the folder `scratch`.
+pub(crate) fn run_with_observer<T>(
     observer: &dyn Observer,
     request: &Request,
     (scratch, job): (&Path, Option<&Job>),
     run: impl FnOnce() -> io::Result<T>,
 ) -> io::Result<(T, Option<Amendment>)> {
-    let path = scratch.join(PIPE);
+    let path = scratch.join(PIPE_NAME);
     rustix::fs::mknodat(CWD, &path, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0)?;
     let flags = OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let pipe = File::from(rustix::fs::open(&path, flags, Mode::empty())?);
     job.map_or(Ok(()), |job| job.give(&path))?;
-    // A smaller pipe only takes more turns.
+    // Ignore errors, because a smaller pipe only causes more context switches.
     let _ = rustix::pipe::fcntl_setpipe_size(&pipe, PIPE_BYTES);
-    let (end, goes_on) = io::pipe()?;
-    let mut recording = BufReader::with_capacity(PIPE_BYTES, Pipe { file: pipe, end, left: None });
+    let (stop_reader, stop_writer) = io::pipe()?;
+    let mut recording = BufReader::with_capacity(
+        PIPE_BYTES,
+        RecordingPipe { file: pipe, stop_reader, remaining_bytes: None },
+    );
     thread::scope(|scope| {
         let reader = thread::Builder::new().spawn_scoped(scope, || {
             let read = std::panic::AssertUnwindSafe(|| observer.read(request, &mut recording));
             let amendment = std::panic::catch_unwind(read)
-                .unwrap_or_else(|panic| Ok(unread(&*panic, observer.is_strict())));
-            // A recording that its reader cannot cope with must not hold up the run.
+                .unwrap_or_else(|panic| Ok(report_observer_panic(&*panic, observer.is_strict())));
+            // Drain the pipe, so that the run does not block if the observer has stopped reading.
             let _ = io::copy(&mut recording, &mut io::sink());
             amendment
         })?;
         let result = run();
-        drop(goes_on);
+        drop(stop_writer);
         let amendment = reader.join().ok().transpose()?;
         Ok((result?, amendment))
     })
 }
 
-/// Reports the `panic` of a reader. A failure stands, and so does a pass unless the reader
-/// `is_strict`: then nothing is known of it.
-fn unread(panic: &(dyn Any + Send), is_strict: bool) -> Amendment {
+/// Returns an update that reports the observer's `panic` in the run's result. A failed run stays
+/// failed. A passed run becomes an internal error if the observer `is_strict`, and otherwise gets a
+/// warning.
+fn report_observer_panic(panic: &(dyn Any + Send), is_strict: bool) -> Amendment {
     let text = panic.downcast_ref::<String>().map(String::as_str);
-    let why = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
-    let why = protocol::harmless::line(why);
-    let message = format!("grader failed to check this run's recording ({why}); please report it");
+    let reason = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
+    let reason = protocol::harmless::line(reason);
+    let message =
+        format!("grader failed to check this run's recording ({reason}); please report it");
     Box::new(move |result| {
         if is_strict && result.passed() {
             result.ending = Ending::Failed(Failure::new(FailureKind::Internal, message));
@@ -101,29 +110,34 @@ fn unread(panic: &(dyn Any + Send), is_strict: bool) -> Amendment {
     })
 }
 
-/// The pipe, up to the end of the run. A process that outlives the run may still hold it open.
-struct Pipe {
+/// A reader for the recording pipe that reaches end-of-file when the run ends, even if a leftover
+/// process still has the pipe open.
+struct RecordingPipe {
     file: File,
-    /// Its other end is closed when the run is over.
-    end: PipeReader,
-    /// Bytes that may still be read since then.
-    left: Option<usize>,
+    /// A pipe whose write end is closed when the run ends.
+    stop_reader: PipeReader,
+    /// Number of bytes that may still be read after the run has ended. `None` while the run is in
+    /// progress.
+    remaining_bytes: Option<usize>,
 }
 
-impl Read for Pipe {
-    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
-        if self.left.is_none() {
-            let mut both =
-                [PollFd::new(&self.file, PollFlags::IN), PollFd::new(&self.end, PollFlags::IN)];
-            rustix::io::retry_on_intr(|| poll(&mut both, None))?;
-            self.left = (!both[1].revents().is_empty()).then_some(PIPE_BYTES);
+impl Read for RecordingPipe {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.remaining_bytes.is_none() {
+            let mut poll_fds = [
+                PollFd::new(&self.file, PollFlags::IN),
+                PollFd::new(&self.stop_reader, PollFlags::IN),
+            ];
+            rustix::io::retry_on_intr(|| poll(&mut poll_fds, None))?;
+            self.remaining_bytes = (!poll_fds[1].revents().is_empty()).then_some(PIPE_BYTES);
         }
-        let most = self.left.map_or(to.len(), |left| left.min(to.len()));
-        let count = match self.file.read(&mut to[..most]) {
+        let max_len =
+            self.remaining_bytes.map_or(buffer.len(), |remaining| remaining.min(buffer.len()));
+        let count = match self.file.read(&mut buffer[..max_len]) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => 0,
-            read => read?,
+            result => result?,
         };
-        self.left = self.left.map(|left| left - count);
+        self.remaining_bytes = self.remaining_bytes.map(|remaining| remaining - count);
         Ok(count)
     }
 }
@@ -140,13 +154,13 @@ mod tests {
             let (cause, record, pages) = (None, None, Vec::new());
             let mut result =
                 RunResult { clock, ending, cause, record, exit, wall_s: 0.0, log, pages };
-            unread(&"an overflow", true)(&mut result);
+            report_observer_panic(&"an overflow", true)(&mut result);
             result.failure().cloned().expect("no pass")
         };
-        let voided = amended(Ending::Passed);
-        assert_eq!(voided.kind, FailureKind::Internal);
-        assert!(voided.message.contains("(an overflow)"), "{}", voided.message);
-        let own = Failure::new(FailureKind::Safety, "two leaders");
-        assert_eq!(amended(Ending::Failed(own.clone())), own);
+        let internal_error = amended(Ending::Passed);
+        assert_eq!(internal_error.kind, FailureKind::Internal);
+        assert!(internal_error.message.contains("(an overflow)"), "{}", internal_error.message);
+        let safety_failure = Failure::new(FailureKind::Safety, "two leaders");
+        assert_eq!(amended(Ending::Failed(safety_failure.clone())), safety_failure);
     }
 }

@@ -1,9 +1,9 @@
-//! Takes a folder away, whatever was done in it.
+//! Removes a folder in which untrusted code has run.
 //!
-//! Folders can be closed to their own owner, and so deep that neither a path nor a stack holds all
-//! their names. So what is in a folder's folders is first moved up, one level at a time, and no
-//! path has more than two names. Nothing is followed that leads elsewhere: some process may still
-//! be at work in there.
+//! Subfolders may deny access to their own owner. They may also be nested too deeply for a path or
+//! for recursion. This module therefore moves nested folders up to the top folder, one level at a
+//! time, so that no path has more than two components. Symlinks are never followed, because a
+//! process may still be modifying the folder.
 
 use std::ffi::{CStr, CString};
 use std::io;
@@ -13,60 +13,62 @@ use std::path::Path;
 use rustix::fs::{AtFlags, CWD, Dir, Mode, OFlags, chmod, openat, renameat, unlinkat};
 use rustix::io::Errno;
 
-/// Removes `folder` and all that is in it.
+/// Removes `folder` and everything in it.
 ///
 /// # Errors
-/// When something stays, because it was made or changed meanwhile.
+/// Fails if an entry cannot be removed, for example because it was created or changed concurrently.
 pub(crate) fn remove_folder(folder: &Path) -> io::Result<()> {
     let name = CString::new(folder.as_os_str().as_encoded_bytes())?;
-    let top = open(CWD, &name)?;
-    let mut moved = 0;
+    let top = force_open_folder(CWD, &name)?;
+    let mut move_count = 0;
     loop {
-        let names = names(&top)?;
+        let names = entry_names(&top)?;
         if names.is_empty() {
             return Ok(unlinkat(CWD, &name, AtFlags::REMOVEDIR)?);
         }
         for name in names {
             if !remove_file(&top, &name)? {
-                move_up(&top, &name, &mut moved)?;
+                flatten_and_remove(&top, &name, &mut move_count)?;
             }
         }
     }
 }
 
-/// Removes the folder `name` in `top`, after what is in it has been removed or moved to `top`.
-fn move_up(top: &OwnedFd, name: &CStr, moved: &mut u64) -> io::Result<()> {
-    let folder = open(top, name)?;
-    for child in names(&folder)? {
+/// Removes the subfolder `name` of `top`. First deletes the files in the subfolder and moves its
+/// own subfolders into `top`.
+fn flatten_and_remove(top: &OwnedFd, name: &CStr, move_count: &mut u64) -> io::Result<()> {
+    let folder = force_open_folder(top, name)?;
+    for child in entry_names(&folder)? {
         if remove_file(&folder, &child)? {
             continue;
         }
-        // A folder that is closed to its owner cannot be moved either.
-        drop(open(&folder, &child)?);
+        // Open the subfolder to reset its permissions, because a folder that its owner cannot
+        // access cannot be moved.
+        drop(force_open_folder(&folder, &child)?);
         loop {
-            *moved += 1;
-            match renameat(&folder, &*child, top, format!("moved-{moved}")) {
-                // It has taken that name.
+            *move_count += 1;
+            match renameat(&folder, &*child, top, format!("moved-{move_count}")) {
+                // The new name is already in use, so retry with the next number.
                 Err(Errno::EXIST | Errno::NOTEMPTY | Errno::NOTDIR) => {}
-                done => break done?,
+                result => break result?,
             }
         }
     }
     Ok(unlinkat(top, name, AtFlags::REMOVEDIR)?)
 }
 
-/// Removes `name` unless it is a folder; whether it is gone.
+/// Removes the entry `name` unless it is a folder. Returns whether the entry is gone.
 fn remove_file(folder: &OwnedFd, name: &CStr) -> io::Result<bool> {
     match unlinkat(folder, name, AtFlags::empty()) {
         Ok(()) | Err(Errno::NOENT) => Ok(true),
-        // What Linux says of a folder, and what POSIX does.
+        // When the entry is a folder, Linux returns `EISDIR` and POSIX specifies `EPERM`.
         Err(Errno::ISDIR | Errno::PERM) => Ok(false),
         Err(error) => Err(error.into()),
     }
 }
 
-/// The names in a folder.
-fn names(folder: &OwnedFd) -> io::Result<Vec<CString>> {
+/// Returns the names of the entries in `folder`, without `.` and `..`.
+fn entry_names(folder: &OwnedFd) -> io::Result<Vec<CString>> {
     let entries = Dir::read_from(folder)?.map(|entry| Ok(entry?.file_name().to_owned()));
     let names = entries.filter(|name: &io::Result<CString>| {
         name.as_ref().map_or(true, |name| name.as_c_str() != c"." && name.as_c_str() != c"..")
@@ -74,13 +76,13 @@ fn names(folder: &OwnedFd) -> io::Result<Vec<CString>> {
     names.collect()
 }
 
-/// Opens the folder `name`, also one that is closed. Its mode is changed through a descriptor, so
-/// never that of something which took its place.
-fn open(within: impl AsFd, name: &CStr) -> io::Result<OwnedFd> {
+/// Opens the folder `name`, after giving its owner full access. The mode is changed through a file
+/// descriptor, so that a concurrent rename cannot redirect the change to another file.
+fn force_open_folder(parent: impl AsFd, name: &CStr) -> io::Result<OwnedFd> {
     let flags = OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    let place = openat(within, name, flags | OFlags::PATH, Mode::empty())?;
-    chmod(format!("/proc/self/fd/{}", place.as_raw_fd()), Mode::RWXU)?;
-    Ok(openat(&place, c".", flags | OFlags::RDONLY, Mode::empty())?)
+    let path_fd = openat(parent, name, flags | OFlags::PATH, Mode::empty())?;
+    chmod(format!("/proc/self/fd/{}", path_fd.as_raw_fd()), Mode::RWXU)?;
+    Ok(openat(&path_fd, c".", flags | OFlags::RDONLY, Mode::empty())?)
 }
 
 #[cfg(test)]
@@ -92,9 +94,10 @@ mod tests {
 
     use super::*;
 
-    /// More names of this length than a path holds.
-    const DEEP: usize = 30;
-    const LONG: usize = 200;
+    /// Number of nested folders in the test. With names of `NAME_LENGTH` bytes, the full path
+    /// exceeds the maximum path length.
+    const NESTING_DEPTH: usize = 30;
+    const NAME_LENGTH: usize = 200;
 
     #[test]
     fn a_folder_goes_however_deep_and_however_closed_it_is() {
@@ -104,11 +107,12 @@ mod tests {
         fs::write(folder.join("a/b/file"), "text").unwrap();
         fs::create_dir(folder.join("moved-1")).unwrap();
         fs::write(folder.join("moved-2"), "text").unwrap();
-        let mut deep = openat(CWD, &folder, OFlags::DIRECTORY, Mode::empty()).unwrap();
-        let name = "x".repeat(LONG);
-        for _ in 0..DEEP {
-            mkdirat(&deep, &*name, Mode::RWXU).unwrap();
-            deep = openat(&deep, &*name, OFlags::DIRECTORY, Mode::empty()).unwrap();
+        let mut deepest_folder = openat(CWD, &folder, OFlags::DIRECTORY, Mode::empty()).unwrap();
+        let name = "x".repeat(NAME_LENGTH);
+        for _ in 0..NESTING_DEPTH {
+            mkdirat(&deepest_folder, &*name, Mode::RWXU).unwrap();
+            deepest_folder =
+                openat(&deepest_folder, &*name, OFlags::DIRECTORY, Mode::empty()).unwrap();
         }
         for closed in ["a/b", "a"] {
             fs::set_permissions(folder.join(closed), Permissions::from_mode(0o0)).unwrap();

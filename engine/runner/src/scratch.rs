@@ -1,7 +1,8 @@
-//! A folder of a run's own, for what its processes leave on the disk.
+//! Creates and removes the private temporary folder of a run.
 //!
-//! A run that is killed cannot tidy up, and one over real processes is killed whenever its time is
-//! up or the grader needs no more of it. So whoever watches it takes its temporary files away.
+//! A killed run cannot clean up its files. A run with real processes is killed when it times out,
+//! or when the grader does not need its result. The process that monitors the run therefore removes
+//! the folder.
 
 use std::fs::Permissions;
 use std::io;
@@ -16,17 +17,18 @@ use protocol::Clock;
 use crate::Allowance;
 use crate::remove::remove_folder;
 
-/// How often to try, and the pause between: the kernel may need a while to end what was killed,
-/// which may write until then.
-const TRIES: u32 = 20;
-const PAUSE: Duration = Duration::from_millis(5);
+/// Maximum number of attempts to remove a run's folder. Retries are needed because a killed process
+/// may write files until the kernel has terminated it.
+const MAX_REMOVE_ATTEMPTS: u32 = 20;
+const RETRY_DELAY: Duration = Duration::from_millis(5);
 
-/// The folder; none where nothing of a run is a file: on the simulated clock, as long as it starts
-/// no processes of the submission.
-pub(crate) struct Scratch(Option<PathBuf>);
+/// The temporary folder of a run, which is removed on drop. A run on the simulated clock has no
+/// folder, unless its test starts the submission as separate processes.
+pub(crate) struct ScratchFolder(Option<PathBuf>);
 
-impl Scratch {
-    /// A folder in `temp` for a run on `clock`, whose job it belongs to.
+impl ScratchFolder {
+    /// Creates a folder inside `temp` if the run needs one. The folder is owned by the user of
+    /// `job`.
     pub(crate) fn new(
         clock: Clock,
         allowance: &Allowance,
@@ -48,12 +50,12 @@ impl Scratch {
     }
 }
 
-impl Drop for Scratch {
+impl Drop for ScratchFolder {
     fn drop(&mut self) {
         let Some(folder) = &self.0 else { return };
-        for _ in 0..TRIES {
+        for _ in 0..MAX_REMOVE_ATTEMPTS {
             match remove_folder(folder) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => sleep(PAUSE),
+                Err(error) if error.kind() != io::ErrorKind::NotFound => sleep(RETRY_DELAY),
                 _ => return,
             }
         }

@@ -1,15 +1,16 @@
-//! The machine, in shares: a run begins when those that it takes are free.
+//! Limits concurrency by dividing the machine's CPU cores into *shares*. A run starts when the
+//! shares that it needs are free.
 //!
-//! A run on the simulated clock keeps one core busy. One on the real clock mostly sleeps (the
-//! reference Raft uses some 2 % of a core), so several go to a core, and enough is left for timing
-//! tolerances; more where no verdict hangs on those (MapReduce, 6 % of a core). One that keeps the
-//! machine busy on the real clock runs alone: another beside it would make it too slow, and the
-//! verdict wrong.
+//! A run on the simulated clock keeps one core busy. A run on the real clock mostly sleeps (the
+//! reference Raft uses about 2% of a core), so several such runs share a core and still meet their
+//! timing tolerances. Even more runs share a core if the verdict does not depend on timing
+//! (MapReduce uses about 6% of a core). A CPU-heavy run on the real clock runs alone, because
+//! another run would slow it down and make its verdict wrong.
 //!
-//! Where several submissions are graded at once, each is a [`Holder`] and has its part of the
-//! machine, whatever the others do with theirs: of one that hangs every run lasts as long as it
-//! may, and it would soon have all shares that its neighbours give back. A holder's time is the
-//! time in which it has shares.
+//! If several submissions are graded at once, each submission is a [`Holder`] with an equal part of
+//! the machine. Without this limit, a submission whose runs all hang would soon have all the shares
+//! that the other submissions release. A holder is charged only for the time during which it has
+//! shares.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -19,34 +20,34 @@ use protocol::{Clock, Weight};
 
 use crate::stall;
 
-/// Shares of a core: as many runs go to one of those that take least.
+/// Number of shares per CPU core. The lightest runs take one share each.
 pub const PER_CORE: usize = 8;
 
-/// Those that a run takes which mostly sleeps, and wants to be woken in time.
-const LIGHT: usize = 2;
+/// Number of shares for a run that mostly sleeps but must wake up on time.
+const LIGHT_RUN_SHARES: usize = 2;
 
-/// Cores of this machine, as far as this process may use them.
+/// Returns the number of CPU cores that this process may use.
 pub fn cores() -> usize {
-    // Each question reads several files.
+    // Cache the result, because `available_parallelism` reads several files on each call.
     static CORES: OnceLock<usize> = OnceLock::new();
     *CORES.get_or_init(|| std::thread::available_parallelism().map_or(1, usize::from))
 }
 
-/// How much of the machine a run takes.
+/// The amount of CPU capacity that a run reserves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// One core.
+    /// The run reserves one whole core.
     Core,
-    /// A part of a core.
+    /// The run reserves a quarter of a core.
     Light,
-    /// A smaller part of a core.
+    /// The run reserves an eighth of a core.
     Slight,
-    /// All of it.
+    /// The run reserves the whole machine.
     Alone,
 }
 
 impl Load {
-    /// That of a run on `clock`, of which `effort` is known for the real one.
+    /// Returns the load of a run on `clock`. The test's `effort` matters only on the real clock.
     pub fn of(clock: Clock, effort: Weight) -> Self {
         match (clock, effort) {
             (Clock::Sim, _) => Self::Core,
@@ -56,211 +57,227 @@ impl Load {
         }
     }
 
-    /// The shares that it takes of a machine that has `shares`.
+    /// Returns the number of CPU shares that this load needs, on a machine with `shares` shares in
+    /// total.
     pub fn share(self, shares: usize) -> usize {
         match self {
             Self::Core => PER_CORE.min(shares),
-            Self::Light => LIGHT.min(shares),
+            Self::Light => LIGHT_RUN_SHARES.min(shares),
             Self::Slight => 1,
             Self::Alone => shares,
         }
     }
 }
 
-/// The shares, some of them taken.
+/// A pool of CPU shares, which runs reserve before they start.
 #[derive(Debug)]
 pub struct Shares {
     count: usize,
-    ledger: Mutex<Ledger>,
+    state: Mutex<PoolState>,
     changed: Condvar,
 }
 
-/// The shares that holders have, and the holders that wait.
+/// The current allocation of CPU shares, and the pending requests for shares.
 #[derive(Debug)]
-struct Ledger {
-    free: usize,
-    holders: BTreeMap<u64, Account>,
-    /// In order of arrival.
+struct PoolState {
+    free_shares: usize,
+    holders: BTreeMap<u64, HolderUsage>,
+    /// The pending requests for CPU shares, in order of arrival.
     waiting: VecDeque<ShareRequest>,
     /// Number of the next holder, and of the next request.
-    next: u64,
+    last_id: u64,
 }
 
-/// Shares of one holder.
+/// The CPU shares and the time usage of one `Holder`.
 #[derive(Debug, Default)]
-struct Account {
-    held: usize,
-    /// Time since which it has had any.
-    since: Option<Instant>,
-    /// Time for which it had some before.
-    used: Duration,
-    /// The part of its time that it is not charged for.
-    refunded: Duration,
+struct HolderUsage {
+    held_shares: usize,
+    /// Start of the current period in which the holder has shares. `None` if its time is not being
+    /// counted.
+    held_since: Option<Instant>,
+    /// Total length of the earlier periods in which the holder had shares.
+    used_time: Duration,
+    /// Time that is subtracted from the holder's total, because the holder is not charged for it.
+    refunded_time: Duration,
 }
 
-/// Shares that somebody waits for.
+/// A pending request for CPU shares.
 #[derive(Clone, Copy, Debug)]
 struct ShareRequest {
-    number: u64,
-    holder: u64,
+    id: u64,
+    holder_id: u64,
     shares: usize,
 }
 
-/// One of those who divide the machine among themselves, until this is dropped.
+/// A client of the share pool, such as one submission. The CPU shares are divided equally among all
+/// existing holders.
 #[derive(Debug)]
 pub struct Holder<'a> {
-    of: &'a Shares,
-    number: u64,
+    pool: &'a Shares,
+    id: u64,
 }
 
-/// Shares that are taken until this is dropped.
+/// A guard for reserved CPU shares, which releases the shares when it is dropped.
 #[derive(Debug)]
 pub struct Taken<'a> {
-    of: &'a Shares,
-    holder: u64,
+    pool: &'a Shares,
+    holder_id: u64,
     shares: usize,
 }
 
 impl Shares {
-    /// This many, all of them free.
+    /// Creates a pool with the given number of free CPU shares.
     pub fn new(shares: usize) -> Self {
-        let ledger =
-            Ledger { free: shares, holders: BTreeMap::new(), waiting: VecDeque::new(), next: 0 };
-        Self { count: shares, ledger: Mutex::new(ledger), changed: Condvar::new() }
+        let state = PoolState {
+            free_shares: shares,
+            holders: BTreeMap::new(),
+            waiting: VecDeque::new(),
+            last_id: 0,
+        };
+        Self { count: shares, state: Mutex::new(state), changed: Condvar::new() }
     }
 
-    /// The one holder of this process where nobody divides the machine, for all of its threads.
+    /// Returns the global holder that all threads of this process use if the machine is not divided
+    /// among submissions.
     pub fn of_machine() -> &'static Holder<'static> {
         static MACHINE: OnceLock<Shares> = OnceLock::new();
         static HOLDER: OnceLock<Holder<'_>> = OnceLock::new();
         HOLDER.get_or_init(|| MACHINE.get_or_init(|| Self::new(cores() * PER_CORE)).join())
     }
 
-    /// How many there are, free or not.
+    /// Returns the total number of CPU shares, both free and reserved.
     pub fn count(&self) -> usize {
         self.count
     }
 
-    /// One more who wants a part of the machine.
+    /// Registers a new holder, which is entitled to an equal part of the CPU shares.
     pub fn join(&self) -> Holder<'_> {
-        let mut ledger = self.ledger();
-        let number = ledger.number();
-        ledger.holders.insert(number, Account::default());
-        Holder { of: self, number }
+        let mut state = self.lock_state();
+        let id = state.next_id();
+        state.holders.insert(id, HolderUsage::default());
+        Holder { pool: self, id }
     }
 
-    fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_state(&self) -> MutexGuard<'_, PoolState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Holder<'_> {
-    /// How many shares there are, this holder's or not.
+    /// Returns the total number of CPU shares in the pool, including the shares of other holders.
     pub fn count(&self) -> usize {
-        self.of.count
+        self.pool.count
     }
 
-    /// Waits until there is room for a run of this load.
+    /// Waits until enough CPU shares are free for a run with `load`, and reserves them.
     pub fn take_for(&self, load: Load) -> Taken<'_> {
-        self.take(load.share(self.of.count))
+        self.take(load.share(self.pool.count))
     }
 
-    /// Like [`take_for`](Self::take_for), but the time does not count as [used](Self::used). The
-    /// holder must have no other shares meanwhile.
+    /// Reserves shares like [`take_for`](Self::take_for), but does not count the time as
+    /// [used](Self::used). The holder must not have other shares at the same time.
     pub fn take_untimed(&self, load: Load) -> Taken<'_> {
         let taken = self.take_for(load);
-        self.of.ledger().holders.entry(self.number).or_default().since = None;
+        self.pool.lock_state().holders.entry(self.id).or_default().held_since = None;
         taken
     }
 
-    /// Waits until `shares` are free, and until this holder may have them, and takes them. Of those
-    /// who may, who came first is first, so that what takes much is not overtaken for ever by what
-    /// takes little.
+    /// Waits until `shares` CPU shares are free and this holder is entitled to them, and then
+    /// reserves them. Eligible requests are served in order of arrival, so that small requests
+    /// cannot starve a large request.
     pub fn take(&self, shares: usize) -> Taken<'_> {
-        let mut ledger = self.of.ledger();
-        let request = ShareRequest { number: ledger.number(), holder: self.number, shares };
-        ledger.waiting.push_back(request);
-        while ledger.turn(self.of.count).is_none_or(|next| next.number != request.number) {
-            ledger = self.of.changed.wait(ledger).unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.pool.lock_state();
+        let request = ShareRequest { id: state.next_id(), holder_id: self.id, shares };
+        state.waiting.push_back(request);
+        while state.next_to_grant(self.pool.count).is_none_or(|next| next.id != request.id) {
+            state = self.pool.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        ledger.grant(request);
-        drop(ledger);
-        // There may be room for the next one, too.
-        self.of.changed.notify_all();
-        Taken { of: self.of, holder: self.number, shares }
+        state.grant(request);
+        drop(state);
+        // Wake the other waiting threads, because enough shares may remain for the next request.
+        self.pool.changed.notify_all();
+        Taken { pool: self.pool, holder_id: self.id, shares }
     }
 
-    /// For how long this holder has had shares; not counted is when it waited, when this process
-    /// was stopped, and what was [refunded](Taken::refund).
+    /// Returns the total time during which this holder has had CPU shares. This excludes time spent
+    /// waiting for shares, time in which this process was suspended, and [refunded](Taken::refund)
+    /// time.
     pub fn used(&self) -> Duration {
-        let ledger = self.of.ledger();
-        let Account { since, used, refunded, .. } = &ledger.holders[&self.number];
-        (*used + since.map_or(Duration::ZERO, stall::elapsed)).saturating_sub(*refunded)
+        let state = self.pool.lock_state();
+        let HolderUsage { held_since, used_time, refunded_time, .. } = &state.holders[&self.id];
+        (*used_time + held_since.map_or(Duration::ZERO, stall::elapsed))
+            .saturating_sub(*refunded_time)
     }
 }
 
-impl Ledger {
-    fn number(&mut self) -> u64 {
-        self.next += 1;
-        self.next
+impl PoolState {
+    fn next_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
     }
 
-    /// Whose turn it is: of what each holder wants first, the earliest that it may have, if there
-    /// is room for it.
+    /// Returns the request to grant next, or `None` if no request can be granted yet. Only the
+    /// oldest request of each holder is considered. The earliest eligible request is chosen, and it
+    /// must fit in the free shares.
     ///
-    /// A holder may have what does not exceed its part of all `count` shares. One that has nothing
-    /// may begin with more, for some runs take all there is; it waits for that until all of its own
-    /// are given back, and nothing of its own overtakes it.
-    fn turn(&self, count: usize) -> Option<ShareRequest> {
-        let part = count / self.holders.len().max(1);
+    /// A request is eligible if the holder stays within its equal part of all `count` shares. A
+    /// holder without shares may request more, because some runs need the whole machine. Such a
+    /// request waits until the holder has released all its shares, and it blocks the holder's later
+    /// requests.
+    fn next_to_grant(&self, count: usize) -> Option<ShareRequest> {
+        let fair_part = count / self.holders.len().max(1);
         let mut seen = BTreeSet::new();
-        let mut firsts = self.waiting.iter().filter(|request| seen.insert(request.holder));
-        let may = |request: &&ShareRequest| {
-            let held = self.holders[&request.holder].held;
-            held == 0 || held + request.shares <= part
+        let mut oldest_requests =
+            self.waiting.iter().filter(|request| seen.insert(request.holder_id));
+        let is_eligible = |request: &&ShareRequest| {
+            let held = self.holders[&request.holder_id].held_shares;
+            held == 0 || held + request.shares <= fair_part
         };
-        firsts.find(may).filter(|request| request.shares <= self.free).copied()
+        oldest_requests
+            .find(is_eligible)
+            .filter(|request| request.shares <= self.free_shares)
+            .copied()
     }
 
     fn grant(&mut self, request: ShareRequest) {
-        self.waiting.retain(|other| other.number != request.number);
-        self.free -= request.shares;
-        let account = self.holders.entry(request.holder).or_default();
-        account.held += request.shares;
-        account.since.get_or_insert_with(stall::now);
+        self.waiting.retain(|other| other.id != request.id);
+        self.free_shares -= request.shares;
+        let usage = self.holders.entry(request.holder_id).or_default();
+        usage.held_shares += request.shares;
+        usage.held_since.get_or_insert_with(stall::now);
     }
 
-    fn give_back(&mut self, holder: u64, shares: usize) {
-        self.free += shares;
-        let account = self.holders.entry(holder).or_default();
-        account.held -= shares;
-        if account.held == 0 {
-            account.used += account.since.take().map_or(Duration::ZERO, stall::elapsed);
+    fn release(&mut self, holder_id: u64, shares: usize) {
+        self.free_shares += shares;
+        let usage = self.holders.entry(holder_id).or_default();
+        usage.held_shares -= shares;
+        if usage.held_shares == 0 {
+            usage.used_time += usage.held_since.take().map_or(Duration::ZERO, stall::elapsed);
         }
     }
 }
 
 impl Taken<'_> {
-    /// Takes `time` with these shares off the holder's [used](Holder::used) time, in proportion to
-    /// all the shares that it has.
+    /// Subtracts part of `time` from the holder's [used](Holder::used) time. The part is this
+    /// guard's fraction of all the shares that the holder has.
     pub fn refund(&self, time: Duration) {
-        let mut ledger = self.of.ledger();
-        let account = ledger.holders.entry(self.holder).or_default();
-        account.refunded += time.mul_f64(self.shares as f64 / account.held.max(1) as f64);
+        let mut state = self.pool.lock_state();
+        let usage = state.holders.entry(self.holder_id).or_default();
+        usage.refunded_time += time.mul_f64(self.shares as f64 / usage.held_shares.max(1) as f64);
     }
 }
 
 impl Drop for Taken<'_> {
     fn drop(&mut self) {
-        self.of.ledger().give_back(self.holder, self.shares);
-        self.of.changed.notify_all();
+        self.pool.lock_state().release(self.holder_id, self.shares);
+        self.pool.changed.notify_all();
     }
 }
 
 impl Drop for Holder<'_> {
     fn drop(&mut self) {
-        self.of.ledger().holders.remove(&self.number);
-        self.of.changed.notify_all();
+        self.pool.lock_state().holders.remove(&self.id);
+        self.pool.changed.notify_all();
     }
 }
 
@@ -274,49 +291,50 @@ mod tests {
 
     #[test]
     fn no_more_is_taken_than_there_is_and_who_takes_all_has_its_turn() {
-        let (shares, taken, most) = (Shares::new(4), AtomicUsize::new(0), AtomicUsize::new(0));
+        let (shares, taken, peak) = (Shares::new(4), AtomicUsize::new(0), AtomicUsize::new(0));
         let holders = [shares.join(), shares.join()];
         thread::scope(|scope| {
             for (i, wanted) in [1, 4, 2, 1, 4, 3].repeat(20).into_iter().enumerate() {
-                let (holder, taken, most) = (&holders[i % 2], &taken, &most);
+                let (holder, taken, peak) = (&holders[i % 2], &taken, &peak);
                 scope.spawn(move || {
                     let _held = holder.take(wanted);
-                    let now = taken.fetch_add(wanted, Ordering::SeqCst) + wanted;
-                    most.fetch_max(now, Ordering::SeqCst);
+                    let in_use = taken.fetch_add(wanted, Ordering::SeqCst) + wanted;
+                    peak.fetch_max(in_use, Ordering::SeqCst);
                     thread::yield_now();
                     taken.fetch_sub(wanted, Ordering::SeqCst);
                 });
             }
         });
-        assert_eq!(most.into_inner(), 4);
+        assert_eq!(peak.into_inner(), 4);
     }
 
     #[test]
     fn who_keeps_what_it_has_does_not_get_its_neighbours_part() {
         let shares = Shares::new(4);
-        let (hangs, honest) = (shares.join(), shares.join());
-        let held = hangs.take(2);
+        let (greedy, honest) = (shares.join(), shares.join());
+        let held = greedy.take(2);
         thread::scope(|scope| {
-            let (got, had) = channel();
-            let waits = scope.spawn({
-                let hangs = &hangs;
+            let (sender, receiver) = channel();
+            let waiter = scope.spawn({
+                let greedy = &greedy;
                 move || {
-                    drop(hangs.take(2));
-                    got.send(())
+                    drop(greedy.take(2));
+                    sender.send(())
                 }
             });
-            while shares.ledger().waiting.is_empty() {
+            while shares.lock_state().waiting.is_empty() {
                 thread::yield_now();
             }
-            // It waits and could be served whenever the other one has given something back.
+            // The waiting request of `greedy` must not be granted, although `honest` releases
+            // enough shares each time.
             for _ in 0..100 {
                 drop(honest.take(2));
-                assert!(had.try_recv().is_err());
+                assert!(receiver.try_recv().is_err());
             }
-            // Nobody else is there any more, so all is its own.
+            // After `honest` is dropped, `greedy` is the only holder and may use all shares.
             drop(honest);
-            assert_eq!(had.recv(), Ok(()));
-            assert!(waits.join().is_ok());
+            assert_eq!(receiver.recv(), Ok(()));
+            assert!(waiter.join().is_ok());
         });
         drop(held);
     }
@@ -327,18 +345,19 @@ mod tests {
         let holder = shares.join();
         let held = holder.take(1);
         thread::scope(|scope| {
-            let all = scope.spawn(|| drop(holder.take(2)));
-            while shares.ledger().waiting.is_empty() {
+            let large_request = scope.spawn(|| drop(holder.take(2)));
+            while shares.lock_state().waiting.is_empty() {
                 thread::yield_now();
             }
-            let little = scope.spawn(|| drop(holder.take(1)));
-            while shares.ledger().waiting.len() < 2 {
+            let small_request = scope.spawn(|| drop(holder.take(1)));
+            while shares.lock_state().waiting.len() < 2 {
                 thread::yield_now();
             }
-            // There is room for the second one, but it is not its turn.
-            assert_eq!(shares.ledger().turn(2).map(|next| next.shares), None);
+            // One share is free for the small request, but the earlier large request must be served
+            // first.
+            assert_eq!(shares.lock_state().next_to_grant(2).map(|next| next.shares), None);
             drop(held);
-            assert!(all.join().is_ok() && little.join().is_ok());
+            assert!(large_request.join().is_ok() && small_request.join().is_ok());
         });
     }
 
@@ -347,10 +366,10 @@ mod tests {
         let shares = Shares::new(1);
         let holder = shares.join();
         let held = holder.take_untimed(Load::Core);
-        assert_eq!(shares.ledger().free, 0);
+        assert_eq!(shares.lock_state().free_shares, 0);
         assert_eq!(holder.used(), Duration::ZERO);
         drop(held);
-        assert_eq!(shares.ledger().free, 1);
+        assert_eq!(shares.lock_state().free_shares, 1);
         assert_eq!(holder.used(), Duration::ZERO);
     }
 
@@ -361,11 +380,11 @@ mod tests {
         let tick = Duration::from_millis(20);
         let held = first.take(1);
         thread::scope(|scope| {
-            let waits = scope.spawn(|| drop(second.take(1)));
+            let waiter = scope.spawn(|| drop(second.take(1)));
             thread::sleep(tick);
             assert_eq!(second.used(), Duration::ZERO);
             drop(held);
-            assert!(waits.join().is_ok());
+            assert!(waiter.join().is_ok());
         });
         let used = first.used();
         assert!(used >= tick, "{used:?}");

@@ -1,7 +1,7 @@
-//! The file that a trace is written to.
+//! Manages the temporary file to which a sandboxed run writes its trace.
 //!
-//! A confined run cannot write to the file that a person names, nor should it. It writes to one of
-//! its own, which is copied to that place at the end.
+//! A sandboxed run cannot and should not write to the path that the user specified. The run writes
+//! to a temporary file instead, which is copied to that path when the run ends.
 
 use std::fs::File;
 use std::io::{self, Seek};
@@ -10,31 +10,32 @@ use std::path::{Path, PathBuf};
 use confine::Job;
 use tempfile::NamedTempFile;
 
-/// The two files.
-pub(crate) struct Trace {
-    /// File that the run writes to. It is open here, so what is copied is this file, whatever
-    /// becomes of its name.
-    own: NamedTempFile,
-    wanted: PathBuf,
+/// The temporary trace file of a run, and the path to which it is copied afterwards.
+pub(crate) struct TraceFile {
+    /// The temporary file that the run writes to. It is copied through this open handle, so the run
+    /// cannot substitute another file at the same path.
+    temp_file: NamedTempFile,
+    destination: PathBuf,
 }
 
-impl Trace {
-    /// For a run by `job` that is to be traced to the file `wanted`.
-    pub(crate) fn new(wanted: &Path, temp: &Path, job: &Job) -> io::Result<Self> {
-        let own = tempfile::Builder::new().prefix("trace-").tempfile_in(temp)?;
-        job.give(own.path())?;
-        Ok(Self { own, wanted: wanted.to_owned() })
+impl TraceFile {
+    /// Creates a temporary trace file in `temp` that the user of `job` owns. `persist` later copies
+    /// it to `destination`.
+    pub(crate) fn new(destination: &Path, temp: &Path, job: &Job) -> io::Result<Self> {
+        let temp_file = tempfile::Builder::new().prefix("trace-").tempfile_in(temp)?;
+        job.give(temp_file.path())?;
+        Ok(Self { temp_file, destination: destination.to_owned() })
     }
 
-    /// The file that the run writes to.
+    /// Returns the path of the temporary file that the run writes to.
     pub(crate) fn path(&self) -> &Path {
-        self.own.path()
+        self.temp_file.path()
     }
 
-    /// Copies what the run wrote.
-    pub(crate) fn keep(mut self) -> io::Result<()> {
-        let mut wanted = File::create(&self.wanted)?;
-        self.own.rewind()?;
-        io::copy(&mut self.own, &mut wanted).map(drop)
+    /// Copies the trace that the run wrote to the destination path.
+    pub(crate) fn persist(mut self) -> io::Result<()> {
+        let mut output = File::create(&self.destination)?;
+        self.temp_file.rewind()?;
+        io::copy(&mut self.temp_file, &mut output).map(drop)
     }
 }

@@ -1,7 +1,7 @@
-//! Memory and disk that a run uses, and the processor that it does not get, as seen from outside.
+//! Measures a run's memory usage, disk usage and CPU waiting time from outside the run.
 //!
-//! The kernel limits what one process reserves and how long one file becomes. What a run holds in
-//! sum has to be looked at now and then.
+//! The kernel limits only the address space of each process and the size of each file. The total
+//! usage of a run must therefore be polled.
 
 use std::collections::HashMap;
 use std::fs;
@@ -16,64 +16,66 @@ use protocol::schedule::Thread;
 use rustix::process::Pid;
 
 use crate::Allowance;
-use crate::published::Published;
+use crate::schedule_file::ScheduleFile;
 use crate::shares::cores;
 
-/// Resource of which a run used too much.
+/// A resource limit that a run has exceeded, with the measured usage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Excess {
-    /// It held so many bytes of memory.
+    /// The run exceeded its memory limit. The value is the memory in use, in bytes.
     Memory(u64),
-    /// It kept so many bytes on the disk, or more; none when they cannot be counted.
+    /// The run exceeded its disk limit. The value is a lower bound on the bytes in use, or `None`
+    /// if the files could not be measured.
     Disk(Option<u64>),
 }
 
-/// How often to look, at the memory of one process or of a group. Memory is filled at some
-/// gigabytes a second at most.
-const LOOK: Duration = Duration::from_millis(50);
-const LOOK_AT_GROUP: Duration = Duration::from_millis(200);
+/// Interval between two checks of the memory usage of a single-process run. This is short enough
+/// because a process can fill at most a few gigabytes per second.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Interval between two checks of the memory usage of a run that has several processes.
+const GROUP_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Looks at one run.
+/// Measures the resource usage of one run.
 #[derive(Debug)]
-pub(crate) struct Meter<'a> {
+pub(crate) struct UsageMeter<'a> {
     leader: Pid,
     allowance: &'a Allowance,
     scratch: Option<&'a Path>,
-    published: Option<&'a Published>,
+    schedule_file: Option<&'a ScheduleFile>,
 }
 
-impl<'a> Meter<'a> {
-    /// For the run whose process group is led by `leader`, with this folder for temporary files.
+impl<'a> UsageMeter<'a> {
+    /// Creates a meter for the process group of `leader`. `scratch` is the run's temporary folder.
     pub(crate) fn new(
         leader: Pid,
         allowance: &'a Allowance,
         scratch: Option<&'a Path>,
-        published: Option<&'a Published>,
+        schedule_file: Option<&'a ScheduleFile>,
     ) -> Self {
-        Self { leader, allowance, scratch, published }
+        Self { leader, allowance, scratch, schedule_file }
     }
 
-    /// How often to look.
-    pub(crate) fn pause(&self) -> Duration {
-        if self.has_processes() { LOOK_AT_GROUP } else { LOOK }
+    /// Returns the interval at which the run's resource usage should be checked.
+    pub(crate) fn poll_interval(&self) -> Duration {
+        if self.is_multi_process() { GROUP_POLL_INTERVAL } else { POLL_INTERVAL }
     }
 
-    /// Whether the run has more than one process.
-    fn has_processes(&self) -> bool {
-        self.allowance.is_apart()
+    /// Returns whether the run has more than one process.
+    fn is_multi_process(&self) -> bool {
+        self.allowance.is_multi_process()
     }
 
-    /// Returns the resource of which the run uses too much at the moment, if any.
-    pub(crate) fn excess(&self) -> Option<Excess> {
+    /// Returns the memory or disk limit that the run currently exceeds, if any.
+    pub(crate) fn exceeded_limit(&self) -> Option<Excess> {
         let Allowance { memory_bytes, disk_bytes, .. } = *self.allowance;
         if let Some(limit) = memory_bytes {
-            let used = self.memory();
+            let used = self.memory_bytes();
             if used > limit {
                 return Some(Excess::Memory(used));
             }
         }
         if let (Some(limit), Some(folder)) = (disk_bytes, self.scratch) {
-            match disk(folder, limit) {
+            match disk_usage(folder, limit) {
                 Ok(used) if used <= limit => {}
                 Ok(used) => return Some(Excess::Disk(Some(used))),
                 Err(_) => return Some(Excess::Disk(None)),
@@ -82,94 +84,104 @@ impl<'a> Meter<'a> {
         None
     }
 
-    /// Bytes of memory that the run holds.
-    fn memory(&self) -> u64 {
-        self.processes().iter().map(|process| memory(process)).sum()
+    /// Returns the total memory usage of the run's processes, in bytes.
+    fn memory_bytes(&self) -> u64 {
+        self.process_ids().iter().map(|process| process_memory_bytes(process)).sum()
     }
 
-    /// How long the run has waited for a processor core that others had, since it began so long
-    /// ago. What its own processes have taken from each other does not count.
-    pub(crate) fn starved(&self, elapsed: Duration) -> Duration {
-        let processes = self.processes();
-        let threads: Vec<Thread> = processes.iter().flat_map(|process| threads(process)).collect();
+    /// Returns how long the run has waited for CPU cores that other programs were using. `elapsed`
+    /// is the time since the run started. Time that the run's processes spent waiting for each
+    /// other is not counted.
+    pub(crate) fn cpu_wait_time(&self, elapsed: Duration) -> Duration {
+        let processes = self.process_ids();
+        let threads: Vec<Thread> =
+            processes.iter().flat_map(|process| thread_stats(process)).collect();
         let worked = Duration::from_nanos(threads.iter().map(|thread| thread.worked_ns).sum());
         let waited = Duration::from_nanos(threads.iter().map(|thread| thread.waited_ns).sum());
-        // The nodes of a run share a core with their judge.
+        // A run with node processes uses only one core, which the nodes share with their judge.
         let cores = if self.allowance.nodes { 1 } else { cores() as u32 };
         waited.min((elapsed * cores).saturating_sub(worked))
     }
 
-    /// Whether a process of the run is stopped by a signal at the moment.
+    /// Returns whether any process of the run is currently suspended by a signal.
     pub(crate) fn is_stopped(&self) -> bool {
-        self.processes().iter().any(|process| stat(process, 0).is_some_and(|state| state == "T"))
+        self.process_ids()
+            .iter()
+            .any(|process| stat_field(process, 0).is_some_and(|state| state == "T"))
     }
 
-    /// Whether no thread of the run wants a core, waits for a disk or is stopped at the moment.
+    /// Returns whether all threads of the run are sleeping, so that no thread is runnable, waiting
+    /// for a disk or suspended.
     pub(crate) fn is_asleep(&self) -> bool {
-        let processes = self.processes();
+        let processes = self.process_ids();
         let tasks = processes.iter().flat_map(|pid| fs::read_dir(format!("/proc/{pid}/task")));
         let ids = tasks.flatten().flatten().filter_map(|task| task.file_name().into_string().ok());
-        ids.filter_map(|id| stat(&id, 0)).all(|state| !matches!(&*state, "R" | "D" | "T" | "t"))
+        ids.filter_map(|id| stat_field(&id, 0))
+            .all(|state| !matches!(&*state, "R" | "D" | "T" | "t"))
     }
 
-    /// Processor time of the run's processes, and of the children that they have waited for.
-    pub(crate) fn cpu(&self) -> Duration {
-        /// The fields `utime`, `stime`, `cutime` and `cstime`, which count hundredths of a second.
-        const TIMES: [usize; 4] = [11, 12, 13, 14];
-        let processes = self.processes();
-        let fields = processes.iter().flat_map(|pid| TIMES.map(|field| stat(pid, field)));
+    /// Returns the CPU time of the run's processes, including the exited children that they have
+    /// waited for.
+    pub(crate) fn cpu_time(&self) -> Duration {
+        /// Indexes of the fields `utime`, `stime`, `cutime` and `cstime` in `/proc/PID/stat`,
+        /// counted after the process name. Their unit is 10 ms.
+        const CPU_TIME_FIELDS: [usize; 4] = [11, 12, 13, 14];
+        let processes = self.process_ids();
+        let fields =
+            processes.iter().flat_map(|pid| CPU_TIME_FIELDS.map(|field| stat_field(pid, field)));
         let ticks: u64 = fields.filter_map(|field| field?.parse::<u64>().ok()).sum();
         Duration::from_millis(10 * ticks)
     }
 
-    /// Publishes what the run's processes have had so far, if its judge wants to know. It began so
-    /// long ago.
-    pub(crate) fn publish(&self, elapsed: Duration) {
-        let Some(published) = self.published else { return };
-        let threads = self.processes().iter().flat_map(|process| threads(process)).collect();
-        published.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads });
+    /// Writes the current CPU statistics of the run's threads to the schedule file, if the run has
+    /// such a file. `elapsed` is the time since the run started.
+    pub(crate) fn publish_schedule(&self, elapsed: Duration) {
+        let Some(schedule_file) = self.schedule_file else { return };
+        let threads = self.process_ids().iter().flat_map(|process| thread_stats(process)).collect();
+        schedule_file.write(&Schedule { at_ns: elapsed.as_nanos() as u64, threads });
     }
 
-    /// Returns the ids of the run's processes.
-    fn processes(&self) -> Vec<String> {
+    /// Returns the IDs of the run's processes.
+    fn process_ids(&self) -> Vec<String> {
         let leader = self.leader.as_raw_nonzero().to_string();
-        if !self.has_processes() {
+        if !self.is_multi_process() {
             return vec![leader];
         }
-        let mut known = GROUPS.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.as_ref().is_none_or(|(seen, _)| seen.elapsed() > KNOWN) {
-            *known = Some((Instant::now(), groups()));
+        let mut cache = GROUP_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+        if cache.as_ref().is_none_or(|(scanned_at, _)| scanned_at.elapsed() > MAX_GROUP_CACHE_AGE) {
+            *cache = Some((Instant::now(), scan_process_groups()));
         }
-        known.as_ref().and_then(|(_, groups)| groups.get(&leader).cloned()).unwrap_or_default()
+        cache.as_ref().and_then(|(_, groups)| groups.get(&leader).cloned()).unwrap_or_default()
     }
 }
 
-/// The ids of all processes of the machine, by their process groups.
-type Groups = HashMap<String, Vec<String>>;
+/// Maps each process group ID on the machine to the IDs of the processes in that group.
+type ProcessGroups = HashMap<String, Vec<String>>;
 
-/// What all runs know of the groups, and since when. To find one, every process is looked at, and
-/// on the real clock many runs at once want to know theirs.
-static GROUPS: Mutex<Option<(Instant, Groups)>> = Mutex::new(None);
+/// The most recent scan of all process groups, and the time of that scan. All runs share this
+/// cache, because a scan reads every process and many real-clock runs need the result at once.
+static GROUP_CACHE: Mutex<Option<(Instant, ProcessGroups)>> = Mutex::new(None);
 
-/// How long that will do.
-const KNOWN: Duration = Duration::from_millis(100);
+/// Maximum age of the cached process groups before they are scanned again.
+const MAX_GROUP_CACHE_AGE: Duration = Duration::from_millis(100);
 
-fn groups() -> Groups {
+fn scan_process_groups() -> ProcessGroups {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    let mut groups = Groups::new();
-    for (group, name) in names.filter_map(|name| Some((stat(&name, 2)?, name))) {
+    let mut groups = ProcessGroups::new();
+    for (group, name) in names.filter_map(|name| Some((stat_field(&name, 2)?, name))) {
         groups.entry(group).or_default().push(name);
     }
     groups
 }
 
-/// The threads of a process, with how long each has had a core and waited for one; none where the
-/// system does not tell.
-fn threads(pid: &str) -> Vec<Thread> {
+/// Returns the CPU time and the CPU waiting time of each thread of the process `pid`. The list is
+/// empty if the system does not report these times.
+fn thread_stats(pid: &str) -> Vec<Thread> {
     let entries = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     let thread = |entry: fs::DirEntry| {
-        // Nanoseconds on a core, nanoseconds waiting for one, and how often it got one.
+        // `schedstat` contains the nanoseconds spent on a CPU, the nanoseconds spent waiting for a
+        // CPU, and the number of time slices.
         let text = fs::read_to_string(entry.path().join("schedstat")).ok()?;
         let mut numbers = text.split_whitespace().map(str::parse);
         Some(Thread {
@@ -182,18 +194,20 @@ fn threads(pid: &str) -> Vec<Thread> {
     entries.filter_map(thread).collect()
 }
 
-/// The field of a process's `stat` at this index after its name: 0 is its state, 2 its group.
-fn stat(pid: &str, field: usize) -> Option<String> {
+/// Returns a field of `/proc/PID/stat`. The index counts from the first field after the process
+/// name, so 0 is the state and 2 is the process group.
+fn stat_field(pid: &str, field: usize) -> Option<String> {
     pid.parse::<u32>().ok()?;
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // `PID (NAME) STATE PARENT GROUP …`, and a name may hold anything.
+    // The format is `PID (NAME) STATE PARENT GROUP …`. Split at the last `)`, because the name may
+    // contain any character.
     let fields = stat.rsplit_once(')')?.1;
     fields.split_whitespace().nth(field).map(str::to_owned)
 }
 
-/// Bytes of memory that a process holds, also where the system has moved them to swap, but without
-/// what it has only mapped from files; 0 when it is gone, or where the system does not tell.
-fn memory(pid: &str) -> u64 {
+/// Returns the memory usage of the process `pid` in bytes, including swap but excluding mapped
+/// files. Returns 0 if the process has exited or the system does not report its usage.
+fn process_memory_bytes(pid: &str) -> u64 {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let kilobytes = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name))?;
@@ -202,24 +216,26 @@ fn memory(pid: &str) -> u64 {
     ["RssAnon:", "RssShmem:", "VmSwap:"].into_iter().filter_map(kilobytes).sum::<u64>() * 1024
 }
 
-/// The least that a file takes, in bytes, an empty one too: its name and what belongs to it.
-const SMALLEST: u64 = 4096;
+/// Minimum number of bytes that are counted for each file. Even an empty file needs space for its
+/// name and metadata.
+const MIN_BYTES_PER_FILE: u64 = 4096;
 
-/// Bytes on the disk in `folder`. The counting ends when they are more than `limit`.
-fn disk(folder: &Path, limit: u64) -> io::Result<u64> {
+/// Returns the disk usage of `folder` in bytes. Stops counting as soon as the total exceeds
+/// `limit`.
+fn disk_usage(folder: &Path, limit: u64) -> io::Result<u64> {
     let mut folders = vec![folder.to_owned()];
     let mut bytes = 0;
     while let Some(folder) = folders.pop() {
-        // Files come and go meanwhile.
-        let Some(entries) = unless_gone(fs::read_dir(&folder))? else { continue };
+        // Skip entries that have disappeared, because the run may delete files during the scan.
+        let Some(entries) = ignore_not_found(fs::read_dir(&folder))? else { continue };
         for entry in entries {
-            let Some(entry) = unless_gone(entry)? else { continue };
-            let Some(of) = unless_gone(entry.metadata())? else { continue };
-            bytes += on_disk(&of).max(SMALLEST);
+            let Some(entry) = ignore_not_found(entry)? else { continue };
+            let Some(metadata) = ignore_not_found(entry.metadata())? else { continue };
+            bytes += allocated_bytes(&metadata).max(MIN_BYTES_PER_FILE);
             if bytes > limit {
                 return Ok(bytes);
             }
-            if of.is_dir() {
+            if metadata.is_dir() {
                 folders.push(entry.path());
             }
         }
@@ -227,13 +243,13 @@ fn disk(folder: &Path, limit: u64) -> io::Result<u64> {
     Ok(bytes)
 }
 
-fn on_disk(of: &fs::Metadata) -> u64 {
+fn allocated_bytes(metadata: &fs::Metadata) -> u64 {
     use std::os::unix::fs::MetadataExt;
 
-    of.blocks() * 512
+    metadata.blocks() * 512
 }
 
-fn unless_gone<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+fn ignore_not_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -241,8 +257,8 @@ fn unless_gone<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Bytes in words: `2 GiB`, `2.01 GiB`.
-pub(crate) fn in_words(bytes: u64) -> String {
+/// Formats a number of bytes for users, such as `2 GiB` or `2.01 GiB`.
+pub(crate) fn format_bytes(bytes: u64) -> String {
     format!("{:.2}", ByteSize::b(bytes).display().iec()).replace(".00 ", " ")
 }
 
@@ -252,20 +268,20 @@ mod tests {
 
     #[test]
     fn the_processor_time_of_children_that_have_ended_is_counted() {
-        // The kernel ends the child after a second of processor time.
+        // The kernel kills the child process after one second of CPU time.
         let script = "(ulimit -c 0; ulimit -t 1; while :; do :; done) 2>/dev/null & wait";
         let allowance = Allowance::for_test(protocol::Clock::Sim, 0.0);
-        let meter = Meter::new(rustix::process::getpid(), &allowance, None, None);
-        let before = meter.cpu();
+        let meter = UsageMeter::new(rustix::process::getpid(), &allowance, None, None);
+        let before = meter.cpu_time();
         std::process::Command::new("sh").args(["-c", script]).output().unwrap();
-        assert!(meter.cpu() >= before + Duration::from_millis(500));
+        assert!(meter.cpu_time() >= before + Duration::from_millis(500));
         assert!(!meter.is_asleep());
     }
 
     #[test]
     fn bytes_are_told_in_words() {
-        assert_eq!(in_words(2 << 30), "2 GiB");
-        assert_eq!(in_words((2 << 30) + (20 << 20)), "2.02 GiB");
+        assert_eq!(format_bytes(2 << 30), "2 GiB");
+        assert_eq!(format_bytes((2 << 30) + (20 << 20)), "2.02 GiB");
     }
 
     #[test]
@@ -274,9 +290,9 @@ mod tests {
         fs::create_dir_all(folder.path().join("a/b")).unwrap();
         fs::write(folder.path().join("a/b/file"), vec![1; 1 << 20]).unwrap();
         fs::write(folder.path().join("empty"), "").unwrap();
-        let all = disk(folder.path(), u64::MAX).unwrap();
-        assert!(((1 << 20) + 3 * SMALLEST..2 << 20).contains(&all), "{all}");
-        assert!(disk(folder.path(), SMALLEST).unwrap() > SMALLEST);
+        let total = disk_usage(folder.path(), u64::MAX).unwrap();
+        assert!(((1 << 20) + 3 * MIN_BYTES_PER_FILE..2 << 20).contains(&total), "{total}");
+        assert!(disk_usage(folder.path(), MIN_BYTES_PER_FILE).unwrap() > MIN_BYTES_PER_FILE);
     }
 
     #[test]
@@ -285,10 +301,10 @@ mod tests {
         let (reserved, used) = (4 << 30, 64 << 20);
         let mut bytes: Vec<u8> = Vec::with_capacity(reserved);
         bytes.resize(used, 1);
-        // Other tests share this process: how much it holds beside this is not known.
-        let counted = memory(&std::process::id().to_string());
+        // Check only a range, because other tests in this process use an unknown amount of memory.
+        let counted = process_memory_bytes(&std::process::id().to_string());
         assert!((used as u64..reserved as u64).contains(&counted), "{counted}");
         assert_eq!(bytes.len(), used);
-        assert_eq!(memory("no process"), 0);
+        assert_eq!(process_memory_bytes("no process"), 0);
     }
 }

@@ -1,7 +1,7 @@
-//! Waits for a process and reads its pipes, whatever it does to them.
+//! Waits for the process of a run, reads its pipes, and enforces its limits.
 //!
-//! The end of the process is what counts, not the end of its pipes: a grandchild may hold those
-//! open for ever, and the process may close them early.
+//! A run ends when its process exits, not when its pipes close. A grandchild may keep the pipes
+//! open forever, and the process may close them early.
 
 use std::io::{self, PipeReader};
 use std::os::fd::{AsFd, OwnedFd};
@@ -15,219 +15,243 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
-use crate::live::Live;
+use crate::live_log::LiveLog;
 use crate::process::Process;
 use crate::stall::{self, MOST_LOST};
-use crate::usage::{Excess, Meter};
+use crate::usage::{Excess, UsageMeter};
 use crate::{Allowance, CancelToken, Log};
 
-/// How often to look for the end of a process where the kernel does not tell.
-const TICK: Duration = Duration::from_millis(2);
+/// Interval at which to check whether a process has exited, if the kernel does not support `pidfd`.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Most pieces that are read from a pipe once the process has ended; its buffer holds fewer.
-const MAX_LAST_PIECES: usize = 64;
+/// Maximum number of chunks to read from a pipe after the process has exited. This is more than a
+/// pipe's buffer can contain.
+const MAX_FINAL_CHUNKS: usize = 64;
 
-/// Why the watching ended.
+/// The reason why the runner stopped waiting for the process of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cause {
-    /// The process ended.
-    Ended,
-    /// It did not within its wall time.
-    WallTime,
-    /// The run used too much of something.
-    Excess(Excess),
+pub(crate) enum StopReason {
+    /// The process exited.
+    Exited,
+    /// The process exceeded its wall-clock time limit.
+    TimedOut,
+    /// The run exceeded its memory or disk limit.
+    LimitExceeded(Excess),
     /// The run was cancelled.
     Cancelled,
 }
 
-/// What a process has left.
+/// The exit status and the output of a run's process.
 #[derive(Debug)]
-pub(crate) struct Finished {
-    /// Why the watching ended.
-    pub(crate) cause: Cause,
-    /// How the process ended, of itself or because it was killed.
+pub(crate) struct ProcessOutput {
+    /// The reason why the runner stopped waiting for the process.
+    pub(crate) stop_reason: StopReason,
+    /// Exit status of the process, whether it exited by itself or was killed.
     pub(crate) status: ExitStatus,
-    /// Bytes that it wrote to its standard output, up to a little more than [`MAX_RECORD_BYTES`].
+    /// The standard output of the process, truncated slightly above [`MAX_RECORD_BYTES`].
     pub(crate) output: Vec<u8>,
-    /// Text that it wrote to its standard error, made harmless.
+    /// The sanitized standard error output of the process.
     pub(crate) log: Log,
-    /// Whether one of its processes, or ours, was seen to be stopped meanwhile.
-    pub(crate) was_stopped: bool,
+    /// Whether a process of the run, or this process, was found to be suspended during the run.
+    pub(crate) was_suspended: bool,
 }
 
-/// Limits what the kernel grants `child`: CPU time, and no core dumps. Of the process itself this
-/// asks nothing, so it cannot refuse.
+/// Limits the CPU time of `child` and disables its core dumps. The limits are set from outside with
+/// `prlimit`, so the child cannot skip them.
 #[cfg(target_os = "linux")]
-pub(crate) fn limit(child: &Process, allowance: &Allowance) {
+pub(crate) fn apply_limits(child: &Process, allowance: &Allowance) {
     use rustix::process::{Resource, Rlimit, prlimit};
 
-    let limit = |resource, soft, hard| {
+    let set_limit = |resource, soft, hard| {
         let limit = Rlimit { current: Some(soft), maximum: Some(hard) };
-        // It fails only for a process that has ended.
+        // Ignore errors, because `prlimit` fails here only if the process has already exited.
         let _ = prlimit(Some(child.pid()), resource, limit);
     };
-    limit(Resource::Core, 0, 0);
+    set_limit(Resource::Core, 0, 0);
     if let Some(cpu) = allowance.cpu {
-        // At the soft limit it dies of SIGXCPU, which says what it was; at the hard one in any
-        // case.
+        // The soft limit sends SIGXCPU, which shows why the process died. The hard limit kills a
+        // process that survives SIGXCPU.
         let cpu_s = cpu.as_secs().max(1);
-        limit(Resource::Cpu, cpu_s, cpu_s + 2);
+        set_limit(Resource::Cpu, cpu_s, cpu_s + 2);
     }
 }
 
-/// Elsewhere the limits of the wall have to do.
+/// Does nothing, because `prlimit` is specific to Linux. Only the wall-clock limit applies on this
+/// platform.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn limit(_child: &Process, _allowance: &Allowance) {}
+pub(crate) fn apply_limits(_child: &Process, _allowance: &Allowance) {}
 
-/// Waits for the end of `child`, or ends it with its whole process group when its time is up,
-/// `meter` finds that it uses too much, or `cancel` says so. `lose` is told of time in which the
-/// run could not work.
+/// Waits for `child` to exit and collects its output. Kills the child's process group early if the
+/// run times out, exceeds a limit that `meter` checks, or is cancelled. Calls `add_lost_time` with
+/// the time in which the run was suspended or waiting for a CPU.
 pub(crate) fn watch(
     mut child: Process,
     allowance: &Allowance,
-    meter: &Meter<'_>,
+    meter: &UsageMeter<'_>,
     cancel: &CancelToken,
-    lose: &dyn Fn(Duration),
-) -> io::Result<Finished> {
+    add_lost_time: &dyn Fn(Duration),
+) -> io::Result<ProcessOutput> {
     let pid = child.pid();
-    let end = end_of(pid);
+    let pidfd = open_pidfd(pid);
     let mut log = Log::new(allowance.log_bytes);
     let mut output = Vec::new();
-    let mut stdout = Pipe::new(child.stdout.take());
-    let mut stderr = Pipe::new(child.stderr.take());
+    let mut stdout = OutputPipe::new(child.stdout.take());
+    let mut stderr = OutputPipe::new(child.stderr.take());
     let start = stall::now();
-    let (mut looked, mut starved, mut stopped) = (start, Duration::ZERO, Duration::ZERO);
-    // The wait for a processor that `lose` was told of; none before the first look.
-    let mut told = None::<Duration>;
-    let mut keep_output = |piece: &[u8]| {
+    let (mut last_check, mut cpu_wait, mut suspended_time) =
+        (start, Duration::ZERO, Duration::ZERO);
+    // The CPU waiting time that has already been passed to `add_lost_time`. `None` before the first
+    // check.
+    let mut reported_wait = None::<Duration>;
+    let mut keep_output = |chunk: &[u8]| {
         if output.len() <= MAX_RECORD_BYTES {
-            output.extend_from_slice(piece);
+            output.extend_from_slice(chunk);
         }
     };
-    let mut live = allowance.live_log.then(|| Live::on(io::stderr()));
+    let mut live = allowance.live_log.then(|| LiveLog::new(io::stderr()));
     let mut keep_text = |text: String| {
         log.push(text.as_bytes());
         if let Some(live) = &mut live {
             live.show(&text);
         }
     };
-    let mut said = harmless::Stream::default();
-    let mut keep_log = |piece: &[u8]| keep_text(said.take(piece));
+    let mut sanitizer = harmless::Stream::default();
+    let mut keep_log = |chunk: &[u8]| keep_text(sanitizer.take(chunk));
 
-    let cause = loop {
-        if has_ended(pid) {
-            break Cause::Ended;
+    let stop_reason = loop {
+        if has_exited(pid) {
+            break StopReason::Exited;
         }
         if cancel.is_cancelled() {
-            break Cause::Cancelled;
+            break StopReason::Cancelled;
         }
         let elapsed = stall::elapsed(start);
-        let left = |lost: Duration| {
+        let time_left_after = |lost: Duration| {
             let lost = lost.min(allowance.wall.saturating_mul(MOST_LOST));
             allowance.wall.saturating_add(lost).checked_sub(elapsed)
         };
-        if left(starved + stopped).is_none() {
-            // On a busy machine that may not be its own fault.
-            starved = meter.starved(elapsed);
+        if time_left_after(cpu_wait + suspended_time).is_none() {
+            // Before timing out, measure how long the run waited for a CPU, because a busy machine
+            // may have delayed it.
+            cpu_wait = meter.cpu_wait_time(elapsed);
         }
-        let Some(left) = left(starved + stopped) else { break Cause::WallTime };
-        if looked.elapsed() >= meter.pause() {
-            if let Some(excess) = meter.excess() {
-                break Cause::Excess(excess);
+        let Some(time_left) = time_left_after(cpu_wait + suspended_time) else {
+            break StopReason::TimedOut;
+        };
+        if last_check.elapsed() >= meter.poll_interval() {
+            if let Some(excess) = meter.exceeded_limit() {
+                break StopReason::LimitExceeded(excess);
             }
-            meter.publish(start.elapsed());
-            let span = stall::elapsed(looked);
+            meter.publish_schedule(start.elapsed());
+            let interval = stall::elapsed(last_check);
             if meter.is_stopped() {
-                stopped += span;
-                lose(span);
+                suspended_time += interval;
+                add_lost_time(interval);
             } else {
-                let (before, waited) = (told.unwrap_or_default(), meter.starved(elapsed));
-                lose(waited.saturating_sub(before).min(span));
-                told = Some(waited.max(before));
+                let (before, waited) =
+                    (reported_wait.unwrap_or_default(), meter.cpu_wait_time(elapsed));
+                add_lost_time(waited.saturating_sub(before).min(interval));
+                reported_wait = Some(waited.max(before));
             }
-            looked = stall::now();
+            last_check = stall::now();
         }
-        wait(left.min(meter.pause()), end.as_ref(), &stdout, &stderr, cancel);
+        wait_for_event(
+            time_left.min(meter.poll_interval()),
+            pidfd.as_ref(),
+            &stdout,
+            &stderr,
+            cancel,
+        );
         stdout.read(1, &mut keep_output);
         stderr.read(1, &mut keep_log);
     };
-    let was_stopped = !stopped.is_zero() || stall::has_stopped_since(start);
-    // Before the child is waited for: until then its id, and with it the group's, stays its own.
+    let was_suspended = !suspended_time.is_zero() || stall::was_suspended_since(start);
+    // Kill the process group before reaping the child. After reaping, the kernel could reuse the
+    // child's ID, which is also the group's ID.
     let _ = kill_process_group(pid, Signal::KILL);
     let status = child.wait()?;
-    if told.is_none() {
-        // It was too short to be looked at, so it has hardly slept.
-        lose(stall::elapsed(looked).mul_f64(stall::contention()));
+    if reported_wait.is_none() {
+        // The run ended before the first check, so assume that it was busy the whole time and
+        // estimate its CPU waiting time.
+        add_lost_time(stall::elapsed(last_check).mul_f64(stall::cpu_contention()));
     }
-    let is_ours = cause == Cause::Ended && cancel.explains(status);
-    let cause = if is_ours { Cause::Cancelled } else { cause };
-    stdout.read(MAX_LAST_PIECES, &mut keep_output);
-    stderr.read(MAX_LAST_PIECES, &mut keep_log);
-    keep_text(said.end());
-    Ok(Finished { cause, status, output, log, was_stopped })
+    let is_shutdown = stop_reason == StopReason::Exited && cancel.explains(status);
+    let stop_reason = if is_shutdown { StopReason::Cancelled } else { stop_reason };
+    stdout.read(MAX_FINAL_CHUNKS, &mut keep_output);
+    stderr.read(MAX_FINAL_CHUNKS, &mut keep_log);
+    keep_text(sanitizer.end());
+    Ok(ProcessOutput { stop_reason, status, output, log, was_suspended })
 }
 
-/// A descriptor that becomes readable when the process ends, where there is such a thing.
+/// Returns a file descriptor that becomes readable when the process exits, or `None` if the kernel
+/// does not support `pidfd`.
 #[cfg(target_os = "linux")]
-fn end_of(pid: Pid) -> Option<OwnedFd> {
+fn open_pidfd(pid: Pid) -> Option<OwnedFd> {
     rustix::process::pidfd_open(pid, rustix::process::PidfdFlags::empty()).ok()
 }
 
 #[cfg(not(target_os = "linux"))]
-fn end_of(_pid: Pid) -> Option<OwnedFd> {
+fn open_pidfd(_pid: Pid) -> Option<OwnedFd> {
     None
 }
 
-/// Whether the process has ended. It stays to be waited for.
-fn has_ended(pid: Pid) -> bool {
+/// Returns whether the process has exited, without reaping it.
+fn has_exited(pid: Pid) -> bool {
     let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
     matches!(waitid(WaitId::Pid(pid), options), Ok(Some(_)))
 }
 
-/// Waits until something may have happened, at most for `left`.
-fn wait(left: Duration, end: Option<&OwnedFd>, stdout: &Pipe, stderr: &Pipe, cancel: &CancelToken) {
-    let cancelled = cancel.hung_up();
+/// Blocks until the process exits, a pipe becomes readable, the run is cancelled, or `max_wait` has
+/// passed. May also return early.
+fn wait_for_event(
+    max_wait: Duration,
+    pidfd: Option<&OwnedFd>,
+    stdout: &OutputPipe,
+    stderr: &OutputPipe,
+    cancel: &CancelToken,
+) {
+    let cancelled = cancel.cancellation_fd();
     let mut fds = vec![PollFd::from_borrowed_fd(cancelled, PollFlags::IN)];
-    let others = [end.map(AsFd::as_fd), stdout.fd(), stderr.fd()];
+    let others = [pidfd.map(AsFd::as_fd), stdout.fd(), stderr.fd()];
     for fd in others.into_iter().flatten() {
         fds.push(PollFd::from_borrowed_fd(fd, PollFlags::IN));
     }
-    let timeout = if end.is_some() { left } else { left.min(TICK) };
+    let timeout = if pidfd.is_some() { max_wait } else { max_wait.min(EXIT_POLL_INTERVAL) };
     let timeout = Timespec::try_from(timeout).ok();
-    // An interrupted wait is as good as an event: the caller looks again.
+    // Ignore errors such as an interrupted `poll`, because the caller checks all conditions again.
     let _ = poll(&mut fds, timeout.as_ref());
 }
 
-/// Our end of one of the process's pipes; reading it never blocks.
-struct Pipe {
-    open: Option<PipeReader>,
+/// The non-blocking read end of a pipe from the run's process.
+struct OutputPipe {
+    reader: Option<PipeReader>,
     buffer: Vec<u8>,
 }
 
-impl Pipe {
-    const PIECE_BYTES: usize = 64 << 10;
+impl OutputPipe {
+    const CHUNK_BYTES: usize = 64 << 10;
 
     fn new(pipe: Option<PipeReader>) -> Self {
-        let open = pipe.filter(|pipe| {
+        let reader = pipe.filter(|pipe| {
             fcntl_getfl(pipe).and_then(|flags| fcntl_setfl(pipe, flags | OFlags::NONBLOCK)).is_ok()
         });
-        Self { open, buffer: Vec::with_capacity(Self::PIECE_BYTES) }
+        Self { reader, buffer: Vec::with_capacity(Self::CHUNK_BYTES) }
     }
 
     fn fd(&self) -> Option<std::os::fd::BorrowedFd<'_>> {
-        self.open.as_ref().map(AsFd::as_fd)
+        self.reader.as_ref().map(AsFd::as_fd)
     }
 
-    /// Hands up to `pieces` pieces of what is there to `keep`.
-    fn read(&mut self, pieces: usize, keep: &mut impl FnMut(&[u8])) {
-        for _ in 0..pieces {
-            let Some(pipe) = &self.open else { return };
+    /// Reads up to `max_chunks` chunks of available data, and passes each chunk to `on_chunk`.
+    fn read(&mut self, max_chunks: usize, on_chunk: &mut impl FnMut(&[u8])) {
+        for _ in 0..max_chunks {
+            let Some(pipe) = &self.reader else { return };
             self.buffer.clear();
             match rustix::io::read(pipe, spare_capacity(&mut self.buffer)) {
-                Ok(1..) => keep(&self.buffer),
+                Ok(1..) => on_chunk(&self.buffer),
                 Err(Errno::INTR) => {}
                 Err(Errno::AGAIN) => return,
-                Ok(0) | Err(_) => self.open = None,
+                Ok(0) | Err(_) => self.reader = None,
             }
         }
     }

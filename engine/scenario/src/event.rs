@@ -1,184 +1,196 @@
-//! Events of a scenario: what is done, to whom and when.
+//! Defines the events of a scenario. Each event has a time, an action and usually a target.
 
-/// A time since the start of the cluster, in milliseconds on the clock in use.
+/// A time since the start of the cluster, in milliseconds on the run's clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Millis(pub u32);
 
-/// Something that happens at a time.
+/// An action that a scenario performs at a given time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// When.
+    /// The time at which the action is performed.
     pub at: Millis,
-    /// What.
+    /// The action to perform.
     pub action: Action,
 }
 
-/// Action of an event. Servers are numbered from 0.
+/// The action of a scenario event. Servers are numbered from 0.
 ///
-/// An action that finds nobody does nothing: a crash of the leader while there is none, a start
-/// while all run.
+/// An action without a matching target has no effect. Examples are crashing the leader while there
+/// is no leader, and starting a server while all servers are running.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Servers are asked to agree on fresh commands.
+    /// Submits new commands to servers, so that the cluster agrees on them.
     Submit {
-        /// The servers that are asked. With several servers, each gets a command of its own.
+        /// The servers that receive the commands. If there are several servers, each receives a
+        /// different command.
         to: Victim,
-        /// How often, one right after the other; at least 1.
+        /// Number of commands that are submitted in immediate succession, at least 1.
         count: u32,
     },
-    /// Clients make calls, one after the other. A client that is still in a call makes none.
+    /// Makes clients perform calls, one after the other. A client that is still waiting for an
+    /// earlier call makes no new call.
     Call {
-        /// A [`Victim::Client`], or [`Victim::Clients`].
+        /// The clients that make the calls, either a [`Victim::Client`] or [`Victim::Clients`].
         client: Victim,
         /// Whether the calls read or write.
         access: Access,
-        /// How many; at least 1.
+        /// Number of calls, at least 1.
         count: u32,
     },
-    /// Servers lose power. What they had saved stays.
+    /// Crashes the servers as in a power failure. Their persisted state survives.
     Crash(Victim),
-    /// Servers lose power, and start again at once.
+    /// Crashes the servers and restarts them immediately.
     Restart(Victim),
-    /// The first server that saves for the n-th time from now, counted from 1, loses power right
-    /// after that save. The scenario waits for it as for a [`Victim::Next`].
+    /// Crashes the first server that persists its state `nth` more times, immediately after that
+    /// save. The scenario waits for the save in the same way as for a [`Victim::Next`].
     CrashAfterSave {
-        /// The number of the save, up to [`MAX_SAVES`].
+        /// The number of the save after which the server crashes, from 1 to [`MAX_SAVES`].
         nth: u32,
-        /// Whether the server starts again at once.
+        /// Whether the server restarts immediately after the crash.
         restarts: bool,
     },
-    /// Servers start again.
+    /// Starts servers that have crashed.
     Start(Back),
-    /// Servers are cut off from all others.
+    /// Disconnects the servers from all other servers.
     Disconnect(Victim),
-    /// Servers are connected again.
+    /// Reconnects servers that were disconnected.
     Connect(Back),
-    /// From now on servers reach only those of their own group. Servers in no group are one more
-    /// group; a server in two groups is in the first of them.
+    /// Partitions the network, so that each server reaches only the servers in its own group.
+    ///
+    /// The servers that are in no group form one additional group. A server that is listed in two
+    /// groups belongs to the first.
     Partition(Vec<Vec<Victim>>),
-    /// Calls from one server do not reach another. The other direction stays as it is: a call of
-    /// the second to the first arrives, and so does its reply.
+    /// Drops the calls that the server `from` makes to the server `to`. Calls in the opposite
+    /// direction still arrive, and so do their replies.
     Cut {
-        /// The one whose calls get lost.
+        /// The server whose calls are dropped.
         from: Victim,
-        /// The one whom they do not reach.
+        /// The server that does not receive the calls.
         to: Victim,
     },
-    /// Nothing travels from one server or client to another: no request and no reply.
+    /// Drops all messages from one server or client to another, both requests and replies.
     CutWithReplies {
-        /// The one whose messages get lost.
+        /// The server or client whose messages are dropped.
         from: Victim,
-        /// The one whom they do not reach.
+        /// The server or client that does not receive the messages.
         to: Victim,
     },
-    /// Nothing travels between two servers or clients.
+    /// Drops all messages between two servers or clients, in both directions.
     CutBothWays(Victim, Victim),
-    /// Ends all partitions and cuts, and connects every server that runs.
+    /// Removes all partitions and link cuts, and reconnects every running server.
     Heal,
-    /// The network holds these messages until they are released or discarded.
+    /// Makes the network hold back the matching messages until they are released or discarded.
     Hold(Messages),
-    /// Held messages arrive.
+    /// Delivers messages that the network has held back.
     Release(Holds),
-    /// Held messages are lost.
+    /// Drops messages that the network has held back.
     Discard(Holds),
-    /// No thread of these servers runs any more, while their clocks go on.
+    /// Suspends all threads of the servers. The servers' clocks keep running.
     Pause(Victim),
-    /// Paused servers go on.
+    /// Resumes paused servers.
     Resume(Back),
-    /// From now on the clocks of these servers run fast by so many percent, or slow if that is
-    /// negative; at most by [`MAX_DRIFT_PERCENT`].
+    /// Makes the servers' clocks run fast by the given percentage, or slow if it is negative. The
+    /// absolute value is at most [`MAX_DRIFT_PERCENT`].
     Drift(Victim, i32),
 }
 
-/// The bound on a clock's drift that labs are promised; `labrt` has the same.
+/// The maximum clock drift in percent that a lab's solution has to tolerate. `labrt` uses the same
+/// bound.
 pub const MAX_DRIFT_PERCENT: i32 = 10;
 
-/// What a client's call does.
+/// Specifies whether a client's call reads or writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// It reads.
+    /// The call reads a value.
     Read,
-    /// It writes a fresh value.
+    /// The call writes a new value.
     Write,
 }
 
-/// The messages that a hold takes. A `None` does not narrow the choice.
+/// A filter that selects the messages that `Action::Hold` holds back. A field that is `None`
+/// matches all messages.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Messages {
-    /// Whether they are replies, and not requests.
+    /// Whether the filter selects replies (`true`) or requests (`false`).
     pub are_replies: bool,
-    /// Their method, with or without its service.
+    /// The RPC method of the messages, with or without the service name.
     pub method: Option<String>,
-    /// Their sender. A reply is sent by the server that was called.
+    /// The sender of the messages. The sender of a reply is the server that was called.
     pub from: Option<Victim>,
-    /// Their receiver.
+    /// The receiver of the messages.
     pub to: Option<Victim>,
-    /// For how long messages are taken. Later ones pass.
+    /// The length of the period in which matching messages are held back. Later messages are
+    /// delivered normally.
     pub during: Option<Millis>,
 }
 
-/// The holds that end.
+/// Selects which of the active `Action::Hold` actions a release or a discard ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holds {
-    /// The one that began first.
+    /// The active hold that started first.
     Oldest,
-    /// All of them.
+    /// All active holds.
     All,
 }
 
-/// Servers or clients to which something is done.
+/// The servers or clients that an action targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Victim {
-    /// The leader at that moment: of the servers that run and claim to lead, the one of the highest
-    /// term.
+    /// The leader at the time of the event. Among the running servers that claim to be leader, this
+    /// is the server with the highest term.
     Leader,
-    /// This server.
+    /// The server with this index.
     Server(usize),
-    /// This client, counted from 0.
+    /// The client with this index, starting at 0.
     Client(usize),
     /// Every client.
     Clients,
-    /// Every server that runs but the leader; every one when nobody leads.
+    /// Every running server except the leader. If there is no leader, all running servers.
     Others,
-    /// Every server that runs.
+    /// Every running server.
     All,
-    /// The next server to do this. The scenario waits for it, for at most [`TRIGGER_TIMEOUT`], and
-    /// goes on at that very moment: all later events come as much later.
+    /// The next server that performs the given trigger action.
+    ///
+    /// The scenario waits for the trigger for at most [`TRIGGER_TIMEOUT`], and continues as soon as
+    /// the trigger occurs. All later events are delayed by the waiting time.
     Next(Trigger),
-    /// The servers that have this role of the lab's at that moment, or are in this group.
+    /// The servers that have this lab-defined role, or belong to this lab-defined group, at the
+    /// time of the event.
     Role(&'static str),
 }
 
-/// The highest number of a save that a crash may wait for.
+/// Maximum number of saves that `Action::CrashAfterSave` can wait for.
 pub const MAX_SAVES: u32 = 9;
 
-/// The longest time for which a scenario waits for a [trigger](Trigger): an election or two.
+/// Maximum time for which a scenario waits for one [trigger](Trigger). This is enough for one or
+/// two elections.
 pub const TRIGGER_TIMEOUT: Millis = Millis(1_000);
-/// The longest time for which it waits in all. After that, an event that would wait finds nobody.
+/// Maximum total time for which a scenario waits for triggers. After this time is used up, an event
+/// that would wait for a trigger has no effect.
 pub const TRIGGER_TIMEOUT_IN_ALL: Millis = Millis(10_000);
 
-/// Something that a server does, and that an event waits for. A fault right after it shows what the
-/// server has not saved.
+/// A server's action that an event can wait for. A fault immediately after such an action reveals
+/// state that the server has not persisted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trigger {
-    /// It asks for votes.
+    /// The server requests votes as a candidate.
     Stands,
-    /// It votes for another server.
+    /// The server votes for another server.
     Votes,
-    /// It refuses a candidate or a leader.
+    /// The server rejects a request from a candidate or a leader.
     Refuses,
-    /// It takes entries from a leader.
+    /// The server accepts entries from a leader.
     Follows,
-    /// It begins to send messages as a leader.
+    /// The server starts to send messages as a leader.
     Wins,
 }
 
 impl Trigger {
-    /// All of them.
+    /// All kinds of triggers.
     pub const ALL: [Self; 5] =
         [Self::Stands, Self::Votes, Self::Refuses, Self::Follows, Self::Wins];
 
-    /// The word for the server that does it.
+    /// Returns the word for the triggering server in a scenario's text, such as `voter`.
     pub const fn who(self) -> &'static str {
         match self {
             Self::Stands => "candidate",
@@ -190,44 +202,47 @@ impl Trigger {
     }
 }
 
-/// Servers that come back.
+/// Selects the servers that an action restarts, reconnects or resumes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Back {
-    /// The one that has been away for the longest time.
+    /// The server that has been crashed, disconnected or paused for the longest time.
     Longest,
-    /// This server.
+    /// The server with this index.
     Server(usize),
-    /// All that are away.
+    /// All servers that are crashed, disconnected or paused, depending on the action.
     All,
 }
 
 impl Action {
-    /// The servers that it names by their numbers.
+    /// Returns the servers that this action refers to by index.
     pub fn servers(&self) -> Vec<usize> {
-        let named = |victim| if let Victim::Server(server) = victim { Some(server) } else { None };
-        self.victims().into_iter().filter_map(named).collect()
+        let server_index =
+            |victim| if let Victim::Server(server) = victim { Some(server) } else { None };
+        self.victims().into_iter().filter_map(server_index).collect()
     }
 
-    /// The clients that it names by their numbers.
+    /// Returns the clients that this action refers to by index.
     pub fn clients(&self) -> Vec<usize> {
-        let named = |victim| if let Victim::Client(client) = victim { Some(client) } else { None };
-        self.victims().into_iter().filter_map(named).collect()
+        let client_index =
+            |victim| if let Victim::Client(client) = victim { Some(client) } else { None };
+        self.victims().into_iter().filter_map(client_index).collect()
     }
 
-    /// Whether a cluster of so many servers and clients has all that it names.
+    /// Returns whether every server and client that this action refers to exists in a cluster of
+    /// the given size.
     pub fn fits(&self, servers: usize, clients: usize) -> bool {
-        self.victims().into_iter().all(|victim| victim.fits(servers, clients))
+        self.victims().into_iter().all(|victim| victim.exists_in(servers, clients))
     }
 
     pub(crate) fn victims(&self) -> Vec<Victim> {
         match *self {
-            Self::Submit { to: one, .. }
-            | Self::Call { client: one, .. }
-            | Self::Crash(one)
-            | Self::Restart(one)
-            | Self::Disconnect(one)
-            | Self::Pause(one)
-            | Self::Drift(one, _) => vec![one],
+            Self::Submit { to: victim, .. }
+            | Self::Call { client: victim, .. }
+            | Self::Crash(victim)
+            | Self::Restart(victim)
+            | Self::Disconnect(victim)
+            | Self::Pause(victim)
+            | Self::Drift(victim, _) => vec![victim],
             Self::Start(back) | Self::Connect(back) | Self::Resume(back) => match back {
                 Back::Server(server) => vec![Victim::Server(server)],
                 Back::Longest | Back::All => Vec::new(),
@@ -245,8 +260,9 @@ impl Action {
 }
 
 impl Victim {
-    /// Whether a cluster of so many servers and clients has it.
-    pub(crate) fn fits(self, servers: usize, clients: usize) -> bool {
+    /// Returns whether this target exists in a cluster with the given numbers of servers and
+    /// clients.
+    pub(crate) fn exists_in(self, servers: usize, clients: usize) -> bool {
         match self {
             Self::Server(server) => server < servers,
             Self::Client(client) => client < clients,

@@ -1,18 +1,23 @@
-//! Smaller scenarios that may fail in the same way.
+//! Proposes smaller variants of a failing scenario, which may fail in the same way.
 //!
-//! Which of them do is for the caller to find out: it runs them, takes the first that fails in the
-//! same way, and asks again. The bold come first: fewer servers, half of all events at once (delta
-//! debugging, Zeller and Hildebrandt 2002); then single events, the network's conditions, simpler
-//! events and shorter pauses. Each candidate is smaller by [`size`], so asking again comes to an
-//! end.
+//! The caller runs the candidates, takes the first that fails in the same way, and requests new
+//! candidates for it.
+//!
+//! The largest reductions come first. They remove servers, or half of the events at once (delta
+//! debugging, Zeller and Hildebrandt 2002). Later candidates remove single events or network
+//! conditions, simplify events, or shorten the gaps between events. Each candidate has a smaller
+//! [`size`], so the process terminates.
 
 use std::collections::BTreeSet;
 
 use crate::event::{Action, Event, Millis, Victim};
 use crate::{Network, Scenario};
 
-/// A measure that every candidate lowers: events, servers and clients, commands, conditions, named
-/// members of groups, time in milliseconds; the first that differs decides.
+/// Returns a measure of the scenario's size, which every shrinking candidate reduces.
+///
+/// The tuple is compared lexicographically. Its elements count the events, the servers and clients,
+/// the commands, the conditions, and the targets in groups. The last two elements are the end time
+/// and the sum of the event times, in milliseconds.
 pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) {
     let members = |event: &Event| match &event.action {
         Action::Partition(groups) => groups.iter().map(Vec::len).sum(),
@@ -37,8 +42,10 @@ pub fn size(scenario: &Scenario) -> (usize, usize, u64, usize, usize, u32, u64) 
     )
 }
 
-/// The scenario up to a failure that was seen at `seen`: what comes later has nothing to do with
-/// it, and the same seed fails at the same moment. None when nothing comes later.
+/// Truncates `scenario` just after the time `seen`, at which a failure was observed. Returns `None`
+/// if the scenario already ends by then.
+///
+/// Later events cannot have caused the failure, so the same seed still fails at the same time.
 pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
     let until = Millis(seen.0.saturating_add(1));
     if until >= scenario.until {
@@ -48,54 +55,68 @@ pub fn up_to(scenario: &Scenario, seen: Millis) -> Option<Scenario> {
     Some(Scenario { until, events, ..scenario.clone() })
 }
 
-/// Candidates, the bold first. Each is smaller than `scenario` and can be read back from its text.
-/// At most `boldness` events go at once, at least one.
+/// Returns smaller variants of `scenario`, with the largest reductions first. Each variant can be
+/// parsed back from its text.
+///
+/// `boldness` is the maximum number of consecutive events that are removed at once. A value of 0 is
+/// treated as 1.
 pub fn candidates(scenario: &Scenario, boldness: usize) -> impl Iterator<Item = Scenario> + '_ {
     with_fewer_servers(scenario)
         .chain(without_events(scenario, boldness))
         .chain(with_fewer_conditions(scenario))
         .chain(with_simpler_events(scenario))
-        .chain(sooner(scenario))
+        .chain(with_shorter_times(scenario))
 }
 
-/// Without a part of the events: halves, quarters, … single ones.
-fn without_events(scenario: &Scenario, boldness: usize) -> impl Iterator<Item = Scenario> + '_ {
+/// Returns candidates that each lack one chunk of consecutive events. The chunk size is halved
+/// repeatedly, down to single events.
+fn without_events(
+    scenario: &Scenario,
+    max_chunk_size: usize,
+) -> impl Iterator<Item = Scenario> + '_ {
     let count = scenario.events.len();
-    let sizes = std::iter::successors(Some(count.min(boldness.max(1))), |size| Some(size / 2));
+    let sizes =
+        std::iter::successors(Some(count.min(max_chunk_size.max(1))), |size| Some(size / 2));
     sizes.take_while(|size| *size > 0).flat_map(move |size| {
-        // The last events first: they are the least likely to have led there.
+        // Remove the last events first, because they are the least likely to have caused the
+        // failure.
         (0..count.div_ceil(size)).rev().map(move |part| {
-            let gone = part * size..((part + 1) * size).min(count);
-            let kept =
-                |(place, event): (usize, &Event)| (!gone.contains(&place)).then(|| event.clone());
-            let events = scenario.events.iter().enumerate().filter_map(kept).collect();
+            let removed_range = part * size..((part + 1) * size).min(count);
+            let clone_if_retained = |(index, event): (usize, &Event)| {
+                (!removed_range.contains(&index)).then(|| event.clone())
+            };
+            let events = scenario.events.iter().enumerate().filter_map(clone_if_retained).collect();
             Scenario { events, ..scenario.clone() }
         })
     })
 }
 
-/// With fewer servers or fewer clients, without the events of those that are gone.
+/// Returns candidates with fewer servers or fewer clients. Events that refer to a removed server or
+/// client are dropped.
 fn with_fewer_servers(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
     let Scenario { servers, clients, .. } = *scenario;
     let fewer_servers = (3..servers).step_by(2).map(move |servers| (servers, clients));
     let fewer_clients: BTreeSet<usize> = [1, 2, clients / 2, clients.saturating_sub(1)].into();
-    let fewer_clients = fewer_clients.into_iter().filter(move |it| (1..clients).contains(it));
+    let fewer_clients = fewer_clients.into_iter().filter(move |count| (1..clients).contains(count));
     let sizes = fewer_servers.chain(fewer_clients.map(move |clients| (servers, clients)));
     sizes.map(move |(servers, clients)| {
         let events = scenario.events.iter().filter_map(|event| {
-            let action = among(&event.action, servers, clients)?;
+            let action = restrict_to_cluster(&event.action, servers, clients)?;
             Some(Event { action, ..event.clone() })
         });
         Scenario { servers, clients, events: events.collect(), ..scenario.clone() }
     })
 }
 
-/// The action as far as a cluster of so many servers and clients has what it names.
-fn among(action: &Action, servers: usize, clients: usize) -> Option<Action> {
+/// Restricts `action` to a cluster with the given numbers of servers and clients. Returns `None` if
+/// the action cannot apply to that cluster.
+fn restrict_to_cluster(action: &Action, servers: usize, clients: usize) -> Option<Action> {
     if let Action::Partition(groups) = action {
         let groups: Vec<Vec<Victim>> = groups
             .iter()
-            .map(|group| group.iter().copied().filter(|it| it.fits(servers, clients)).collect())
+            .map(|group| {
+                group.iter().copied().filter(|victim| victim.exists_in(servers, clients)).collect()
+            })
             .filter(|group: &Vec<Victim>| !group.is_empty())
             .collect();
         return (!groups.is_empty()).then_some(Action::Partition(groups));
@@ -103,7 +124,8 @@ fn among(action: &Action, servers: usize, clients: usize) -> Option<Action> {
     action.fits(servers, clients).then(|| action.clone())
 }
 
-/// With a network that does less, or state machines that take no time.
+/// Returns candidates with fewer network conditions, or without the apply delay, the snapshots or
+/// the value padding.
 fn with_fewer_conditions(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
     let network = scenario.network;
     let candidates = [
@@ -117,95 +139,97 @@ fn with_fewer_conditions(scenario: &Scenario) -> impl Iterator<Item = Scenario> 
         Network { duplicate: 0, ..network },
         Network { hangs: false, ..network },
     ];
-    let prompt = Scenario { apply_ms: 0, ..scenario.clone() };
+    let without_apply_delay = Scenario { apply_ms: 0, ..scenario.clone() };
     candidates
         .into_iter()
-        .filter(move |better| better.conditions() < network.conditions())
+        .filter(move |candidate| candidate.conditions() < network.conditions())
         .map(move |network| Scenario { network, ..scenario.clone() })
-        .chain((scenario.apply_ms > 0).then_some(prompt))
+        .chain((scenario.apply_ms > 0).then_some(without_apply_delay))
         .chain((scenario.snapshots > 0).then(|| Scenario { snapshots: 0, ..scenario.clone() }))
         .chain((scenario.value_bytes > 0).then(|| Scenario { value_bytes: 0, ..scenario.clone() }))
 }
 
-/// With one event made simpler.
+/// Returns candidates in which the action of one event is simplified.
 fn with_simpler_events(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
-    scenario.events.iter().enumerate().flat_map(move |(place, event)| {
-        simpler(&event.action).into_iter().map(move |action| {
-            let mut simpler = scenario.clone();
-            simpler.events[place].action = action;
-            simpler
+    scenario.events.iter().enumerate().flat_map(move |(index, event)| {
+        simpler_actions(&event.action).into_iter().map(move |action| {
+            let mut candidate = scenario.clone();
+            candidate.events[index].action = action;
+            candidate
         })
     })
 }
 
-fn simpler(action: &Action) -> Vec<Action> {
-    let wide = |victim: &Victim| matches!(victim, Victim::All | Victim::Others);
+fn simpler_actions(action: &Action) -> Vec<Action> {
+    let targets_many = |victim: &Victim| matches!(victim, Victim::All | Victim::Others);
     match action {
         Action::Submit { to, count } => {
             let fewer = [1, count / 2].into_iter().filter(|fewer| fewer < count && *fewer > 0);
             let mut simpler: Vec<Action> =
                 fewer.map(|count| Action::Submit { to: *to, count }).collect();
             simpler.dedup();
-            if wide(to) {
+            if targets_many(to) {
                 simpler.push(Action::Submit { to: Victim::Leader, count: *count });
             }
             simpler
         }
         &Action::Call { client, access, count } => {
-            let one = Action::Call { client: Victim::Client(0), access, count };
+            let single_client = Action::Call { client: Victim::Client(0), access, count };
             let fewer = (count > 1).then_some(Action::Call { client, access, count: count / 2 });
-            fewer.into_iter().chain((client == Victim::Clients).then_some(one)).collect()
+            fewer.into_iter().chain((client == Victim::Clients).then_some(single_client)).collect()
         }
-        Action::Crash(victim) if wide(victim) => vec![Action::Crash(Victim::Leader)],
-        Action::Restart(victim) if wide(victim) => vec![Action::Restart(Victim::Leader)],
-        Action::Disconnect(victim) if wide(victim) => vec![Action::Disconnect(Victim::Leader)],
+        Action::Crash(victim) if targets_many(victim) => vec![Action::Crash(Victim::Leader)],
+        Action::Restart(victim) if targets_many(victim) => vec![Action::Restart(Victim::Leader)],
+        Action::Disconnect(victim) if targets_many(victim) => {
+            vec![Action::Disconnect(Victim::Leader)]
+        }
         Action::Partition(groups) => smaller_groups(groups),
         _ => Vec::new(),
     }
 }
 
-/// Without one of the groups, or without one member.
+/// Returns variants of a partition that lack one group, or one member of a group.
 fn smaller_groups(groups: &[Vec<Victim>]) -> Vec<Action> {
     let mut simpler = Vec::new();
-    for (place, group) in groups.iter().enumerate() {
-        let mut without = groups.to_vec();
+    for (index, group) in groups.iter().enumerate() {
+        let mut remaining = groups.to_vec();
         if groups.len() > 1 {
-            without.remove(place);
-            simpler.push(Action::Partition(without.clone()));
+            remaining.remove(index);
+            simpler.push(Action::Partition(remaining.clone()));
         }
         for member in 0..group.len() {
             if group.len() > 1 {
-                let mut without = groups.to_vec();
-                without[place].remove(member);
-                simpler.push(Action::Partition(without));
+                let mut remaining = groups.to_vec();
+                remaining[index].remove(member);
+                simpler.push(Action::Partition(remaining));
             }
         }
     }
     simpler
 }
 
-/// With an earlier end, and with pauses cut by half. Pauses of a few milliseconds stay: they are
-/// what a race is made of.
-fn sooner(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
-    /// Shorter pauses, in milliseconds, are not worth a try.
-    const PAUSE_MS: u32 = 50;
+/// Returns candidates that end earlier, or in which one gap between events is halved. Very short
+/// gaps are not changed, because race conditions depend on them.
+fn with_shorter_times(scenario: &Scenario) -> impl Iterator<Item = Scenario> + '_ {
+    /// Gaps up to this length in milliseconds are not worth shortening.
+    const MIN_GAP_MS: u32 = 50;
     let last = scenario.events.last().map_or(Millis(0), |event| event.at);
     let spare = scenario.until.0 - last.0;
     let end = [last.0, last.0 + spare / 2]
         .into_iter()
-        .filter(move |_| spare > PAUSE_MS)
+        .filter(move |_| spare > MIN_GAP_MS)
         .map(move |until| Scenario { until: Millis(until), ..scenario.clone() });
-    let before =
-        |place: usize| place.checked_sub(1).map_or(0, |before| scenario.events[before].at.0);
+    let previous_time_ms =
+        |index: usize| index.checked_sub(1).map_or(0, |before| scenario.events[before].at.0);
     let pauses = (0..scenario.events.len())
-        .map(move |place| (place, scenario.events[place].at.0 - before(place)))
-        .filter(|(_, pause)| *pause > PAUSE_MS)
-        .map(move |(place, pause)| {
+        .map(move |index| (index, scenario.events[index].at.0 - previous_time_ms(index)))
+        .filter(|(_, pause)| *pause > MIN_GAP_MS)
+        .map(move |(index, pause)| {
             let cut = pause / 2;
-            let mut sooner = scenario.clone();
-            sooner.until.0 -= cut;
-            sooner.events[place..].iter_mut().for_each(|event| event.at.0 -= cut);
-            sooner
+            let mut candidate = scenario.clone();
+            candidate.until.0 -= cut;
+            candidate.events[index..].iter_mut().for_each(|event| event.at.0 -= cut);
+            candidate
         });
     end.chain(pauses)
 }
@@ -218,7 +242,7 @@ mod tests {
     #[test]
     fn every_candidate_is_smaller_and_can_be_read() {
         for seed in 0..40 {
-            let scenario = Scenario::draw(seed, &Options::in_turn(seed));
+            let scenario = Scenario::draw(seed, &Options::test_variant(seed));
             for candidate in candidates(&scenario, seed as usize) {
                 assert!(size(&candidate) < size(&scenario), "{candidate}\nof\n{scenario}");
                 assert_eq!(candidate.to_string().parse(), Ok(candidate));
@@ -226,8 +250,9 @@ mod tests {
         }
     }
 
-    /// Takes the first candidate that still fails, until none does.
-    fn shrunk(mut scenario: Scenario, fails: impl Fn(&Scenario) -> bool) -> Scenario {
+    /// Repeatedly replaces `scenario` with its first candidate that still fails, until no candidate
+    /// fails.
+    fn shrink_fully(mut scenario: Scenario, fails: impl Fn(&Scenario) -> bool) -> Scenario {
         loop {
             let smaller = candidates(&scenario, usize::MAX).find(|candidate| fails(candidate));
             match smaller {
@@ -248,7 +273,7 @@ mod tests {
             crash.zip(start).is_some_and(|(crash, start)| crash < start)
                 && candidate.network.loss > 0
         };
-        let smallest = shrunk(scenario, fails);
+        let smallest = shrink_fully(scenario, fails);
         let Scenario { servers, network, events, .. } = &smallest;
         assert_eq!((*servers, network.conditions(), events.len()), (3, 1, 2), "{smallest}");
         assert!(smallest.until < Millis(200), "{smallest}");
@@ -257,7 +282,7 @@ mod tests {
     #[test]
     fn partitions_lose_groups_and_members() {
         let scenario: Scenario = "servers 5; until 3s; 2 partition leader 1 | 2 3".parse().unwrap();
-        let smallest = shrunk(scenario, |candidate| !candidate.events.is_empty());
+        let smallest = shrink_fully(scenario, |candidate| !candidate.events.is_empty());
         let Action::Partition(groups) = &smallest.events[0].action else { panic!("{smallest}") };
         assert_eq!((groups.len(), groups[0].len()), (1, 1), "{smallest}");
     }

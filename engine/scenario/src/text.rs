@@ -1,4 +1,4 @@
-//! Scenarios in words, and how they are read.
+//! Parses and prints the text format of scenarios.
 //!
 //! ```text
 //! servers 5; latency 2ms; delay 27ms; loss 10%; reply-loss 5%; late 60%; hangs; apply 300ms;
@@ -7,80 +7,82 @@
 //! 2 disconnect 0; 2.5 connect all; 3 partition leader 1 | 2; 3.5 cut 0 to leader; 4 heal
 //! ```
 //!
-//! Parts are separated by semicolons and may stand in any order. A part that begins with a number
-//! is an event, at that many seconds. `submit` alone goes to the leader; `start` and `connect`
-//! alone mean the server that has been away the longest. `restart voter` waits for the next server
-//! that votes, and restarts it at once. `crash saver 2` waits for the first server that saves
-//! twice. `docs/explore.md` has every word.
+//! A scenario consists of parts that are separated by semicolons and may appear in any order. A
+//! part that begins with a number is an event, and the number is its time in seconds.
+//!
+//! Without a target, `submit` goes to the leader, and `start` and `connect` apply to the server
+//! that has been away the longest. `restart voter` waits for the next server that votes, and
+//! restarts it immediately. `crash saver 2` waits for the first server that saves its state twice.
+//! `docs/explore.md` lists all keywords.
 
 mod display;
-mod words;
+mod parser;
 
 use std::str::FromStr;
 
 use thiserror::Error;
 
-pub use self::words::is_role;
-use self::words::{WHOM, Words};
+pub use self::parser::is_role;
+use self::parser::{EXPECTED_VICTIM, PartParser};
 use crate::event::{Event, Millis, Victim};
 use crate::network::{MAX_MS, Network};
 use crate::{MAX_CLIENTS, MAX_EVENTS, MAX_SERVERS, MAX_VALUE_BYTES, Scenario};
 
-/// A scenario that cannot be read.
+/// The error for a scenario text that cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ParseError {
-    /// A word is wrong.
+    /// A setting or an event contains an invalid word.
     #[error("`{word}` in `{part}`: expected {expected}")]
     Word {
-        /// The word; empty where one is missing.
+        /// The invalid word, or an empty string if a word is missing.
         word: String,
-        /// The part in which it stands.
+        /// The text of the setting or event that contains the invalid word.
         part: String,
-        /// Description of what would be right.
+        /// A description of the words that would be valid.
         expected: String,
     },
-    /// A part ends too early.
+    /// A setting or an event is incomplete.
     #[error("`{part}` ends too early: expected {expected}")]
     Missing {
-        /// The part.
+        /// The text of the incomplete setting or event.
         part: String,
-        /// Description of what should follow.
+        /// A description of the word that should follow.
         expected: String,
     },
-    /// A part that must be there is not.
+    /// A required setting is missing from the scenario.
     #[error("a scenario needs `{0}`")]
     Lacks(&'static str),
-    /// A setting stands there twice.
+    /// The setting with this name appears twice.
     #[error("`{0}` stands there twice")]
     Twice(String),
-    /// An event names a server that there is not.
+    /// An event refers to a server that does not exist.
     #[error("`{part}`: there is no server {server}; with {servers} servers the last is \
              {}", servers - 1)]
     NoSuchServer {
-        /// The event.
+        /// The text of the invalid event.
         part: String,
-        /// The number in it.
+        /// The index of the server that does not exist.
         server: usize,
-        /// How many servers there are.
+        /// Number of servers in the scenario.
         servers: usize,
     },
-    /// An event names a client that there is not.
+    /// An event refers to a client that does not exist.
     #[error("`{part}` needs `clients {needed}` or more; the first client is `c0`")]
     NoSuchClient {
-        /// The event.
+        /// The text of the invalid event.
         part: String,
-        /// How many clients it needs.
+        /// Minimum number of clients that the event requires.
         needed: usize,
     },
-    /// An event comes too late.
+    /// An event is scheduled after the end of the safety phase.
     #[error("`{part}` comes after the end of the safety phase, `until {until}s`")]
     TooLate {
-        /// The event.
+        /// The text of the invalid event.
         part: String,
-        /// The end.
+        /// The time at which the safety phase ends.
         until: Millis,
     },
-    /// Too many events.
+    /// The scenario has more than `MAX_EVENTS` events. Contains the actual number.
     #[error("{0} events are too many: {MAX_EVENTS} at most")]
     TooMany(usize),
 }
@@ -89,28 +91,29 @@ impl FromStr for Scenario {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, ParseError> {
-        let mut reader = Settings::default();
+        let mut settings = Settings::default();
         let mut events = Vec::new();
         for part in text.split(';').map(str::trim).filter(|part| !part.is_empty()) {
-            let mut words = Words::new(part);
+            let mut words = PartParser::new(part);
             if part.starts_with(|first: char| first.is_ascii_digit()) {
-                events.push((words.event()?, part));
+                events.push((words.parse_event()?, part));
             } else {
-                reader.take(&mut words)?;
+                settings.parse_setting(&mut words)?;
             }
-            words.end()?;
+            words.expect_end()?;
         }
-        let servers = reader.servers.ok_or(ParseError::Lacks("servers N"))?;
-        let until = reader.until.ok_or(ParseError::Lacks("until SECONDS"))?;
+        let servers = settings.servers.ok_or(ParseError::Lacks("servers N"))?;
+        let until = settings.until.ok_or(ParseError::Lacks("until SECONDS"))?;
         if events.len() > MAX_EVENTS {
             return Err(ParseError::TooMany(events.len()));
         }
         for (event, part) in &events {
-            check(event, part, servers, reader.clients, until)?;
+            validate_event(event, part, servers, settings.clients, until)?;
         }
         let mut events: Vec<Event> = events.into_iter().map(|(event, _)| event).collect();
         events.sort_by_key(|event| event.at);
-        let Settings { contract, clients, value_bytes, network, apply_ms, snapshots, .. } = reader;
+        let Settings { contract, clients, value_bytes, network, apply_ms, snapshots, .. } =
+            settings;
         Ok(Self {
             contract,
             servers,
@@ -126,17 +129,20 @@ impl FromStr for Scenario {
 }
 
 impl Scenario {
-    /// Checks that it names no role but these. Only its lab knows them, so reading accepts any.
+    /// Checks that the scenario refers only to the given `roles`. The parser accepts any role,
+    /// because only the lab defines which roles exist.
     ///
     /// # Errors
-    /// For the first event with another role.
+    /// Returns an error for the first event that refers to an unknown role.
     #[doc(hidden)]
     pub fn check_roles(&self, roles: &[&str]) -> Result<(), ParseError> {
-        let is_unknown = |it: &Victim| matches!(it, Victim::Role(role) if !roles.contains(role));
+        let is_unknown =
+            |victim: &Victim| matches!(victim, Victim::Role(role) if !roles.contains(role));
         for event in &self.events {
             if let Some(unknown) = event.action.victims().into_iter().find(is_unknown) {
-                let own = roles.iter().rev();
-                let expected = own.fold(WHOM.to_owned(), |rest, role| format!("`{role}`, {rest}"));
+                let lab_roles = roles.iter().rev();
+                let expected = lab_roles
+                    .fold(EXPECTED_VICTIM.to_owned(), |rest, role| format!("`{role}`, {rest}"));
                 let (word, part) = (unknown.to_string(), event.to_string());
                 return Err(ParseError::Word { word, part, expected });
             }
@@ -145,7 +151,7 @@ impl Scenario {
     }
 }
 
-fn check(
+fn validate_event(
     event: &Event,
     part: &str,
     servers: usize,
@@ -165,7 +171,8 @@ fn check(
     Ok(())
 }
 
-/// Settings of a scenario: everything beside its events.
+/// The settings of a scenario that have been parsed so far. Settings are all parts other than
+/// events.
 #[derive(Default)]
 struct Settings<'a> {
     contract: Option<String>,
@@ -180,33 +187,33 @@ struct Settings<'a> {
 }
 
 impl<'a> Settings<'a> {
-    fn take(&mut self, words: &mut Words<'a>) -> Result<(), ParseError> {
-        let name = words.next("a setting")?;
+    fn parse_setting(&mut self, words: &mut PartParser<'a>) -> Result<(), ParseError> {
+        let name = words.next_word("a setting")?;
         if self.seen.contains(&name) {
             return Err(ParseError::Twice(name.to_owned()));
         }
         self.seen.push(name);
         match name {
-            "contract" => self.contract = Some(words.name("the kind of a contract: `kv`")?),
-            "servers" => self.servers = Some(words.number(MAX_SERVERS)?),
-            "clients" => self.clients = words.number(MAX_CLIENTS)?,
-            "values" => self.value_bytes = words.figure("B", MAX_VALUE_BYTES)?,
-            "until" => self.until = Some(words.until()?),
-            "latency" => self.network.latency_ms = words.figure("ms", MAX_MS)?,
-            "delay" => self.network.delay_ms = words.figure("ms", MAX_MS)?,
-            "loss" => self.network.loss = words.figure("%", 100)?,
-            "reply-loss" => self.network.reply_loss = words.figure("%", 100)?,
-            "late" => self.network.late = words.figure("%", 100)?,
-            "duplicate" => self.network.duplicate = words.figure("%", 100)?,
+            "contract" => self.contract = Some(words.parse_name("the kind of a contract: `kv`")?),
+            "servers" => self.servers = Some(words.parse_number(MAX_SERVERS)?),
+            "clients" => self.clients = words.parse_number(MAX_CLIENTS)?,
+            "values" => self.value_bytes = words.parse_with_unit("B", MAX_VALUE_BYTES)?,
+            "until" => self.until = Some(words.parse_duration()?),
+            "latency" => self.network.latency_ms = words.parse_with_unit("ms", MAX_MS)?,
+            "delay" => self.network.delay_ms = words.parse_with_unit("ms", MAX_MS)?,
+            "loss" => self.network.loss = words.parse_with_unit("%", 100)?,
+            "reply-loss" => self.network.reply_loss = words.parse_with_unit("%", 100)?,
+            "late" => self.network.late = words.parse_with_unit("%", 100)?,
+            "duplicate" => self.network.duplicate = words.parse_with_unit("%", 100)?,
             "hangs" => self.network.hangs = true,
             "snapshots" => {
                 let expected = "the number of commands between two snapshots";
-                let word = words.next(expected)?;
-                self.snapshots = word.parse().map_err(|_| words.wrong(word, expected))?;
+                let word = words.next_word(expected)?;
+                self.snapshots = word.parse().map_err(|_| words.invalid_word(word, expected))?;
             }
-            "apply" => self.apply_ms = words.figure("ms", MAX_MS)?,
+            "apply" => self.apply_ms = words.parse_with_unit("ms", MAX_MS)?,
             _ => {
-                return Err(words.wrong(
+                return Err(words.invalid_word(
                     name,
                     "`servers`, `clients`, `contract`, `latency`, `delay`, `loss`, `reply-loss`, \
                      `late`, `duplicate`, `hangs`, `apply`, `snapshots`, `values`, `until`, or a \

@@ -1,106 +1,113 @@
-//! The comments of a file, by the compiler's own lexer: what looks like one in a string is none.
+//! Extracts the comments of a file. The module uses the compiler's lexer, so that `//` inside a
+//! string is not mistaken for a comment.
 
 use ra_ap_rustc_lexer::{DocStyle, FrontmatterAllowed, Token, TokenKind, tokenize};
 
-/// A comment.
+/// A comment in a source file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Comment {
-    /// The line of its first character, from 1.
+    /// The line on which the comment starts, counted from 1.
     pub(crate) line: usize,
-    /// The column of its first character, from 1.
+    /// The column at which the comment starts, counted from 1.
     pub(crate) column: usize,
-    pub(crate) kind: Kind,
-    /// Whether it documents something.
-    pub(crate) doc: bool,
-    /// Whether it is the first thing on its line.
-    pub(crate) first: bool,
-    /// Lines of the comment, without what makes them a comment.
+    pub(crate) kind: CommentKind,
+    /// Whether this is a doc comment.
+    pub(crate) is_doc: bool,
+    /// Whether only whitespace precedes the comment on its line.
+    pub(crate) is_first_on_line: bool,
+    /// The lines of the comment, without comment markers such as `//`.
     pub(crate) lines: Vec<String>,
 }
 
-/// How a comment is written.
+/// Distinguishes line comments from block comments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// `// …`
+pub(crate) enum CommentKind {
+    /// A line comment, which starts with `//`.
     Line,
-    /// `/* … */`
+    /// A block comment, which is enclosed in `/*` and `*/`.
     Block,
 }
 
-/// A token and where it stands.
+/// A token with its position in the source file.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Placed<'a> {
+pub(crate) struct LocatedToken<'a> {
     pub(crate) kind: TokenKind,
     pub(crate) text: &'a str,
-    /// Where it begins, in bytes.
-    pub(crate) at: usize,
-    /// From 1.
+    /// The byte offset at which the token starts.
+    pub(crate) offset: usize,
+    /// The line on which the token starts, counted from 1.
     pub(crate) line: usize,
-    /// In characters, from 1.
+    /// The column at which the token starts, in characters and counted from 1.
     pub(crate) column: usize,
-    /// Whether nothing but space stands before it on its line.
-    pub(crate) first: bool,
+    /// Whether only whitespace precedes the token on its line.
+    pub(crate) is_first_on_line: bool,
 }
 
-/// The tokens of `text`, comments and space included.
-pub(crate) fn tokens(text: &str) -> impl Iterator<Item = Placed<'_>> {
-    // A `#!` line is none to the lexer.
+/// Returns the tokens of `text`, including comments and whitespace.
+pub(crate) fn tokens(text: &str) -> impl Iterator<Item = LocatedToken<'_>> {
+    // Skip a shebang line (`#!/…`), because the lexer does not recognize it.
     let start = if text.starts_with("#!/") { text.find('\n').unwrap_or(text.len()) } else { 0 };
-    let (mut at, mut line, mut column, mut first) = (start, 1, 1, start == 0);
+    let (mut offset, mut line, mut column, mut is_first_on_line) = (start, 1, 1, start == 0);
     tokenize(&text[start..], FrontmatterAllowed::No).map(move |Token { kind, len }| {
-        let token = &text[at..at + len as usize];
-        let placed = Placed { kind, text: token, at, line, column, first };
-        at += token.len();
+        let token = &text[offset..offset + len as usize];
+        let located = LocatedToken { kind, text: token, offset, line, column, is_first_on_line };
+        offset += token.len();
         let last_line = token.rsplit('\n').next().unwrap_or_default();
         if last_line.len() == token.len() {
             column += token.chars().count();
-            first &= kind == TokenKind::Whitespace;
+            is_first_on_line &= kind == TokenKind::Whitespace;
         } else {
             line += token.matches('\n').count();
             column = last_line.chars().count() + 1;
-            first = kind == TokenKind::Whitespace;
+            is_first_on_line = kind == TokenKind::Whitespace;
         }
-        placed
+        located
     })
 }
 
-/// The tokens of `text` that are neither comments nor space.
-pub(crate) fn code(text: &str) -> impl Iterator<Item = Placed<'_>> {
+/// Returns the tokens of `text`, without comments and whitespace.
+pub(crate) fn code_tokens(text: &str) -> impl Iterator<Item = LocatedToken<'_>> {
     use TokenKind::{BlockComment, LineComment, Whitespace};
     tokens(text).filter(|token| {
         !matches!(token.kind, Whitespace | LineComment { .. } | BlockComment { .. })
     })
 }
 
-/// The comments of `text`, in order.
-pub(crate) fn of(text: &str) -> Vec<Comment> {
-    tokens(text).filter_map(comment).collect()
+/// Returns the comments in `text`, in source order.
+pub(crate) fn extract(text: &str) -> Vec<Comment> {
+    tokens(text).filter_map(comment_from_token).collect()
 }
 
-fn comment(Placed { kind, text, line, column, first, .. }: Placed<'_>) -> Option<Comment> {
+fn comment_from_token(
+    LocatedToken { kind, text, line, column, is_first_on_line, .. }: LocatedToken<'_>,
+) -> Option<Comment> {
     let (kind, doc_style, lines) = match kind {
         TokenKind::LineComment { doc_style } => {
             let text = text.trim_start_matches('/');
             let text = if doc_style == Some(DocStyle::Inner) { &text[1..] } else { text };
-            (Kind::Line, doc_style, vec![text.trim_end().to_owned()])
+            (CommentKind::Line, doc_style, vec![text.trim_end().to_owned()])
         }
-        TokenKind::BlockComment { doc_style, .. } => (Kind::Block, doc_style, inside(text)),
+        TokenKind::BlockComment { doc_style, .. } => {
+            (CommentKind::Block, doc_style, block_comment_lines(text))
+        }
         _ => return None,
     };
-    Some(Comment { line, column, kind, doc: doc_style.is_some(), first, lines })
+    Some(Comment { line, column, kind, is_doc: doc_style.is_some(), is_first_on_line, lines })
 }
 
-/// The lines of a block comment, without the column of stars that some draw.
-fn inside(text: &str) -> Vec<String> {
+/// Returns the lines of a block comment, without the delimiters and without a decorative `*` at the
+/// start of each line.
+fn block_comment_lines(text: &str) -> Vec<String> {
     let text = text.strip_prefix("/*").unwrap_or(text);
     let text = text.strip_suffix("*/").unwrap_or(text);
     let mut lines: Vec<String> = text.lines().map(|line| line.trim_end().to_owned()).collect();
-    let mut below = lines.iter().skip(1).filter(|line| !line.trim().is_empty()).peekable();
-    let starred = below.peek().is_some() && below.all(|line| line.trim_start().starts_with('*'));
-    for (at, line) in lines.iter_mut().enumerate() {
-        let shown = line.trim_start();
-        if (at == 0 && shown.starts_with(['*', '!'])) || (at > 0 && starred) {
-            *line = shown.chars().skip(1).collect();
+    let mut later_lines = lines.iter().skip(1).filter(|line| !line.trim().is_empty()).peekable();
+    let has_star_column =
+        later_lines.peek().is_some() && later_lines.all(|line| line.trim_start().starts_with('*'));
+    for (index, line) in lines.iter_mut().enumerate() {
+        let trimmed = line.trim_start();
+        if (index == 0 && trimmed.starts_with(['*', '!'])) || (index > 0 && has_star_column) {
+            *line = trimmed.chars().skip(1).collect();
         }
     }
     lines
@@ -111,8 +118,10 @@ mod tests {
     use super::*;
 
     fn lines(text: &str) -> Vec<(usize, usize, bool, Vec<String>)> {
-        let comments = of(text).into_iter();
-        comments.map(|comment| (comment.line, comment.column, comment.doc, comment.lines)).collect()
+        let comments = extract(text).into_iter();
+        comments
+            .map(|comment| (comment.line, comment.column, comment.is_doc, comment.lines))
+            .collect()
     }
 
     #[test]
@@ -124,9 +133,10 @@ mod tests {
     #[test]
     fn documentation_is_told_apart() {
         let text = "//! in\n/// out\n//// neither\n/** out */ /*! in */ /*** neither */\n";
-        let docs: Vec<bool> = of(text).iter().map(|comment| comment.doc).collect();
+        let docs: Vec<bool> = extract(text).iter().map(|comment| comment.is_doc).collect();
         assert_eq!(docs, [true, true, false, true, true, false]);
-        let first: Vec<bool> = of(text).iter().map(|comment| comment.first).collect();
+        let first: Vec<bool> =
+            extract(text).iter().map(|comment| comment.is_first_on_line).collect();
         assert_eq!(first, [true, true, true, true, false, false]);
     }
 

@@ -1,43 +1,44 @@
-//! Messages of clippy, as findings.
+//! Converts clippy's JSON diagnostics to findings.
 
-use crate::lints::UNUSED;
+use crate::lints::UNUSED_LINTS;
 use crate::rustc::{self, Code, Expansion, Span};
 use crate::{Finding, Rule, ToolError};
 
 type Diagnostic = rustc::Diagnostic<Expansion>;
 
-/// The findings of the rules that clippy judges, from the lines that it wrote.
+/// Parses clippy's output and returns the findings for the rules that clippy checks.
 ///
 /// # Errors
-/// When it did not look at everything: the submission does not compile, or what it said is no
-/// diagnostic.
-pub(crate) fn findings(said: &str) -> Result<Vec<Finding>, ToolError> {
+/// Returns an error if clippy did not check all of the code. This is the case if the submission
+/// does not compile, or if the output contains a line that is not a diagnostic.
+pub(crate) fn findings(output: &str) -> Result<Vec<Finding>, ToolError> {
     let mut findings = Vec::new();
-    for line in said.lines().filter(|line| !line.trim().is_empty()) {
+    for line in output.lines().filter(|line| !line.trim().is_empty()) {
         let diagnostic: Diagnostic = serde_json::from_str(line).map_err(|_| {
             let start: String = line.chars().take(200).collect();
             ToolError(format!("clippy printed something that is not a diagnostic: {start}"))
         })?;
         if diagnostic.level.starts_with("error") {
-            return Err(ToolError(format!("clippy gave up: {}", place(&diagnostic))));
+            return Err(ToolError(format!("clippy gave up: {}", format_diagnostic(&diagnostic))));
         }
-        findings.extend(diagnostic.finding());
+        findings.extend(diagnostic.into_finding());
     }
     Ok(findings)
 }
 
 impl Diagnostic {
-    /// None for what has no lint or no place: a count of warnings, for instance.
-    fn finding(self) -> Option<Finding> {
+    /// Converts this diagnostic to a finding. Returns `None` if it has no lint name or no location
+    /// (such as the count of warnings), or if it is about a deprecated toolkit item.
+    fn into_finding(self) -> Option<Finding> {
         let Code { code } = self.code.as_ref()?;
-        if code == "deprecated" && names_toolkit_item(&self.message) {
+        if code == "deprecated" && mentions_toolkit_item(&self.message) {
             return None;
         }
-        let span = self.span()?;
+        let span = self.source_span()?;
         let (file, line, column) = (span.file_name.clone(), span.line_start, span.column_start);
         let rule = match code.as_str() {
             "missing_docs" => Rule::MissingDocs,
-            lint if UNUSED.contains(&lint) => Rule::Unused,
+            lint if UNUSED_LINTS.contains(&lint) => Rule::Unused,
             _ => Rule::Lints,
         };
         let message = match rule {
@@ -48,9 +49,9 @@ impl Diagnostic {
         Some(Finding { rule, file, line, column, message })
     }
 
-    /// The first place that it is about, in the text that somebody wrote: for what a macro wrote,
-    /// the place where that was called.
-    fn span(&self) -> Option<&Span<Expansion>> {
+    /// Returns the primary location of the diagnostic. For code that a macro generated, returns the
+    /// location of the outermost macro call.
+    fn source_span(&self) -> Option<&Span<Expansion>> {
         let mut span = self.spans.iter().find(|span| span.is_primary)?;
         while let Some(expansion) = &span.expansion {
             span = &expansion.span;
@@ -59,19 +60,20 @@ impl Diagnostic {
     }
 }
 
-/// Whether the first path in `message` is in the toolkit or in a lab's API. An update may deprecate
-/// such a name after the submission was written.
-fn names_toolkit_item(message: &str) -> bool {
+/// Returns whether the first path in `message` belongs to the toolkit or to a lab's API. An update
+/// of the toolkit may deprecate such an item after the submission was written.
+fn mentions_toolkit_item(message: &str) -> bool {
     let path = message.split('`').nth(1).unwrap_or_default();
     path.split_once("::").is_some_and(|(library, _)| {
         ["contracts", "labapi", "labrpc", "labrt"].contains(&library) || library.ends_with("_api")
     })
 }
 
-/// `src/lib.rs:3: cannot find value`
-fn place(diagnostic: &Diagnostic) -> String {
-    let at = diagnostic.span().map(|span| format!("{}:{}: ", span.file_name, span.line_start));
-    format!("{}{}", at.unwrap_or_default(), diagnostic.message.replace('\n', " "))
+/// Formats a diagnostic on one line, such as `src/lib.rs:3: cannot find value`.
+fn format_diagnostic(diagnostic: &Diagnostic) -> String {
+    let location =
+        diagnostic.source_span().map(|span| format!("{}:{}: ", span.file_name, span.line_start));
+    format!("{}{}", location.unwrap_or_default(), diagnostic.message.replace('\n', " "))
 }
 
 #[cfg(test)]
@@ -87,7 +89,7 @@ mod tests {
         })
     }
 
-    fn said(level: &str, code: Value, message: &str, spans: Value) -> String {
+    fn diagnostic_line(level: &str, code: Value, message: &str, spans: Value) -> String {
         let line = json!({
             "$message_type": "diagnostic", "message": message, "code": code, "level": level,
             "spans": spans, "children": [], "rendered": "…",
@@ -96,24 +98,28 @@ mod tests {
     }
 
     fn warning(lint: &str, message: &str, spans: Value) -> String {
-        said("warning", json!({ "code": lint, "explanation": null }), message, spans)
+        diagnostic_line("warning", json!({ "code": lint, "explanation": null }), message, spans)
     }
 
-    fn listed(said: &str) -> Vec<(Rule, String)> {
-        let findings = findings(said).unwrap().into_iter();
+    fn rules_and_messages(output: &str) -> Vec<(Rule, String)> {
+        let findings = findings(output).unwrap().into_iter();
         findings.map(|finding| (finding.rule, finding.to_string())).collect()
     }
 
     #[test]
     fn the_lint_decides_on_the_rule() {
-        let at = |line| json!([span("src/a.rs", line, true, Value::Null)]);
-        let said = [
-            warning("missing_docs", "missing documentation for a struct", at(1)),
-            warning("dead_code", "function `f` is never used", at(2)),
-            warning("clippy::len_zero", "length comparison\nto zero", at(3)),
-            warning("deprecated", "use of deprecated function", at(4)),
-            warning("deprecated", "use of deprecated method `labapi::Instance::<C>::has`", at(5)),
-            said("warning", Value::Null, "4 warnings emitted", json!([])),
+        let spans_at = |line| json!([span("src/a.rs", line, true, Value::Null)]);
+        let lines = [
+            warning("missing_docs", "missing documentation for a struct", spans_at(1)),
+            warning("dead_code", "function `f` is never used", spans_at(2)),
+            warning("clippy::len_zero", "length comparison\nto zero", spans_at(3)),
+            warning("deprecated", "use of deprecated function", spans_at(4)),
+            warning(
+                "deprecated",
+                "use of deprecated method `labapi::Instance::<C>::has`",
+                spans_at(5),
+            ),
+            diagnostic_line("warning", Value::Null, "4 warnings emitted", json!([])),
         ];
         let expected = [
             (Rule::MissingDocs, "src/a.rs:1: missing documentation for a struct"),
@@ -121,7 +127,10 @@ mod tests {
             (Rule::Lints, "src/a.rs:3: length comparison to zero (clippy::len_zero)"),
             (Rule::Lints, "src/a.rs:4: use of deprecated function (deprecated)"),
         ];
-        assert_eq!(listed(&said.concat()), expected.map(|(rule, text)| (rule, text.to_owned())));
+        assert_eq!(
+            rules_and_messages(&lines.concat()),
+            expected.map(|(rule, text)| (rule, text.to_owned()))
+        );
     }
 
     #[test]
@@ -135,28 +144,29 @@ mod tests {
             span("/deps/macros.rs", 1, true, inner),
             span("src/c.rs", 3, true, Value::Null),
         ]);
-        let found = listed(&warning("clippy::len_zero", "m", spans));
+        let found = rules_and_messages(&warning("clippy::len_zero", "m", spans));
         assert_eq!(found, [(Rule::Lints, "src/a.rs:7: m (clippy::len_zero)".to_owned())]);
     }
 
     #[test]
     fn what_was_not_looked_at_is_not_known_to_be_clean() {
-        let error = said(
+        let error = diagnostic_line(
             "error",
             json!({ "code": "E0425", "explanation": null }),
             "cannot find value `x`",
             json!([span("src/a.rs", 3, true, Value::Null)]),
         );
-        let aborting = said("error", Value::Null, "aborting due to 1 previous error", json!([]));
+        let aborting =
+            diagnostic_line("error", Value::Null, "aborting due to 1 previous error", json!([]));
         assert_eq!(
             findings(&(error + &aborting)).unwrap_err().0,
             "clippy gave up: src/a.rs:3: cannot find value `x`"
         );
         let panicked = "thread 'rustc' panicked at compiler/x.rs:1:\n";
-        let ToolError(why) = findings(panicked).unwrap_err();
+        let ToolError(reason) = findings(panicked).unwrap_err();
         assert!(
-            why.starts_with("clippy printed something that is not a diagnostic: thread"),
-            "{why}"
+            reason.starts_with("clippy printed something that is not a diagnostic: thread"),
+            "{reason}"
         );
         assert_eq!(findings("\n"), Ok(Vec::new()));
     }

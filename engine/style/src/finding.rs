@@ -1,58 +1,60 @@
-//! A finding, and all that was found.
+//! Defines a single style violation (`Finding`) and the collection of all violations (`Findings`).
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::Rule;
 
-/// A place in the sources that a rule has something against.
+/// A violation of a style rule at one location in the sources.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Finding {
-    /// The rule.
+    /// The rule that is violated.
     pub rule: Rule,
-    /// The file, as its path stands in the [`Sources`](crate::Sources).
+    /// The path of the file, as it appears in the [`Sources`](crate::Sources).
     pub file: String,
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The column in characters, from 1; none where the whole line is meant.
+    /// The column in characters, starting at 1. `None` if the finding applies to the whole line.
     pub column: Option<usize>,
-    /// One line: what is there, and where it helps, what would be right.
+    /// A one-line description of the problem, with a suggested fix if that is helpful.
     pub message: String,
 }
 
 impl fmt::Display for Finding {
-    /// `src/server.rs:120: unneeded return statement`
+    /// Formats the finding with its location, such as `src/server.rs:120: unneeded return
+    /// statement`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { file, line, message, .. } = self;
         write!(f, "{file}:{line}: {message}")
     }
 }
 
-/// All that was found.
+/// All findings for a submission, and the rules that could not be checked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Findings {
     findings: Vec<Finding>,
-    unknown: BTreeMap<Rule, String>,
+    unchecked_rules: BTreeMap<Rule, String>,
 }
 
 /// Summary of the findings of one rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Summary<'a> {
-    /// The rule.
+    /// The rule that this summary is about.
     pub rule: Rule,
-    /// How many findings there are.
+    /// Number of findings for the rule.
     pub findings: usize,
-    /// Why there may be more: the rule could not be judged, for this reason.
+    /// The reason why the rule could not be checked completely, if any. In that case, there may be
+    /// more violations than were found.
     pub unknown: Option<&'a str>,
 }
 
 impl Findings {
-    /// All findings: rule by rule, and in the order of file and line.
+    /// Returns all findings, sorted by rule, file and line.
     pub fn findings(&self) -> &[Finding] {
         &self.findings
     }
 
-    /// Those of one rule.
+    /// Returns the findings for `rule`.
     pub fn of(&self, rule: Rule) -> impl Iterator<Item = &Finding> + Clone {
         self.findings.iter().filter(move |finding| finding.rule == rule)
     }
@@ -62,7 +64,7 @@ impl Findings {
         Rule::ALL.into_iter().map(|rule| Summary {
             rule,
             findings: self.of(rule).count(),
-            unknown: self.unknown.get(&rule).map(String::as_str),
+            unknown: self.unchecked_rules.get(&rule).map(String::as_str),
         })
     }
 
@@ -70,9 +72,9 @@ impl Findings {
         self.findings.extend(findings);
     }
 
-    /// Says that `rule` could not be judged. The first reason stays.
-    pub(crate) fn unknown(&mut self, rule: Rule, why: &str) {
-        self.unknown.entry(rule).or_insert_with(|| why.to_owned());
+    /// Records that `rule` could not be checked. Only the first reason for each rule is stored.
+    pub(crate) fn mark_unchecked(&mut self, rule: Rule, reason: &str) {
+        self.unchecked_rules.entry(rule).or_insert_with(|| reason.to_owned());
     }
 
     pub(crate) fn sort(&mut self) {

@@ -1,14 +1,15 @@
-//! Where rustfmt would write something else: a finding for each run of lines.
+//! Compares a file with rustfmt's output, and reports one finding for each block of consecutive
+//! lines that differ.
 
 use similar::{DiffOp, TextDiff};
 
 use crate::{Finding, Rule, ToolError};
 
-/// Most characters of a line that are quoted.
-const QUOTED: usize = 60;
+/// Maximum number of characters of a line that a message quotes.
+const MAX_QUOTED_CHARS: usize = 60;
 
-/// Returns the changes that `file` needs to become `formatted`; an error is rustfmt's complaint
-/// about the file.
+/// Returns a finding for each difference between `text` and rustfmt's output `formatted`, and for
+/// each attribute that disables rustfmt. If rustfmt failed, its error becomes the only finding.
 pub(crate) fn findings(
     file: &str,
     text: &str,
@@ -23,66 +24,71 @@ pub(crate) fn findings(
     };
     let formatted = match formatted {
         Ok(formatted) => formatted,
-        Err(ToolError(why)) => {
-            let why = why.lines().find(|line| !line.trim().is_empty()).unwrap_or("no reason given");
-            return vec![finding(1, format!("rustfmt cannot read this file: {}", why.trim()))];
+        Err(ToolError(error)) => {
+            let reason =
+                error.lines().find(|line| !line.trim().is_empty()).unwrap_or("no reason given");
+            return vec![finding(1, format!("rustfmt cannot read this file: {}", reason.trim()))];
         }
     };
-    let (old, new): (Vec<&str>, Vec<&str>) = (lines(text), lines(formatted));
-    let hidden = (1..).zip(&old).filter(|(_, line)| hides(line)).map(|(line, _)| {
-        finding(line, "this attribute hides code from rustfmt; leave it out".to_owned())
-    });
+    let (old, new): (Vec<&str>, Vec<&str>) = (split_lines(text), split_lines(formatted));
+    let skip_attributes =
+        (1..).zip(&old).filter(|(_, line)| has_skip_attribute(line)).map(|(line, _)| {
+            finding(line, "this attribute hides code from rustfmt; leave it out".to_owned())
+        });
     let hunks = TextDiff::from_slices(&old, &new).grouped_ops(0);
-    let changes = hunks.iter().filter_map(|hunk| changed(hunk)).map(|(before, after)| {
+    let changes = hunks.iter().filter_map(|hunk| changed_ranges(hunk)).map(|(before, after)| {
         let line = (before.start + 1).min(old.len().max(1));
-        finding(line, difference(&old[before], &new[after]))
+        finding(line, describe_change(&old[before], &new[after]))
     });
-    hidden.chain(changes).collect()
+    skip_attributes.chain(changes).collect()
 }
 
-/// Whether the line has an attribute that makes rustfmt pass over what follows.
-fn hides(line: &str) -> bool {
+/// Returns whether `line` contains an attribute that makes rustfmt skip the following code.
+fn has_skip_attribute(line: &str) -> bool {
     let skips = ["rustfmt::skip", "rustfmt_skip"];
     line.trim_start().starts_with('#') && skips.iter().any(|skip| line.contains(skip))
 }
 
-/// The lines, each with its end.
-fn lines(text: &str) -> Vec<&str> {
+/// Splits `text` into lines that keep their line endings.
+fn split_lines(text: &str) -> Vec<&str> {
     text.split_inclusive('\n').collect()
 }
 
-type Lines = std::ops::Range<usize>;
+type LineRange = std::ops::Range<usize>;
 
-/// The lines before and after that a run of changes covers; none if it holds no change.
-fn changed(hunk: &[DiffOp]) -> Option<(Lines, Lines)> {
+/// Returns the old and the new line range of the changes in `hunk`, or `None` if the hunk has no
+/// changes.
+fn changed_ranges(hunk: &[DiffOp]) -> Option<(LineRange, LineRange)> {
     let mut changes = hunk.iter().filter(|op| !matches!(op, DiffOp::Equal { .. }));
     let first = changes.next()?;
     let last = changes.next_back().unwrap_or(first);
-    let cover = |a: Lines, b: Lines| a.start..b.end;
+    let cover = |a: LineRange, b: LineRange| a.start..b.end;
     Some((cover(first.old_range(), last.old_range()), cover(first.new_range(), last.new_range())))
 }
 
-/// Describes what rustfmt does to the lines.
-fn difference(before: &[&str], after: &[&str]) -> String {
-    let same = |as_seen: fn(&str) -> &str| {
+/// Describes how rustfmt changes the lines `before` into the lines `after`.
+fn describe_change(before: &[&str], after: &[&str]) -> String {
+    let are_equal_after = |normalize: fn(&str) -> &str| {
         before.len() == after.len()
-            && before.iter().zip(after).all(|(before, after)| as_seen(before) == as_seen(after))
+            && before.iter().zip(after).all(|(before, after)| normalize(before) == normalize(after))
     };
-    let empty = |lines: &[&str]| lines.iter().all(|line| line.trim().is_empty());
+    let are_blank = |lines: &[&str]| lines.iter().all(|line| line.trim().is_empty());
     match (before, after) {
-        _ if same(|line| line.trim_end_matches(['\r', '\n'])) => {
+        _ if are_equal_after(|line| line.trim_end_matches(['\r', '\n'])) => {
             "rustfmt would end the line differently".to_owned()
         }
-        _ if same(str::trim_end) => "rustfmt would drop the spaces at the end".to_owned(),
-        ([before, ..], [after, ..]) if same(str::trim) => {
+        _ if are_equal_after(str::trim_end) => {
+            "rustfmt would drop the spaces at the end".to_owned()
+        }
+        ([before, ..], [after, ..]) if are_equal_after(str::trim) => {
             let indent = |line: &str| line.len() - line.trim_start().len();
             format!("rustfmt would indent by {}, not {}", indent(after), indent(before))
         }
-        (before, []) if empty(before) => {
-            format!("rustfmt would drop {}", empty_lines(before.len()))
+        (before, []) if are_blank(before) => {
+            format!("rustfmt would drop {}", describe_empty_lines(before.len()))
         }
-        ([], after) if empty(after) => {
-            format!("rustfmt would put {} here", empty_lines(after.len()))
+        ([], after) if are_blank(after) => {
+            format!("rustfmt would put {} here", describe_empty_lines(after.len()))
         }
         (_, []) => "rustfmt would drop this".to_owned(),
         (_, after) => {
@@ -91,20 +97,20 @@ fn difference(before: &[&str], after: &[&str]) -> String {
                 1 => "",
                 _ => " …",
             };
-            format!("rustfmt would write `{}`{more}", quoted(first.trim()))
+            format!("rustfmt would write `{}`{more}", truncate_line(first.trim()))
         }
     }
 }
 
-fn empty_lines(many: usize) -> String {
-    match many {
+fn describe_empty_lines(count: usize) -> String {
+    match count {
         1 => "an empty line".to_owned(),
-        many => format!("{many} empty lines"),
+        count => format!("{count} empty lines"),
     }
 }
 
-fn quoted(line: &str) -> String {
-    match line.char_indices().nth(QUOTED) {
+fn truncate_line(line: &str) -> String {
+    match line.char_indices().nth(MAX_QUOTED_CHARS) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.to_owned(),
     }
@@ -114,21 +120,21 @@ fn quoted(line: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Lines and messages.
-    fn found(text: &str, formatted: &str) -> Vec<(usize, String)> {
+    /// Returns the line number and the message of each formatting finding.
+    fn lines_and_messages(text: &str, formatted: &str) -> Vec<(usize, String)> {
         let findings = findings("src/lib.rs", text, Ok(formatted));
         findings.into_iter().map(|finding| (finding.line, finding.message)).collect()
     }
 
     #[track_caller]
-    fn one(text: &str, formatted: &str, line: usize, message: &str) {
-        assert_eq!(found(text, formatted), [(line, message.to_owned())]);
+    fn assert_one_finding(text: &str, formatted: &str, line: usize, message: &str) {
+        assert_eq!(lines_and_messages(text, formatted), [(line, message.to_owned())]);
     }
 
     #[test]
     fn nothing_is_hidden_from_it() {
         let text = "#[rustfmt::skip]\nfn a(){}\n// #[rustfmt::skip]\n";
-        one(text, text, 1, "this attribute hides code from rustfmt; leave it out");
+        assert_one_finding(text, text, 1, "this attribute hides code from rustfmt; leave it out");
     }
 
     #[test]
@@ -136,39 +142,39 @@ mod tests {
         let text = "fn a(){}\n\nfn b() {}\n\n\n\nfn c()\n{\n}\n";
         let formatted = "fn a() {}\n\nfn b() {}\n\nfn c() {}\n";
         assert_eq!(
-            found(text, formatted),
+            lines_and_messages(text, formatted),
             [
                 (1, "rustfmt would write `fn a() {}`".to_owned()),
                 (4, "rustfmt would drop an empty line".to_owned()),
                 (6, "rustfmt would write `fn c() {}`".to_owned()),
             ]
         );
-        assert_eq!(found(formatted, formatted), []);
+        assert_eq!(lines_and_messages(formatted, formatted), []);
     }
 
     #[test]
     fn says_in_words_what_differs_only_in_space() {
-        one("a;  \nb;\n", "a;\nb;\n", 1, "rustfmt would drop the spaces at the end");
-        one("a;\n  b;\n", "a;\n    b;\n", 2, "rustfmt would indent by 4, not 2");
-        one("a;\n\n\n\nb;\n", "a;\n\nb;\n", 3, "rustfmt would drop 2 empty lines");
-        one("a;\nb;", "a;\nb;\n", 2, "rustfmt would end the line differently");
-        one("a;\n", "a;\n\n", 1, "rustfmt would put an empty line here");
-        one("", "\n", 1, "rustfmt would put an empty line here");
+        assert_one_finding("a;  \nb;\n", "a;\nb;\n", 1, "rustfmt would drop the spaces at the end");
+        assert_one_finding("a;\n  b;\n", "a;\n    b;\n", 2, "rustfmt would indent by 4, not 2");
+        assert_one_finding("a;\n\n\n\nb;\n", "a;\n\nb;\n", 3, "rustfmt would drop 2 empty lines");
+        assert_one_finding("a;\nb;", "a;\nb;\n", 2, "rustfmt would end the line differently");
+        assert_one_finding("a;\n", "a;\n\n", 1, "rustfmt would put an empty line here");
+        assert_one_finding("", "\n", 1, "rustfmt would put an empty line here");
     }
 
     #[test]
     fn quotes_the_first_of_the_lines_that_it_would_write_and_not_all_of_a_long_one() {
         let long = "x".repeat(100);
-        one("f( a,\n b)\n", "f(a, b)\n", 1, "rustfmt would write `f(a, b)`");
-        one("f()\n", "f(\n)\n", 1, "rustfmt would write `f(` …");
-        let message = format!("rustfmt would write `{}…`", "x".repeat(QUOTED));
-        one(&format!(" {long} y\n"), &format!("{long}\n"), 1, &message);
+        assert_one_finding("f( a,\n b)\n", "f(a, b)\n", 1, "rustfmt would write `f(a, b)`");
+        assert_one_finding("f()\n", "f(\n)\n", 1, "rustfmt would write `f(` …");
+        let message = format!("rustfmt would write `{}…`", "x".repeat(MAX_QUOTED_CHARS));
+        assert_one_finding(&format!(" {long} y\n"), &format!("{long}\n"), 1, &message);
     }
 
     #[test]
     fn a_file_that_rustfmt_cannot_read_is_a_finding() {
-        let why = ToolError("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
-        let findings = findings("src/lib.rs", "fn a( {}", Err(&why));
+        let error = ToolError("\nerror: expected `;`, found `}`\n --> <stdin>:3:1\n".to_owned());
+        let findings = findings("src/lib.rs", "fn a( {}", Err(&error));
         let expected = "rustfmt cannot read this file: error: expected `;`, found `}`";
         assert_eq!((findings.len(), &*findings[0].message), (1, expected));
     }

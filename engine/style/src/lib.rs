@@ -1,35 +1,36 @@
-//! The suite `style`: what a submission's sources look like.
+//! Implements the `style` suite, which checks the style of a submission's source code.
 //!
-//! It reads; it runs neither the submission nor a tool. Whoever grades gives it the [`Sources`] and
-//! the [`ToolOutput`] of rustfmt and clippy for them, and gets [`Findings`], with file and line,
-//! for each [`Rule`], or the reason why a rule could not be judged.
+//! This crate only reads text, and runs neither the submission nor any tool. The caller passes the
+//! [`Sources`] and the [`ToolOutput`] of rustfmt and clippy. The result is a set of [`Findings`].
+//! For each [`Rule`], it contains the violations with file and line, or the reason why the rule
+//! could not be checked.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`rule`] | the rules: names, descriptions, points |
-//! | [`finding`] | a finding, and all that was found |
-//! | [`tools`] | how rustfmt and clippy-driver are to be called |
-//! | [`lints`] | the lints that are looked for, each with its reason |
-//! | `formatting` | where rustfmt would write something else |
-//! | [`rustc`] | the form in which rustc and clippy write their messages |
-//! | `diagnostics` | messages of clippy, as findings |
-//! | `silenced` | attributes that hide a whole module from a rule |
-//! | `comments` | the comments of a file, by the compiler's own lexer |
-//! | `reminders` | `TODO` and its like, in comments and in code |
-//! | `disabled` | code that was commented out |
-//! | [`suite`] | the findings as tests of a suite |
+//! | [`rule`] | defines the rules, with their names, descriptions and points |
+//! | [`finding`] | represents a single violation and the set of all violations |
+//! | [`tools`] | builds the arguments for rustfmt and clippy-driver |
+//! | [`lints`] | lists the enabled lints, each with its reason |
+//! | `formatting` | compares the sources with rustfmt's output |
+//! | [`rustc`] | defines the JSON format of rustc's and clippy's diagnostics |
+//! | `diagnostics` | converts clippy's diagnostics to findings |
+//! | `suppressions` | finds attributes that disable a rule for a whole module |
+//! | `comments` | extracts the comments of a file with the compiler's lexer |
+//! | `todo_markers` | finds `TODO` and similar markers in comments and code |
+//! | `commented_code` | finds code that was commented out |
+//! | [`suite`] | presents the findings as the tests of a suite |
 
+mod commented_code;
 mod comments;
 mod diagnostics;
-mod disabled;
 pub mod finding;
 mod formatting;
 pub mod lints;
-mod reminders;
 pub mod rule;
 pub mod rustc;
-mod silenced;
 pub mod suite;
+mod suppressions;
+mod todo_markers;
 pub mod tools;
 
 use std::collections::BTreeMap;
@@ -39,54 +40,65 @@ use std::thread;
 pub use finding::{Finding, Findings};
 pub use rule::Rule;
 
-/// The Rust files of a submission: relative path, with `/`, and text.
+/// The Rust files of a submission, as a map from the relative path (with `/` separators) to the
+/// file's contents.
 pub type Sources = BTreeMap<String, String>;
 
-/// Output of the tools for the sources.
+/// The output of rustfmt and clippy for a submission's sources.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolOutput {
-    /// For each file, what [`rustfmt`](tools::rustfmt) made of it, or its complaint.
+    /// The output of [`rustfmt`](tools::rustfmt) for each file, which is the formatted text or an
+    /// error.
     pub formatted: BTreeMap<String, Result<String, ToolError>>,
-    /// The lines that [`clippy`](tools::clippy) wrote to standard error, or why it could not be
-    /// run.
+    /// The standard error output of [`clippy`](tools::clippy), or the reason why clippy could not
+    /// be run.
     pub diagnostics: Result<String, ToolError>,
 }
 
-/// Why a tool has not done its work, in its own words or in the caller's.
+/// The reason why rustfmt or clippy failed. The message comes from the tool or from its caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolError(pub String);
 
-/// Bytes of stack to look for code in comments with: a parser goes deep.
-const STACK_BYTES: usize = 64 << 20;
+/// Stack size in bytes of the thread that looks for code in comments. The parser recurses deeply.
+const PARSER_STACK_BYTES: usize = 64 << 20;
 
-/// Does `work` on a thread with so much.
-fn with_room<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+/// Runs `work` on a new thread with a stack that is large enough for the Rust parser.
+fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     thread::scope(|scope| {
-        let deep = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work);
-        deep.expect("a thread").join().unwrap_or_else(|panic| resume_unwind(panic))
+        let handle =
+            thread::Builder::new().stack_size(PARSER_STACK_BYTES).spawn_scoped(scope, work);
+        handle.expect("a thread").join().unwrap_or_else(|panic| resume_unwind(panic))
     })
 }
 
-/// Judges `sources` by all rules.
-pub fn check(sources: &Sources, said: &ToolOutput) -> Findings {
+/// Checks `sources` against all style rules, using the given output of rustfmt and clippy.
+pub fn check(sources: &Sources, tool_output: &ToolOutput) -> Findings {
     let mut outcome = Findings::default();
     for (file, text) in sources {
-        match said.formatted.get(file) {
+        match tool_output.formatted.get(file) {
             Some(formatted) => outcome.add(formatting::findings(file, text, formatted.as_deref())),
             None => {
-                outcome.unknown(Rule::Formatting, &format!("rustfmt was not asked about {file}"));
+                outcome.mark_unchecked(
+                    Rule::Formatting,
+                    &format!("rustfmt was not asked about {file}"),
+                );
             }
         }
-        let comments = comments::of(text);
-        outcome.add(reminders::findings(file, text, &comments));
-        outcome.add(with_room(|| disabled::findings(file, &comments)));
-        outcome.add(silenced::findings(file, text));
+        let comments = comments::extract(text);
+        outcome.add(todo_markers::findings(file, text, &comments));
+        outcome.add(with_large_stack(|| commented_code::findings(file, &comments)));
+        outcome.add(suppressions::findings(file, text));
     }
-    match said.diagnostics.as_deref().map_err(ToolError::clone).and_then(diagnostics::findings) {
+    match tool_output
+        .diagnostics
+        .as_deref()
+        .map_err(ToolError::clone)
+        .and_then(diagnostics::findings)
+    {
         Ok(findings) => outcome.add(findings),
-        Err(ToolError(why)) => {
+        Err(ToolError(reason)) => {
             for rule in [Rule::Lints, Rule::Unused, Rule::MissingDocs] {
-                outcome.unknown(rule, &why);
+                outcome.mark_unchecked(rule, &reason);
             }
         }
     }

@@ -1,23 +1,23 @@
-//! The rules.
+//! Defines the rules of the `style` suite.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// A rule for the sources.
+/// A style rule that a submission's source code must follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Rule {
-    /// The text is as rustfmt writes it.
+    /// The code is formatted as rustfmt would format it.
     Formatting,
-    /// None of the [lints](crate::lints) speaks up.
+    /// None of the enabled [lints](crate::lints) reports a warning.
     Lints,
-    /// Nothing is left to do.
+    /// The code contains no markers of unfinished work, such as `TODO` or `todo!`.
     TodoComments,
-    /// No comment holds code.
+    /// No comment contains commented-out code.
     CommentedOutCode,
-    /// Nothing is there that is not used.
+    /// The code has no unused items, variables, imports or results.
     Unused,
     /// Public items are documented.
     MissingDocs,
@@ -34,7 +34,7 @@ impl Rule {
         Self::MissingDocs,
     ];
 
-    /// Returns the rule's id within the suite: `missing-docs`.
+    /// Returns the rule's ID within the suite, such as `missing-docs`.
     pub fn id(self) -> &'static str {
         match self {
             Self::Formatting => "formatting",
@@ -46,7 +46,7 @@ impl Rule {
         }
     }
 
-    /// A title.
+    /// Returns the rule's human-readable title.
     pub fn title(self) -> &'static str {
         match self {
             Self::Formatting => "Formatting",
@@ -58,7 +58,7 @@ impl Rule {
         }
     }
 
-    /// One line: what sources without a finding show.
+    /// Returns a one-line description of the property that the rule requires.
     pub fn description(self) -> &'static str {
         match self {
             Self::Formatting => "Every file is as rustfmt writes it",
@@ -72,7 +72,7 @@ impl Rule {
         }
     }
 
-    /// Weight in a score, unless a course sets another.
+    /// Returns the points that the rule is worth unless a course overrides them.
     pub fn default_points(self) -> u32 {
         match self {
             Self::Formatting | Self::Lints | Self::Unused | Self::MissingDocs => 2,
@@ -80,7 +80,8 @@ impl Rule {
         }
     }
 
-    /// Full id of the test that it is in a report: `style/missing-docs`.
+    /// Returns the full ID of the test that represents this rule in a report, such as
+    /// `style/missing-docs`.
     pub fn test(self) -> String {
         format!("{}/{}", crate::suite::ID, self.id())
     }
@@ -92,7 +93,7 @@ impl fmt::Display for Rule {
     }
 }
 
-/// There is no rule of this name.
+/// The error for a string that is not the ID of any rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownRule(String);
 

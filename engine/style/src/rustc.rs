@@ -1,62 +1,64 @@
-//! The diagnostics of rustc and clippy, for this suite and for builds.
+//! Defines the JSON diagnostics of rustc and clippy. Both the `style` suite and the grader's build
+//! step use these types.
 //!
-//! The crate `cargo_metadata` has these types, too. It would add three crates to the first build,
-//! with all of cargo's other messages, for the few fields that are read here.
+//! The crate `cargo_metadata` has equivalent types. It is not used, because it would add three
+//! crates to the first build, and only a few fields are needed.
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// A line of rustc's `--error-format=json`.
+/// A diagnostic from one line of rustc's `--error-format=json` output.
 ///
-/// Macro expansions are read as `E`. By default they are skipped, because those of recursive macros
-/// can be nested more deeply than `serde_json` reads.
+/// Macro expansions are deserialized as `E`. By default they are skipped, because the expansions of
+/// recursive macros can exceed the nesting limit of `serde_json`.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Diagnostic<E = IgnoredAny> {
     /// The severity, such as `error` or `warning`.
     pub level: String,
-    /// The main message, without a place.
+    /// The main message, without a source location.
     pub message: String,
-    /// The lint or the error's number; `None` if it has neither.
+    /// The lint name or the error code, or `None` if the diagnostic has neither.
     pub code: Option<Code>,
-    /// The whole diagnostic, as the compiler shows it.
+    /// The complete diagnostic as the compiler would print it.
     pub rendered: Option<String>,
-    /// The places that it points to.
+    /// The source locations that the diagnostic refers to.
     #[serde(default = "Vec::new")]
     pub spans: Vec<Span<E>>,
 }
 
-/// The name of a kind of diagnostic.
+/// The identifier of a kind of diagnostic.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Code {
-    /// A lint, such as `clippy::len_zero`, or an error's number, such as `E0425`.
+    /// A lint name such as `clippy::len_zero`, or an error code such as `E0425`.
     pub code: String,
 }
 
-/// A place that a diagnostic points to.
+/// A source location that a diagnostic refers to.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Span<E = IgnoredAny> {
-    /// The file, as the compiler was given it.
+    /// The path of the file, as it was passed to the compiler.
     pub file_name: String,
-    /// The first line, from 1.
+    /// The first line of the span, counted from 1.
     pub line_start: usize,
-    /// The first column, from 1; `None` where only the line is known.
+    /// The first column of the span, counted from 1. `None` if only the line is known.
     pub column_start: Option<usize>,
-    /// Whether the fault is here. Other places give context.
+    /// Whether this span is the location of the problem. The other spans provide context.
     pub is_primary: bool,
-    /// The compiler's note at this place.
+    /// The note that the compiler attaches to this span.
     pub label: Option<String>,
-    /// The call of the macro that wrote this code; `None` outside of macros.
+    /// The macro call that generated this code, or `None` if the code does not come from a macro.
     pub expansion: Option<E>,
 }
 
-/// The call of a macro.
+/// The location of the macro call that generated some code.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Expansion {
     pub(crate) span: Box<Span<Self>>,
 }
 
 impl Diagnostic {
-    /// An error without a place, which is shown as `rendered`.
+    /// Creates an error diagnostic without a source location. `rendered` is the text that is shown
+    /// to the user.
     pub fn error(message: &str, rendered: &str) -> Self {
         Self {
             level: "error".to_owned(),
@@ -67,7 +69,7 @@ impl Diagnostic {
         }
     }
 
-    /// Adds a line of a file as the place of the fault.
+    /// Adds the line `line_start` of `file` as the primary location of the diagnostic.
     #[must_use]
     pub fn at(mut self, file: &str, line_start: usize) -> Self {
         let file_name = file.to_owned();

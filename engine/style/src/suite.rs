@@ -1,17 +1,17 @@
-//! The outcome as tests of a suite: one test for each rule.
+//! Presents the style findings as a suite with one test for each rule.
 
 use protocol::{Failure, FailureKind, Limits, SuiteInfo, SuiteKind, TestInfo, Weight};
 
 use crate::{Findings, Rule};
 
-/// The suite's id.
+/// The ID of the style suite.
 pub const ID: &str = "style";
 
-/// Most findings of a rule that its failure lists.
+/// Maximum number of findings that are listed in the failure of one rule.
 pub const MOST_LISTED: usize = 100;
 
-/// The suite, with the `points` that a course gives for each rule ([`Rule::default_points`] unless
-/// it says otherwise).
+/// Returns the description of the style suite. `points` returns the points for each rule, which are
+/// [`Rule::default_points`] unless the course overrides them.
 pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
     let test = |rule: Rule| TestInfo {
         id: rule.test(),
@@ -38,12 +38,15 @@ pub fn info(points: impl Fn(Rule) -> u32) -> SuiteInfo {
     }
 }
 
-/// Returns the failure of `rule` in the outcome; none where the rule was judged and kept. A rule
-/// that could not be judged fails with an internal error, which says nothing about the sources.
+/// Returns the failure of the test for `rule`, or `None` if the rule was checked and has no
+/// findings.
+///
+/// A rule that could not be checked fails with an internal error, which does not count against the
+/// submission.
 pub fn failure(outcome: &Findings, rule: Rule) -> Option<Failure> {
     let summary = outcome.summary().find(|summary| summary.rule == rule)?;
-    if let Some(why) = summary.unknown {
-        return Some(Failure::new(FailureKind::Internal, why));
+    if let Some(reason) = summary.unknown {
+        return Some(Failure::new(FailureKind::Internal, reason));
     }
     let message = match summary.findings {
         0 => return None,
@@ -64,7 +67,7 @@ mod tests {
     use super::*;
     use crate::Finding;
 
-    fn outcome(rule: Rule, findings: usize) -> Findings {
+    fn sample_findings(rule: Rule, findings: usize) -> Findings {
         let mut outcome = Findings::default();
         let finding = |line| Finding {
             rule,
@@ -79,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_rule_fails_with_its_findings_and_the_others_do_not() {
-        let outcome = outcome(Rule::Unused, MOST_LISTED + 23);
+        let outcome = sample_findings(Rule::Unused, MOST_LISTED + 23);
         let failure = failure(&outcome, Rule::Unused).unwrap();
         assert_eq!((failure.kind, &*failure.message), (FailureKind::Style, "123 findings"));
         assert_eq!(failure.details[1], "src/lib.rs:2: it says so");
@@ -90,18 +93,18 @@ mod tests {
 
     #[test]
     fn all_findings_are_listed_where_there_is_room() {
-        let failure = failure(&outcome(Rule::Lints, MOST_LISTED), Rule::Lints).unwrap();
+        let failure = failure(&sample_findings(Rule::Lints, MOST_LISTED), Rule::Lints).unwrap();
         assert_eq!(failure.details.len(), MOST_LISTED);
         assert_eq!(
-            super::failure(&outcome(Rule::Lints, 1), Rule::Lints).unwrap().message,
+            super::failure(&sample_findings(Rule::Lints, 1), Rule::Lints).unwrap().message,
             "1 finding"
         );
     }
 
     #[test]
     fn a_rule_that_could_not_be_judged_is_no_pass_and_no_fault_of_the_submission() {
-        let mut outcome = outcome(Rule::Lints, 3);
-        outcome.unknown(Rule::Lints, "clippy-driver is not installed");
+        let mut outcome = sample_findings(Rule::Lints, 3);
+        outcome.mark_unchecked(Rule::Lints, "clippy-driver is not installed");
         let failure = failure(&outcome, Rule::Lints).unwrap();
         assert_eq!(failure.kind, FailureKind::Internal);
         assert_eq!(failure.message, "clippy-driver is not installed");

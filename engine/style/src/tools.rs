@@ -1,16 +1,18 @@
-//! How rustfmt and clippy-driver are to be called.
+//! Builds the command-line arguments for rustfmt and clippy-driver that the style rules rely on.
 //!
-//! The grader calls them, in the submission's folder and as confined as the submission itself: a
-//! macro that they expand is the submission's code. What is said here is what the rules rely on.
+//! The grader runs both tools in the submission's folder. It uses the same sandbox as for the
+//! submission, because a macro that the tools expand is the submission's code.
 
 use crate::lints::{self, Lint};
 
-/// Arguments of `rustfmt` for one file. Its text goes to standard input and comes back formatted on
-/// standard output; with a status other than 0, standard error says what rustfmt has against it.
+/// Returns the arguments for running `rustfmt` on one file.
 ///
-/// It is run in the file's folder, so that the submission's own `rustfmt.toml` counts as it does
-/// for `cargo fmt`; only switching everything off does not. A course that wants one form for all
-/// gives a `config`, the path of its `rustfmt.toml`.
+/// rustfmt reads the file's text from standard input and writes the formatted text to standard
+/// output. If it exits with a nonzero code, standard error contains the reason.
+///
+/// rustfmt runs in the file's folder, so the submission's `rustfmt.toml` applies as it does for
+/// `cargo fmt`. Only its `disable_all_formatting` option is overridden. A course that requires a
+/// uniform style passes the path of its own `rustfmt.toml` as `config`.
 pub fn rustfmt(edition: &str, config: Option<&str>) -> Vec<String> {
     let mut args =
         ["--edition", edition, "--emit", "stdout", "--quiet"].map(str::to_owned).to_vec();
@@ -21,12 +23,15 @@ pub fn rustfmt(edition: &str, config: Option<&str>) -> Vec<String> {
     args
 }
 
-/// Arguments of `clippy-driver` beyond those with which rustc compiles the library: what to look
-/// for and how to say it, on standard error. They come last, for the last word on a lint counts.
+/// Returns the arguments that select the lints and the JSON output format of `clippy-driver`. The
+/// diagnostics are written to standard error.
 ///
-/// The root is given by its path within the submission, `src/lib.rs`, and the driver is run in the
-/// submission's folder: that is how files are named in what it says. [`CONFIG_FOLDER`] says where
-/// it finds thresholds.
+/// Append these arguments to rustc's arguments for the library, because the last setting for a lint
+/// takes effect.
+///
+/// Run the driver in the submission's folder and pass the crate root as `src/lib.rs`, so that the
+/// diagnostics contain relative paths. [`CONFIG_FOLDER`] specifies where clippy finds its
+/// thresholds.
 pub fn clippy() -> Vec<String> {
     let mut args = ["--error-format=json", "--cap-lints=warn"].map(str::to_owned).to_vec();
     args.extend(["-A", "clippy::all", "-W", "deprecated"].map(str::to_owned));
@@ -37,6 +42,8 @@ pub fn clippy() -> Vec<String> {
     args
 }
 
-/// Variable in the environment of `clippy-driver` with the folder of the `clippy.toml` that counts;
-/// an empty one leaves clippy its own thresholds. Without the variable a submission sets its own.
+/// The environment variable that tells `clippy-driver` which folder contains its `clippy.toml`.
+///
+/// With an empty folder, clippy uses its default thresholds. Without the variable, a submission
+/// could set its own thresholds.
 pub const CONFIG_FOLDER: &str = "CLIPPY_CONF_DIR";

@@ -1,7 +1,9 @@
-//! The crates that a submission may depend on: this package's dependencies, with the features that
-//! they have here.
+//! Defines the crates that a submission may depend on. They are this package's dependencies, with
+//! the features that its `Cargo.toml` enables.
 //!
-//! The package has no code. The grader builds it once, reads from cargo where the libraries are,
-//! and compiles each submission against them, so that a submission cannot bring build scripts,
-//! macros or versions of its own, and a class of three hundred does not compile `serde` three
-//! hundred times. A course that wants more names it in its `grader.toml`.
+//! The package has no code. The grader builds it once, asks cargo for the paths of the libraries,
+//! and compiles each submission against them. A submission therefore cannot add its own build
+//! scripts, macros or crate versions. A class of three hundred students also compiles `serde` only
+//! once.
+//!
+//! A course can allow more crates in its `grader.toml`.

@@ -1,5 +1,5 @@
-//! Progress of a command that works for long: lines that stay, and a bar below them where a person
-//! watches.
+//! Shows the progress of a long-running command as permanent lines. On a terminal, a progress bar
+//! is drawn below these lines.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::{is_watched, tell};
 
-/// The progress that is shown while runs are made.
+/// Selects how progress is displayed while tests are running.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum ProgressMode {
     /// Bars on a terminal, lines elsewhere.
@@ -23,35 +23,37 @@ pub enum ProgressMode {
     None,
 }
 
-/// Time between two lines that only say how far the work is.
-const PERIOD: Duration = Duration::from_secs(10);
+/// Minimum time between the last printed line and the next periodic progress line.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Shows progress on standard error in the way that a [`ProgressMode`] asks for.
+/// Shows progress on standard error, in the style selected by a [`ProgressMode`].
 pub struct Progress {
-    /// The bar, if one is drawn. It is cleared on drop.
+    /// The progress bar, or `None` if no bar is drawn. The bar is erased on drop.
     pub bar: Option<ProgressBar>,
     is_quiet: bool,
-    last_line: Mutex<Instant>,
+    last_line_time: Mutex<Instant>,
 }
 
 impl Progress {
-    /// Creates the progress of `total` items, if their number is known. `template` is indicatif's.
+    /// Creates a progress display for `total` items, or for an unknown number if `total` is `None`.
+    /// `template` uses the template syntax of the `indicatif` crate.
     pub fn new(mode: ProgressMode, total: Option<u64>, template: &str) -> Self {
         let has_bar = matches!(mode, ProgressMode::Auto | ProgressMode::Bar) && is_watched();
         let bar = || total.map_or_else(ProgressBar::no_length, ProgressBar::new);
         Self {
             bar: has_bar.then(|| bar().with_style(style(template))),
             is_quiet: mode == ProgressMode::None,
-            last_line: Mutex::new(Instant::now()),
+            last_line_time: Mutex::new(Instant::now()),
         }
     }
 
-    /// Creates one that shows nothing.
+    /// Creates a progress display that shows nothing.
     pub fn quiet() -> Self {
         Self::new(ProgressMode::None, None, "")
     }
 
-    /// Redraws the bar even while nothing happens, so that its spinner turns.
+    /// Makes the bar redraw itself periodically, so that its spinner keeps turning even without
+    /// progress.
     #[must_use]
     pub fn spinning(self) -> Self {
         if let Some(bar) = &self.bar {
@@ -60,14 +62,14 @@ impl Progress {
         self
     }
 
-    /// Shows `message` beside the bar.
+    /// Shows `message` next to the progress bar, if there is a bar.
     pub fn message(&self, message: String) {
         if let Some(bar) = &self.bar {
             bar.set_message(message);
         }
     }
 
-    /// Counts one more item, and prints `line` on how it went.
+    /// Prints `line`, which describes the result of a finished item, and advances the bar by one.
     pub fn done(&self, line: &str) {
         self.line(line);
         if let Some(bar) = &self.bar {
@@ -75,26 +77,27 @@ impl Progress {
         }
     }
 
-    /// Prints a line that stays.
+    /// Prints a permanent line above the progress bar. Prints nothing in quiet mode.
     pub fn line(&self, line: &str) {
-        *self.last_line.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
-        let tell = || tell(&format!("{line}\n"));
+        *self.last_line_time.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        let print_line = || tell(&format!("{line}\n"));
         match &self.bar {
-            Some(bar) => bar.suspend(tell),
+            Some(bar) => bar.suspend(print_line),
             None if self.is_quiet => {}
-            None => tell(),
+            None => print_line(),
         }
     }
 
-    /// Prints a line about a problem, even where no progress is shown.
+    /// Prints a line about a problem, even in quiet mode.
     pub fn problem(&self, line: &str) {
         if self.is_quiet { tell(&format!("{line}\n")) } else { self.line(line) }
     }
 
-    /// Prints a line in place of a bar, if none was printed for a while.
+    /// Prints the string that `line` returns, if there is no progress bar and no line has been
+    /// printed recently.
     pub fn heartbeat(&self, line: impl FnOnce() -> String) {
-        let last = *self.last_line.lock().unwrap_or_else(PoisonError::into_inner);
-        if self.bar.is_none() && last.elapsed() >= PERIOD {
+        let last_line_time = *self.last_line_time.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.bar.is_none() && last_line_time.elapsed() >= HEARTBEAT_INTERVAL {
             self.line(&line());
         }
     }
@@ -108,12 +111,12 @@ impl Drop for Progress {
     }
 }
 
-/// The template of a bar that counts items: "3 of 20 `what`".
-pub fn counter(what: &str) -> String {
-    format!("{{bar:24}} {{pos}} of {{len}} {what}, {{elapsed}} (about {{eta}} left)  {{msg}}")
+/// Returns the template for a progress bar that counts items, as in "3 of 20 `item_name`".
+pub fn counter(item_name: &str) -> String {
+    format!("{{bar:24}} {{pos}} of {{len}} {item_name}, {{elapsed}} (about {{eta}} left)  {{msg}}")
 }
 
-/// The style that `template` describes.
+/// Creates a progress bar style from an `indicatif` template.
 pub fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).expect("a valid template").progress_chars("━╸ ")
 }

@@ -1,7 +1,8 @@
 //! Finds the packages of a lab that use cgo.
 //!
-//! The simulation cannot follow C, so labs are built without it. Such a package then falls back to
-//! code in Go, does not compile, or becomes a stub that fails in use, as `go-sqlite3` does.
+//! Labs are built without cgo, because the simulation cannot control C code. A package that uses
+//! cgo then falls back to pure Go code, fails to compile, or becomes a stub that fails at run time
+//! (as `go-sqlite3` does).
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,68 +12,74 @@ use confine::walk;
 use protocol::{Failure, FailureKind, cut, harmless};
 use sha2::{Digest, Sha256};
 
-use super::imports::VENDOR;
-use super::lab::{File, Lab};
-use super::{GoBuilder, labs, stage};
+use super::imports::STAGED_VENDOR_FOLDER;
+use super::lab::{Lab, SourceFile};
+use super::{GoBuilder, multi_lab, stage};
 use crate::cache::{short_name, touch};
 use crate::exit::{Result, Stop};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::plan::constraints::{is_built, is_built_with_cgo};
-use crate::plan::syntax::{GoFile, texts};
+use crate::plan::syntax::{GoFile, string_literals};
 use crate::plan::{is_source, is_test};
 
-/// For each package with C that is not Go's own: its import path and its folder.
-const FORMAT: &str = "{{if .Error}}error{{else if and .CgoFiles (not .Standard)}}\
+/// Template for `go list -f`. It prints the import path and the folder of each package that uses
+/// cgo, except in the standard library.
+const GO_LIST_FORMAT: &str = "{{if .Error}}error{{else if and .CgoFiles (not .Standard)}}\
                       {{.ImportPath}}\t{{.Dir}}{{end}}";
 
-/// Words, in lower case, by which the errors of a stub say that it is one.
+/// Lowercase words that typically appear in the error messages of a stub for a cgo package.
 const STUB_WORDS: [&str; 5] = ["cgo", "stub", "support", "implemented", "available"];
 
-/// The packages that use cgo, by import path, each with whether it works without.
+/// The packages that use cgo. Maps each import path to whether the package also works without cgo.
 #[derive(Debug, Default)]
-pub(super) struct Cgo(BTreeMap<String, bool>);
+pub(super) struct CgoPackages(BTreeMap<String, bool>);
 
-impl Cgo {
-    /// Adds `package` if its `sources`, by their paths, use cgo.
-    fn add(&mut self, package: &str, sources: &[(&Path, &str)]) {
+impl CgoPackages {
+    /// Adds `package` if it uses cgo. `sources` contains the path and the text of each file of the
+    /// package.
+    fn add_if_uses_cgo(&mut self, package: &str, sources: &[(&Path, &str)]) {
         let sources = || sources.iter().filter(|(file, _)| !is_test(file));
         if !sources().any(|(file, text)| imports_c(text) && is_built_with_cgo(file, text)) {
             return;
         }
-        let in_its_place =
+        let fallback_sources =
             sources().filter(|(file, text)| is_built(file, text) && !is_built_with_cgo(file, text));
-        let strings: Vec<String> =
-            in_its_place.map(|(_, text)| texts(text).join(" ").to_lowercase()).collect();
+        let strings: Vec<String> = fallback_sources
+            .map(|(_, text)| string_literals(text).join(" ").to_lowercase())
+            .collect();
         let is_stub = |strings: &String| STUB_WORDS.iter().any(|word| strings.contains(word));
         let has_fallback = !strings.is_empty() && !strings.iter().any(is_stub);
         self.0.insert(cut(&harmless::line(package)), has_fallback);
     }
 
-    fn broken(&self) -> impl Iterator<Item = &str> {
+    fn without_fallback(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter(|(_, has_fallback)| !**has_fallback).map(|(package, _)| &**package)
     }
 
-    /// Why a failure of the lab says nothing about the submission, if a package needs cgo.
-    pub(super) fn obstacle(&self) -> Option<String> {
+    /// Returns a message that says why a test failure is not the submission's fault, if a package
+    /// needs cgo. Returns `None` if all packages work without cgo.
+    pub(super) fn needs_cgo_message(&self) -> Option<String> {
         Some(format!(
             "`{}` needs cgo, which grader leaves out, so a failure is not held against you; run \
              such tests with `go test`, or use a package in pure Go",
-            self.broken().next()?
+            self.without_fallback().next()?
         ))
     }
 
-    /// The remark for a report, if any package uses cgo.
+    /// Returns a note for the report, or `None` if no package uses cgo.
     pub(super) fn note(&self) -> Option<String> {
         let package = self.0.keys().next()?;
         let fallback =
             || format!("`{package}` is built without cgo, and uses its code in Go instead");
-        Some(self.obstacle().unwrap_or_else(fallback))
+        Some(self.needs_cgo_message().unwrap_or_else(fallback))
     }
 
-    /// The end of all runs of a lab whose build has ended with `stop`, if cgo may be the cause.
-    pub(super) fn excuse(&self, stop: &Stop) -> Option<Failure> {
-        let message = self.obstacle().filter(|_| !stop.details.contains(": syntax error: "))?;
-        let details = labs::compiler_lines(stop);
+    /// Returns an "undetermined" failure for all runs of the lab, if the lack of cgo may have
+    /// caused the build error `stop`. Otherwise returns `None`.
+    pub(super) fn undetermined_failure(&self, stop: &Stop) -> Option<Failure> {
+        let message =
+            self.needs_cgo_message().filter(|_| !stop.details.contains(": syntax error: "))?;
+        let details = multi_lab::compiler_lines(stop);
         Some(Failure { details, ..Failure::new(FailureKind::Undetermined, message) })
     }
 }
@@ -82,59 +89,75 @@ fn imports_c(text: &str) -> bool {
 }
 
 impl GoBuilder<'_> {
-    /// The packages of `lab` that use cgo. Its modules have been fetched.
-    pub(super) fn cgo(&self, lab: &Lab, judge: &Path) -> Result<Cgo> {
-        // The race detector needs C anyway, so other modules are whole.
-        let has_modules = !lab.foreign.is_empty() && !self.race;
-        let mut cgo = if has_modules { self.cgo_in_modules(lab, judge)? } else { Cgo::default() };
+    /// Finds the packages of `lab` that use cgo. The lab's modules must already be downloaded.
+    pub(super) fn find_cgo_packages(&self, lab: &Lab, judge: &Path) -> Result<CgoPackages> {
+        // Skip third-party modules if the race detector is enabled, because they are then built
+        // with cgo.
+        let has_modules = !lab.external_imports.is_empty() && !self.detects_races;
+        let mut cgo =
+            if has_modules { self.cgo_in_modules(lab, judge)? } else { CgoPackages::default() };
         let mut packages = BTreeMap::<&Path, Vec<(&Path, &str)>>::new();
-        for (path, File { text, .. }) in &lab.files {
+        for (path, SourceFile { text, .. }) in &lab.files {
             packages.entry(path.parent().unwrap_or(path)).or_default().push((path, text));
         }
-        let vendor = Path::new(&lab.module).join(VENDOR);
+        let vendor = Path::new(&lab.module_path).join(STAGED_VENDOR_FOLDER);
         for (package, sources) in packages {
-            cgo.add(&package.strip_prefix(&vendor).unwrap_or(package).to_string_lossy(), &sources);
+            cgo.add_if_uses_cgo(
+                &package.strip_prefix(&vendor).unwrap_or(package).to_string_lossy(),
+                &sources,
+            );
         }
         Ok(cgo)
     }
 
-    /// Finds the packages of other modules that use cgo. The answer is kept, since `go` is slow.
-    fn cgo_in_modules(&self, lab: &Lab, judge: &Path) -> Result<Cgo> {
-        let key = format!("{:?}", (self.key(), lab.settings.content(), &lab.local, &lab.foreign));
-        let folder =
-            self.programs()?.join(format!("cgo-{}", short_name(Sha256::new_with_prefix(key))));
-        let kept = folder.join("packages.json");
-        if let Some(known) =
-            fs::read(&kept).ok().and_then(|json| serde_json::from_slice(&json).ok())
+    /// Finds the packages in third-party modules that use cgo. The result is cached on disk,
+    /// because `go list` is slow.
+    fn cgo_in_modules(&self, lab: &Lab, judge: &Path) -> Result<CgoPackages> {
+        let key = format!(
+            "{:?}",
+            (
+                self.judge_cache_key(),
+                lab.go_mod.hash_input(),
+                &lab.local_modules_hash,
+                &lab.external_imports
+            )
+        );
+        let folder = self
+            .programs_folder()?
+            .join(format!("cgo-{}", short_name(Sha256::new_with_prefix(key))));
+        let cache_file = folder.join("packages.json");
+        if let Some(cached_packages) =
+            fs::read(&cache_file).ok().and_then(|json| serde_json::from_slice(&json).ok())
         {
             touch(&folder);
-            return Ok(Cgo(known));
+            return Ok(CgoPackages(cached_packages));
         }
-        let stage = self.stage()?;
+        let stage = self.create_stage()?;
         stage::write_module(lab, self, stage.path(), judge, true)
-            .map_err(|error| self.failed(&error))?;
-        let mut list = self.own_go(&stage.path().join(stage::SOURCES));
-        list.args(["list", "-e", "-deps", "-mod=readonly", "-buildvcs=false", "-f"]);
-        list.arg(FORMAT).args(&lab.foreign);
-        list.envs([("CGO_ENABLED", "1"), ("GOPROXY", "off"), ("GONOPROXY", "none")]);
-        let lines = self.lines(&mut list)?;
-        let mut cgo = Cgo::default();
+            .map_err(|error| self.build_folder_error(&error))?;
+        let mut list_command = self.unsandboxed_go(&stage.path().join(stage::SOURCES_FOLDER));
+        list_command.args(["list", "-e", "-deps", "-mod=readonly", "-buildvcs=false", "-f"]);
+        list_command.arg(GO_LIST_FORMAT).args(&lab.external_imports);
+        list_command.envs([("CGO_ENABLED", "1"), ("GOPROXY", "off"), ("GONOPROXY", "none")]);
+        let lines = self.output_lines(&mut list_command)?;
+        let mut cgo = CgoPackages::default();
         for (package, folder) in lines.iter().filter_map(|line| line.split_once('\t')) {
-            let sources = sources_in(folder.as_ref());
+            let sources = read_sources(folder.as_ref());
             let sources: Vec<_> = sources.iter().map(|(file, text)| (&**file, &**text)).collect();
-            cgo.add(package, &sources);
+            cgo.add_if_uses_cgo(package, &sources);
         }
-        // Any other line is an error, after which the list may lack packages.
+        // Cache the result only if each output line was a package. Any other line is an error, and
+        // means that the list may be incomplete.
         if lines.len() == cgo.0.len() {
             let json = serde_json::json!(cgo.0).to_string();
-            let _ = fs::create_dir_all(&folder).and_then(|()| fs::write(kept, json));
+            let _ = fs::create_dir_all(&folder).and_then(|()| fs::write(cache_file, json));
         }
         Ok(cgo)
     }
 }
 
-/// The Go files in `folder`, with their texts.
-fn sources_in(folder: &Path) -> Vec<(PathBuf, String)> {
+/// Returns the name and the text of each Go file in `folder`.
+fn read_sources(folder: &Path) -> Vec<(PathBuf, String)> {
     let files = walk::entries(folder).filter(|entry| is_source(&entry.relative));
     let text = |file: &Path| files::text(file, SETTINGS_CAP, Links::Followed).ok();
     files.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()

@@ -1,4 +1,4 @@
-//! Calls of `go`, which may read and write folders of ours and nothing else.
+//! Runs the `go` command in a sandbox that restricts it to the folders that the build needs.
 
 use std::ffi::OsString;
 use std::ops::ControlFlow;
@@ -14,62 +14,74 @@ use crate::harness::TOOL_LIMITS;
 use crate::machine;
 use crate::process::{self, End, Line};
 
-/// Time for a call that also compiles Go's own library, which takes a minute.
-const TIMEOUT: Duration = Duration::from_mins(10);
+/// Default timeout for a `go` command. It allows for compiling Go's standard library, which takes
+/// about a minute.
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(10);
 
-/// Threads that `go` and its compilers need at least.
-const THREADS: usize = 32;
+/// Minimum number of threads that `go` and its compilers need.
+const MIN_THREADS: usize = 32;
 
-/// Lines of an answer that are kept.
-const MOST_LINES: usize = 1000;
+/// Maximum number of stderr lines to read from `go`. The command is stopped at this limit.
+const MAX_ERROR_LINES: usize = 1000;
 
-/// How `go` is called for one program.
+/// The options for running `go` in the sandbox.
 #[derive(Clone, Copy)]
-pub(super) struct Go<'a> {
-    /// Toolchain, sandbox and settings.
+pub(super) struct GoCommand<'a> {
+    /// The builder, which provides the toolchain, the sandbox and the settings.
     pub(super) builder: &'a GoBuilder<'a>,
-    /// Folders with more modules.
-    pub(super) reads: &'a [&'a Path],
-    /// The module cache, where it is needed.
-    pub(super) modules: Option<&'a Path>,
-    /// A build cache in `stage`, instead of the one that all packages share.
-    pub(super) cache: Option<&'a Path>,
-    /// Whether a C compiler links the program, as the race detector and plugins need it.
+    /// Folders with additional modules that `go` may read.
+    pub(super) readable_folders: &'a [&'a Path],
+    /// Path of Go's module cache, or `None` if the build needs no downloaded modules.
+    pub(super) module_cache: Option<&'a Path>,
+    /// A private build cache inside `stage`. If this is `None`, the shared build cache is used.
+    pub(super) build_cache: Option<&'a Path>,
+    /// Whether to enable cgo and link with a C compiler. The race detector and plugins need this.
     pub(super) uses_c: bool,
-    /// The folder that it starts in.
-    pub(super) folder: &'a Path,
-    /// The folder with the sources, and for what is made.
+    /// The working directory of the `go` command.
+    pub(super) working_folder: &'a Path,
+    /// The build folder, which contains the sources and receives the output.
     pub(super) stage: &'a Path,
-    /// Time for the call. Some sources keep a compiler busy for ever.
+    /// Timeout for the `go` command. It is needed because some sources make the compiler run
+    /// forever.
     pub(super) timeout: Duration,
 }
 
-/// The output of a call.
-pub(super) struct Answer {
-    /// Whether it did what it was asked.
+/// The outcome of a `go` command.
+pub(super) struct GoOutcome {
+    /// Whether the `go` command succeeded.
     pub(super) is_ok: bool,
-    /// The lines of its standard error.
+    /// The lines that `go` wrote to stderr.
     pub(super) errors: Vec<String>,
 }
 
-impl Answer {
-    /// The answer to a call without errors.
-    pub(super) const FINE: Self = Self { is_ok: true, errors: Vec::new() };
+impl GoOutcome {
+    /// The outcome of a successful command that printed no errors.
+    pub(super) const SUCCESS: Self = Self { is_ok: true, errors: Vec::new() };
 }
 
-impl<'a> Go<'a> {
-    /// A call in `folder` that needs nothing but `stage`.
+impl<'a> GoCommand<'a> {
+    /// Creates a command that runs in `folder` and needs no modules outside the build folder
+    /// `stage`.
     pub(super) fn new(builder: &'a GoBuilder<'a>, folder: &'a Path, stage: &'a Path) -> Self {
-        let (uses_c, timeout) = (builder.race, TIMEOUT);
-        Self { builder, reads: &[], modules: None, cache: None, uses_c, folder, stage, timeout }
+        let (uses_c, timeout) = (builder.detects_races, DEFAULT_TIMEOUT);
+        Self {
+            builder,
+            readable_folders: &[],
+            module_cache: None,
+            build_cache: None,
+            uses_c,
+            working_folder: folder,
+            stage,
+            timeout,
+        }
     }
 
-    /// Calls `go` with these arguments.
-    pub(super) fn call(&self, arguments: impl IntoIterator<Item = OsString>) -> Result<Answer> {
-        let failed = |why: String| machine::fault("cannot run go", why);
+    /// Runs `go` with `arguments` in the sandbox, and waits for it to exit.
+    pub(super) fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> Result<GoOutcome> {
+        let run_error = |reason: String| machine::fault("cannot run go", reason);
         let GoBuilder { toolchain, base, interrupt, .. } = self.builder;
-        let job = base.sandbox.own_job().map_err(|error| failed(error.to_string()))?;
-        let mut command = job.command(&toolchain.program(), &self.rules()?);
+        let job = base.sandbox.own_job().map_err(|error| run_error(error.to_string()))?;
+        let mut command = job.command(&toolchain.program(), &self.sandbox_rules()?);
         let mut errors = Vec::new();
         let command = command.args(arguments);
         let end =
@@ -77,13 +89,13 @@ impl<'a> Go<'a> {
                 if let Line::Err(line) = line {
                     errors.push(protocol::cut(&line));
                 }
-                if errors.len() < MOST_LINES {
+                if errors.len() < MAX_ERROR_LINES {
                     ControlFlow::Continue(())
                 } else {
                     ControlFlow::Break(())
                 }
             });
-        let is_ok = match end.map_err(|error| failed(error.to_string()))? {
+        let is_ok = match end.map_err(|error| run_error(error.to_string()))? {
             End::Interrupted => return Err(interrupt.stop()),
             End::TimedOut => {
                 let seconds = self.timeout.as_secs();
@@ -94,52 +106,55 @@ impl<'a> Go<'a> {
             End::Exited(status) => status.success(),
         };
         if !is_ok {
-            machine::check_room(THREADS)?;
+            machine::check_room(MIN_THREADS)?;
         }
         match errors.first().and_then(|line| job.refusal(line)) {
-            Some(why) => Err(failed(why.to_owned())),
-            None => Ok(Answer { is_ok, errors }),
+            Some(reason) => Err(run_error(reason.to_owned())),
+            None => Ok(GoOutcome { is_ok, errors }),
         }
     }
 
-    fn rules(&self) -> Result<Rules> {
-        let cache = self.cache.map_or_else(|| self.builder.shared_cache(), Path::to_owned);
-        std::fs::create_dir_all(&cache).map_err(|error| self.builder.failed(&error))?;
+    fn sandbox_rules(&self) -> Result<Rules> {
+        let cache = self.build_cache.map_or_else(|| self.builder.shared_cache(), Path::to_owned);
+        std::fs::create_dir_all(&cache).map_err(|error| self.builder.build_folder_error(&error))?;
         let root = &self.builder.toolchain.root;
         let mut rules = Rules::of_system();
-        rules.read.extend(self.reads.iter().copied().chain(self.modules).map(Path::to_owned));
+        rules.read.extend(
+            self.readable_folders.iter().copied().chain(self.module_cache).map(Path::to_owned),
+        );
         rules.execute.push(root.clone());
         rules.write.extend([&*cache, self.stage].map(Path::to_owned));
         rules.processes = true;
         rules.modes = true;
         rules.limits = TOOL_LIMITS;
-        rules.folder = Some(self.folder.to_owned());
+        rules.folder = Some(self.working_folder.to_owned());
         rules.environment = self.environment(root, &cache);
         Ok(rules)
     }
 
-    /// Nothing is fetched, and no settings but these count.
+    /// Returns the environment variables for `go`. They disable downloads and the user's Go
+    /// settings.
     fn environment(&self, root: &Path, cache: &Path) -> Vec<(OsString, OsString)> {
-        let packages = self.stage.join("gopath");
-        let modules = self.modules.map_or_else(|| packages.join("pkg/mod"), Path::to_owned);
+        let gopath = self.stage.join("gopath");
+        let modules = self.module_cache.map_or_else(|| gopath.join("pkg/mod"), Path::to_owned);
         let folders = [
             ("GOROOT", root.into()),
             ("GOCACHE", cache.into()),
             ("GOMODCACHE", modules.into()),
-            ("GOPATH", packages.into()),
+            ("GOPATH", gopath.into()),
             ("TMPDIR", self.stage.into()),
         ];
-        let words = [
+        let settings = [
             ("CGO_ENABLED", if self.uses_c { "1" } else { "0" }),
             ("PATH", "/usr/local/bin:/usr/bin:/bin"),
             ("GOWORK", "off"),
             ("GOSUMDB", "off"),
             ("GOENV", "off"),
         ];
-        let words = words.into_iter().chain(library::VARIABLES);
-        let words = words.map(|(name, value)| (name, OsString::from(value)));
-        let compiler = std::env::var_os("CC").map(|named| ("CC", named));
-        let all = folders.into_iter().chain(words).chain(compiler);
-        all.map(|(name, value)| (name.into(), value)).collect()
+        let settings = settings.into_iter().chain(library::VARIABLES);
+        let settings = settings.map(|(name, value)| (name, OsString::from(value)));
+        let compiler = std::env::var_os("CC").map(|value| ("CC", value));
+        let variables = folders.into_iter().chain(settings).chain(compiler);
+        variables.map(|(name, value)| (name.into(), value)).collect()
     }
 }

@@ -1,7 +1,7 @@
-//! Compiles the test binary of a lab, and the programs and plugins that its tests start.
+//! Compiles the test binary of a lab, and the programs and plugins that the tests start.
 //!
-//! Linking takes most of the time. So the last executable of each is kept, under a hash of all that
-//! it is made of.
+//! Linking takes most of the build time, so the latest version of each executable is cached. The
+//! cache key is a hash of all inputs of the executable.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,137 +14,156 @@ use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
-use super::command::{Answer, Go};
-use super::dependencies::COPIES;
-use super::fetch::Fetched;
-use super::lab::{Lab, name};
+use super::command::{GoCommand, GoOutcome};
+use super::dependencies::COPIES_FOLDER;
+use super::fetch::FetchOutcome;
+use super::lab::{Lab, base_name};
 use super::{GoBuilder, judge, stage};
 use crate::cache::PROGRAM;
 use crate::cache::{short_name, touch};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 
-/// Time to compile a submission, once Go's own library is compiled; and with C, for which that
-/// is compiled again.
+/// Timeout for compiling a submission. It assumes that Go's standard library is already compiled.
 const TIMEOUT: Duration = Duration::from_mins(3);
+/// Timeout for compiling a submission with cgo, which also recompiles the standard library.
 const TIMEOUT_WITH_C: Duration = Duration::from_mins(10);
 
-/// The folder of a stage with the executables.
-const MADE: &str = "made";
+/// Name of the subfolder of a build folder that receives the executables.
+const OUTPUT_FOLDER: &str = "made";
 
 /// Kinds of executables, in the order in which they are built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Kind {
+enum ExecutableKind {
     Program,
     /// A program that loads plugins.
-    Host,
+    PluginHost,
     Plugin,
     Test,
 }
 
 /// An executable to be built.
 struct Target<'a> {
-    kind: Kind,
+    kind: ExecutableKind,
     package: &'a str,
-    /// Where it is kept for the next time.
-    kept: Option<PathBuf>,
+    /// Path of this executable in the cache, or `None` if it is not cached.
+    cache_path: Option<PathBuf>,
 }
 
-/// The file in `stage` that the `package` of `lab` is compiled to.
-pub(super) fn made(stage: &Path, lab: &Lab, package: &str) -> PathBuf {
-    // Some code knows by this ending that it is being tested.
+/// Returns the path in the build folder `stage` of the executable for `package`.
+pub(super) fn output_path(stage: &Path, lab: &Lab, package: &str) -> PathBuf {
+    // Give the test binary the extension `.test`, because some code checks the extension to detect
+    // that it runs in a test.
     let test = || Path::new(PROGRAM).with_extension("test");
-    let file = if package == lab.package { test() } else { name(package.as_ref()) };
-    stage.join(MADE).join(file)
+    let file = if package == lab.package { test() } else { base_name(package.as_ref()) };
+    stage.join(OUTPUT_FOLDER).join(file)
 }
 
 impl GoBuilder<'_> {
-    /// Has `go` compile `lab` in the folder `stage`, as far as the first error.
-    pub(super) fn compile(&self, lab: &Lab, stage: &Path, judge: &Path) -> Result<Answer> {
-        let failed = |error: io::Error| self.failed(&error);
-        fs::create_dir_all(stage.join(MADE)).map_err(failed)?;
+    /// Compiles all executables of `lab` in the build folder `stage`. Stops at the first failed
+    /// `go` command, and returns its outcome.
+    pub(super) fn compile(&self, lab: &Lab, stage: &Path, judge: &Path) -> Result<GoOutcome> {
+        let io_error = |error: io::Error| self.build_folder_error(&error);
+        fs::create_dir_all(stage.join(OUTPUT_FOLDER)).map_err(io_error)?;
         let mut targets = self.targets(lab);
-        targets.retain(|Target { package, kept, .. }| {
-            kept.as_ref().is_none_or(|kept| take(kept, &made(stage, lab, package)).is_err())
+        targets.retain(|Target { package, cache_path, .. }| {
+            cache_path.as_ref().is_none_or(|cached_file| {
+                link_from_cache(cached_file, &output_path(stage, lab, package)).is_err()
+            })
         });
         if targets.is_empty() {
-            return Ok(Answer::FINE);
+            return Ok(GoOutcome::SUCCESS);
         }
-        let sources = stage.join(stage::SOURCES);
-        stage::write(lab, self, stage, judge).map_err(failed)?;
-        let fetched = (!lab.foreign.is_empty()).then(|| self.fetch(lab, &sources)).transpose()?;
-        let modules = match fetched {
+        let sources = stage.join(stage::SOURCES_FOLDER);
+        stage::write_lab(lab, self, stage, judge).map_err(io_error)?;
+        let fetched = (!lab.external_imports.is_empty())
+            .then(|| self.fetch_modules(lab, &sources))
+            .transpose()?;
+        let module_cache = match fetched {
             None => None,
-            Some(Fetched::Into(cache)) => Some(cache),
-            Some(Fetched::Refused(answer)) => return Ok(answer),
+            Some(FetchOutcome::Cached(cache)) => Some(cache),
+            Some(FetchOutcome::ChecksumMismatch(outcome)) => return Ok(outcome),
         };
-        if modules.is_some() && self.runtime.is_some() {
-            self.count_in_dependencies(lab, &sources)?;
+        if module_cache.is_some() && self.patched_runtime.is_some() {
+            self.instrument_dependencies(lab, &sources)?;
         }
-        let reads: Vec<&Path> = lab.settings.local.iter().map(|it| &**it).chain([judge]).collect();
-        let folder = &sources.join(lab.staged(lab.graded.as_ref()));
-        fs::create_dir_all(folder).map_err(failed)?;
-        let go = Go { reads: &reads, modules: modules.as_deref(), ..Go::new(self, folder, stage) };
-        let options = self.options(judge, stage)?;
-        // A plugin fits only a program with the very same packages.
-        let loads_plugins = lab.imports(&lab.package, "plugin");
-        for same in targets.chunk_by(|one, other| one.kind == other.kind) {
-            let kind = same[0].kind;
-            if kind == Kind::Test || loads_plugins {
-                stage::put_harness_first(lab, stage).map_err(failed)?;
+        let readable_folders: Vec<&Path> =
+            lab.go_mod.local_folders.iter().map(|folder| &**folder).chain([judge]).collect();
+        let folder = &sources.join(lab.staged_path(lab.graded_package.as_ref()));
+        fs::create_dir_all(folder).map_err(io_error)?;
+        let go = GoCommand {
+            readable_folders: &readable_folders,
+            module_cache: module_cache.as_deref(),
+            ..GoCommand::new(self, folder, stage)
+        };
+        let options = self.build_flags(judge, stage)?;
+        // Go loads a plugin only if it was built from exactly the same packages as the program. If
+        // the tests load plugins, all executables must therefore import the harness.
+        let loads_plugins = lab.depends_on(&lab.package, "plugin");
+        for batch in targets.chunk_by(|left, right| left.kind == right.kind) {
+            let kind = batch[0].kind;
+            if kind == ExecutableKind::Test || loads_plugins {
+                stage::add_harness_imports(lab, stage).map_err(io_error)?;
             }
             let needs_c = match kind {
-                Kind::Program => false,
-                Kind::Host | Kind::Plugin => true,
-                Kind::Test => loads_plugins,
+                ExecutableKind::Program => false,
+                ExecutableKind::PluginHost | ExecutableKind::Plugin => true,
+                ExecutableKind::Test => loads_plugins,
             };
             let timeout = if needs_c { TIMEOUT_WITH_C } else { TIMEOUT };
-            let go = Go { uses_c: self.race || needs_c, timeout, ..go };
-            let answer = build(&go, lab, same, &options)?;
-            if !answer.is_ok {
-                return if needs_c { check_c(&go).and(Ok(answer)) } else { Ok(answer) };
+            let go = GoCommand { uses_c: self.detects_races || needs_c, timeout, ..go };
+            let outcome = build_targets(&go, lab, batch, &options)?;
+            if !outcome.is_ok {
+                return if needs_c { check_c_compiler(&go).and(Ok(outcome)) } else { Ok(outcome) };
             }
-            for Target { package, kept, .. } in same {
-                // Without it, the next build takes longer.
-                let _ = kept.as_ref().map(|kept| keep(&made(stage, lab, package), kept));
+            for Target { package, cache_path, .. } in batch {
+                // Ignore errors, because a missing cache entry only makes the next build slower.
+                let _ = cache_path.as_ref().map(|cached_file| {
+                    store_in_cache(&output_path(stage, lab, package), cached_file)
+                });
             }
         }
-        let _ = [sources, stage.join(COPIES)].map(fs::remove_dir_all);
-        Ok(Answer::FINE)
+        let _ = [sources, stage.join(COPIES_FOLDER)].map(fs::remove_dir_all);
+        Ok(GoOutcome::SUCCESS)
     }
 
-    /// The options of `go` for all executables of a lab.
-    fn options(&self, judge: &Path, stage: &Path) -> Result<Vec<OsString>> {
-        // Without what only debuggers read, it takes a fifth less time.
-        // With C, `os/user` would look for the run's user in files that the sandbox hides.
+    /// Returns the `go` flags that are used for all executables of a lab.
+    fn build_flags(&self, judge: &Path, stage: &Path) -> Result<Vec<OsString>> {
+        // `-ldflags=-w` omits debug information, which saves a fifth of the build time. `osusergo`
+        // is needed because, with cgo, `os/user` would read files that the sandbox hides.
         let options = ["-trimpath", "-ldflags=-w", "-mod=readonly", "-tags=osusergo"];
         let mut options: Vec<OsString> = options.map(OsString::from).into();
-        options.extend(self.on_runtime(judge, stage)?);
-        options.extend(self.race.then(|| judge::RACE.into()));
+        options.extend(self.runtime_arguments(judge, stage)?);
+        options.extend(self.detects_races.then(|| judge::RACE_FLAG.into()));
         Ok(options)
     }
 
     fn targets<'a>(&self, lab: &'a Lab) -> Vec<Target<'a>> {
-        let mut kinds = BTreeMap::from([(&*lab.package, Kind::Test)]);
+        let mut kinds = BTreeMap::from([(&*lab.package, ExecutableKind::Test)]);
         for program in &lab.programs {
-            let kind = match (program.is_plugin, lab.imports(&program.package, "plugin")) {
-                (true, _) => Kind::Plugin,
-                (false, true) => Kind::Host,
-                (false, false) => Kind::Program,
+            let kind = match (program.is_plugin, lab.depends_on(&program.package, "plugin")) {
+                (true, _) => ExecutableKind::Plugin,
+                (false, true) => ExecutableKind::PluginHost,
+                (false, false) => ExecutableKind::Program,
             };
             kinds.insert(&program.package, kind);
         }
-        let loads_plugins = lab.imports(&lab.package, "plugin");
-        let target = |(package, kind): (&'a str, Kind)| {
-            let mut slot = Sha256::new_with_prefix(self.key());
-            let home = lab.root.join(&lab.home.folder);
+        let loads_plugins = lab.depends_on(&lab.package, "plugin");
+        let target = |(package, kind): (&'a str, ExecutableKind)| {
+            let mut slot = Sha256::new_with_prefix(self.judge_cache_key());
+            let home = lab.root.join(&lab.base_folder.folder);
             slot.update(format!("{} {package} {loads_plugins}", home.display()));
-            slot.update([u8::from(lab.played.is_some())]);
-            let mut content = Sha256::new();
-            lab.hash_of(package, &mut content);
-            let slot = self.target.join(format!("programs/go-{}", short_name(slot)));
-            // The executables of a whole class would fill a disk.
-            Target { kind, package, kept: self.shows.then(|| slot.join(short_name(content))) }
+            slot.update([u8::from(lab.scenario_interface.is_some())]);
+            let mut content_hash = Sha256::new();
+            lab.hash_build_inputs(package, &mut content_hash);
+            let slot = self.target_folder.join(format!("programs/go-{}", short_name(slot)));
+            // Cache executables only for builds that show progress, because the executables of a
+            // whole class would fill the disk.
+            Target {
+                kind,
+                package,
+                cache_path: self.shows_progress.then(|| slot.join(short_name(content_hash))),
+            }
         };
         let mut targets: Vec<_> = kinds.into_iter().map(target).collect();
         targets.sort_by_key(|target| target.kind);
@@ -152,60 +171,72 @@ impl GoBuilder<'_> {
     }
 }
 
-/// Builds `targets` of one kind.
-fn build(go: &Go<'_>, lab: &Lab, targets: &[Target<'_>], options: &[OsString]) -> Result<Answer> {
-    let call = |words: &[&str], output: PathBuf, targets: &[Target<'_>]| {
-        let mut arguments: Vec<OsString> = words.iter().map(OsString::from).collect();
+/// Builds `targets`, which must all be of the same kind.
+fn build_targets(
+    go: &GoCommand<'_>,
+    lab: &Lab,
+    targets: &[Target<'_>],
+    options: &[OsString],
+) -> Result<GoOutcome> {
+    let run_go = |subcommand: &[&str], output: PathBuf, targets: &[Target<'_>]| {
+        let mut arguments: Vec<OsString> = subcommand.iter().map(OsString::from).collect();
         arguments.extend(options.iter().cloned());
-        arguments.extend(lab.vendor_language(&go.builder.toolchain).map(OsString::from));
+        arguments.extend(lab.vendor_language_flag(&go.builder.toolchain).map(OsString::from));
         arguments.extend(["-o".into(), output.into()]);
         arguments.extend(targets.iter().map(|target| target.package.into()));
-        go.call(arguments)
+        go.run(arguments)
     };
-    let alone = |words: &[&str], target: &Target<'_>| {
-        call(words, made(go.stage, lab, target.package), std::slice::from_ref(target))
+    let build_one = |subcommand: &[&str], target: &Target<'_>| {
+        run_go(subcommand, output_path(go.stage, lab, target.package), std::slice::from_ref(target))
     };
     match targets[0].kind {
-        Kind::Program | Kind::Host => call(&["build"], go.stage.join(MADE), targets),
-        Kind::Test => alone(&["test", "-c", "-vet=off"], &targets[0]),
-        Kind::Plugin => {
-            // `go` links one at a time. The first compiles what all of them import.
-            let plugin = |target| alone(&["build", "-buildmode=plugin"], target);
+        ExecutableKind::Program | ExecutableKind::PluginHost => {
+            run_go(&["build"], go.stage.join(OUTPUT_FOLDER), targets)
+        }
+        ExecutableKind::Test => build_one(&["test", "-c", "-vet=off"], &targets[0]),
+        ExecutableKind::Plugin => {
+            // `go` links one plugin per command. Build the first plugin alone, so that the shared
+            // imports are compiled once, and then build the others in parallel.
+            let plugin = |target| build_one(&["build", "-buildmode=plugin"], target);
             let cores = thread::available_parallelism().map_or(1, NonZero::get);
-            for some in [&targets[..1]].into_iter().chain(targets[1..].chunks(cores)) {
-                let answers = machine::at_once(some, plugin)?;
-                let is_fine = |answer: &Result<Answer>| answer.as_ref().is_ok_and(|it| it.is_ok);
-                if let Some(failed) = answers.into_iter().find(|answer| !is_fine(answer)) {
-                    return failed;
+            for batch in [&targets[..1]].into_iter().chain(targets[1..].chunks(cores)) {
+                let outcomes = machine::at_once(batch, plugin)?;
+                let is_success =
+                    |result: &Result<GoOutcome>| result.as_ref().is_ok_and(|outcome| outcome.is_ok);
+                if let Some(failure) = outcomes.into_iter().find(|result| !is_success(result)) {
+                    return failure;
                 }
             }
-            Ok(Answer::FINE)
+            Ok(GoOutcome::SUCCESS)
         }
     }
 }
 
-/// Blames the machine if `go` cannot link a program with C that has nothing of a lab in it.
-fn check_c(go: &Go<'_>) -> Result<()> {
+/// Checks that `go` can link a trivial program with the C compiler. If it cannot, returns an error
+/// that blames the machine.
+fn check_c_compiler(go: &GoCommand<'_>) -> Result<()> {
     let file = go.stage.join("c.go");
     let text = "package main\n\nimport _ \"plugin\"\n\nfunc main() {}\n";
-    fs::write(&file, text).map_err(|error| go.builder.failed(&error))?;
+    fs::write(&file, text).map_err(|error| go.builder.build_folder_error(&error))?;
     let output = go.stage.join("c").into();
-    let answer = go.call(["build".into(), "-trimpath".into(), "-o".into(), output, file.into()])?;
-    let why = format!("the lab's plugins need a C compiler that works ({})", judge::C_COMPILER);
-    if answer.is_ok { Ok(()) } else { Err(Stop::new(MACHINE, why)) }
+    let outcome = go.run(["build".into(), "-trimpath".into(), "-o".into(), output, file.into()])?;
+    let message =
+        format!("the lab's plugins need a C compiler that works ({})", judge::C_COMPILER_ADVICE);
+    if outcome.is_ok { Ok(()) } else { Err(Stop::new(MACHINE, message)) }
 }
 
-/// Gives the executable that was `kept` a second name, which stays if another build replaces it.
-fn take(kept: &Path, made: &Path) -> io::Result<()> {
-    fs::hard_link(kept, made)?;
-    touch(kept.parent().unwrap_or(kept));
+/// Hard-links the cached executable to `output`. The link stays valid even if another build
+/// replaces the cache entry.
+fn link_from_cache(cache_path: &Path, output: &Path) -> io::Result<()> {
+    fs::hard_link(cache_path, output)?;
+    touch(cache_path.parent().unwrap_or(cache_path));
     Ok(())
 }
 
-/// Keeps the executable that was `made`, in place of its last version.
-fn keep(made: &Path, kept: &Path) -> io::Result<()> {
-    let slot = kept.parent().unwrap_or(kept);
+/// Stores the executable `output` in the cache, and removes the previously cached version.
+fn store_in_cache(output: &Path, cache_path: &Path) -> io::Result<()> {
+    let slot = cache_path.parent().unwrap_or(cache_path);
     let _ = fs::remove_dir_all(slot);
     fs::create_dir_all(slot)?;
-    fs::hard_link(made, kept)
+    fs::hard_link(output, cache_path)
 }

@@ -1,7 +1,9 @@
-//! Copies of the packages that a lab takes from other modules, with loops that count.
+//! Copies the third-party packages that a lab imports, and instruments their loops so that the
+//! loops take simulated time.
 //!
-//! A checker such as Porcupine computes until its timeout, which would never come if that took no
-//! time. Go allows no overlay in its module cache, so the copies replace the modules.
+//! A checker such as Porcupine computes until its timeout. That timeout would never expire if
+//! computing took no simulated time. Go allows no overlay in its module cache, so `go.mod` replaces
+//! the modules with the copies.
 
 use std::fmt::Write;
 use std::fs;
@@ -9,38 +11,48 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::lab::Lab;
-use super::module::MODULE;
-use super::spins::Spins;
+use super::module::GO_MOD;
+use super::spins::IdleAnalysis;
 use super::{GoBuilder, loops};
 use crate::exit::Result;
 
-/// The folder of a stage with the copies.
-pub(super) const COPIES: &str = "dependencies";
+/// Name of the subfolder of a build folder that contains the copies of third-party modules.
+pub(super) const COPIES_FOLDER: &str = "dependencies";
 
-/// For each package of another module: the module's path, version and folder, and the package's
-/// folder and files.
-const FORMAT: &str = "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Dir}}\t{{$.Dir}}\
+/// Template for `go list -f`. For each third-party package, it prints the module's path, version
+/// and folder, followed by the package's folder and files.
+const GO_LIST_FORMAT: &str = "{{with .Module}}{{if not .Main}}\
+    {{.Path}}\t{{.Version}}\t{{.Dir}}\t{{$.Dir}}\
     {{range $.GoFiles}}\t{{.}}{{end}}{{range $.CgoFiles}}\t{{.}}{{end}}\
     {{range $.IgnoredGoFiles}}\t{{.}}{{end}}{{range $.EmbedFiles}}\t{{.}}{{end}}\
     {{range $.SFiles}}\t{{.}}{{end}}{{range $.CFiles}}\t{{.}}{{end}}\
     {{range $.HFiles}}\t{{.}}{{end}}{{end}}{{end}}";
 
 impl GoBuilder<'_> {
-    /// Makes the module in `sources` use such copies. The modules have been fetched, and checked
-    /// against `go.sum`.
-    pub(super) fn count_in_dependencies(&self, lab: &Lab, sources: &Path) -> Result<()> {
-        let mut list = self.own_go(sources);
-        list.args(["list", "-e", "-deps", "-mod=readonly", "-buildvcs=false", "-f", FORMAT]);
-        list.args(&lab.foreign).env("GOPROXY", "off").env("GONOPROXY", "none");
-        let packages = self.lines(&mut list)?;
-        replace(&packages, sources).map_err(|error| self.failed(&error))
+    /// Makes the module in `sources` use copies of its third-party packages, with instrumented
+    /// loops. The modules must already be downloaded and verified against `go.sum`.
+    pub(super) fn instrument_dependencies(&self, lab: &Lab, sources: &Path) -> Result<()> {
+        let mut list_command = self.unsandboxed_go(sources);
+        list_command.args([
+            "list",
+            "-e",
+            "-deps",
+            "-mod=readonly",
+            "-buildvcs=false",
+            "-f",
+            GO_LIST_FORMAT,
+        ]);
+        list_command.args(&lab.external_imports).env("GOPROXY", "off").env("GONOPROXY", "none");
+        let packages = self.output_lines(&mut list_command)?;
+        replace_with_copies(&packages, sources).map_err(|error| self.build_folder_error(&error))
     }
 }
 
-/// Copies the `packages`, a line of [`FORMAT`] each, and names them in the `go.mod` in `sources`.
-fn replace(packages: &[String], sources: &Path) -> io::Result<()> {
-    let main = sources.join(MODULE);
-    let original = fs::read_to_string(&main)?;
+/// Copies and instruments `packages`, and adds `replace` directives for the copies to the `go.mod`
+/// in `sources`. Each element of `packages` is a line in [`GO_LIST_FORMAT`].
+fn replace_with_copies(packages: &[String], sources: &Path) -> io::Result<()> {
+    let go_mod_path = sources.join(GO_MOD);
+    let original = fs::read_to_string(&go_mod_path)?;
     let mut text = original.clone();
     for line in packages {
         let [module, version, root, folder, files @ ..] = &line.split('\t').collect::<Vec<_>>()[..]
@@ -48,31 +60,36 @@ fn replace(packages: &[String], sources: &Path) -> io::Result<()> {
             continue;
         };
         let directive = format!("replace {module} {version} =>");
-        let Ok(inside) = Path::new(folder).strip_prefix(root) else { continue };
-        // Two replacements of one version would conflict.
+        let Ok(path_in_module) = Path::new(folder).strip_prefix(root) else { continue };
+        // Skip a module that `go.mod` already replaces, because two replacements of the same
+        // version would conflict.
         if root.is_empty() || original.contains(&directive) {
             continue;
         }
-        let relative = format!("../{COPIES}/{}", module.replace('/', "+"));
+        let relative = format!("../{COPIES_FOLDER}/{}", module.replace('/', "+"));
         let copy = sources.join(&relative);
         if !copy.exists() {
-            // Modules from before there were any have no such file.
-            let own = fs::read(Path::new(root).join(MODULE));
-            write(copy.join(MODULE), &own.unwrap_or_else(|_| format!("module {module}\n").into()))?;
+            // Generate a `go.mod` if the module has none. Code that is older than Go modules lacks
+            // this file.
+            let go_mod = fs::read(Path::new(root).join(GO_MOD));
+            write_with_parents(
+                copy.join(GO_MOD),
+                &go_mod.unwrap_or_else(|_| format!("module {module}\n").into()),
+            )?;
             let _ = writeln!(text, "{directive} {relative:?}");
         }
         for file in files.iter().map(Path::new) {
             let mut bytes = fs::read(Path::new(folder).join(file))?;
             if let (true, Ok(source)) = (crate::plan::is_source(file), str::from_utf8(&bytes)) {
-                bytes = loops::counted(file, source, &Spins::default()).into();
+                bytes = loops::instrument(file, source, &IdleAnalysis::default()).into();
             }
-            write(copy.join(inside).join(file), &bytes)?;
+            write_with_parents(copy.join(path_in_module).join(file), &bytes)?;
         }
     }
-    fs::write(main, text)
+    fs::write(go_mod_path, text)
 }
 
-fn write(file: PathBuf, bytes: &[u8]) -> io::Result<()> {
+fn write_with_parents(file: PathBuf, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(file.parent().unwrap_or(&file))?;
     fs::write(file, bytes)
 }

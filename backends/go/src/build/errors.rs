@@ -1,26 +1,26 @@
-//! The errors of `go` for a package that does not build.
+//! Parses and classifies the errors that `go` prints for a package that does not build.
 
 use std::path::Path;
 
 use regex_lite::{Captures, Regex};
 
-use super::imports::{PROGRAM_FOLDER, VENDOR};
+use super::imports::{PROGRAM_FOLDER_PREFIX, STAGED_VENDOR_FOLDER};
 use super::lab::Lab;
 use crate::diagnosis::{Diagnosis, Diagnostic};
 use crate::plan::course::Course;
 
-/// Lines that belong to an error and are none: the package's name, advice that does not fit here,
-/// and that there are more.
-const HEADINGS: [&str; 4] = ["# ", "\t", "FAIL", "too many errors"];
+/// Prefixes of compiler output lines that are not separate errors, such as a package name, indented
+/// advice, or "too many errors".
+const NON_ERROR_PREFIXES: [&str; 4] = ["# ", "\t", "FAIL", "too many errors"];
 
-/// The words of `go` for a package that is nowhere.
-const MISSING: &str = concat!(
+/// Regular expression for the errors that `go` prints if it cannot find a package.
+const MISSING_PACKAGE_PATTERN: &str = concat!(
     r"(?:(?:no required module provides|cannot find module providing) package ([^\s;:]+)",
     r"|package (\S+) is not in std).*"
 );
 
-/// Words of the errors in a `go.mod` or a `go.sum`.
-const OF_MODULE: [&str; 5] = [
+/// Substrings that identify an error in `go.mod` or `go.sum`.
+const MODULE_ERRORS: [&str; 5] = [
     "checksum mismatch",
     "errors parsing go.mod",
     "missing go.sum entry",
@@ -28,44 +28,51 @@ const OF_MODULE: [&str; 5] = [
     "updates to go.mod needed",
 ];
 
-/// Words of the errors in functions that do nothing yet.
-const UNFINISHED: [&str; 2] = ["and not used", "missing return"];
+/// Substrings of the compiler errors that unimplemented functions cause.
+const UNFINISHED_CODE_ERRORS: [&str; 2] = ["and not used", "missing return"];
 
-/// The `lines` of `go` without the names that only the stage has, and with one wording for a
-/// missing package.
-pub(super) fn plain(lines: &[String], has_course: bool) -> Vec<String> {
-    let missing = Regex::new(MISSING).expect("valid");
-    let program = Regex::new(&format!("{PROGRAM_FOLDER}[0-9a-f]+/")).expect("valid");
-    let plain = |line: &String| {
-        let line = missing.replace(line, |found: &Captures<'_>| {
-            let package = found.get(1).or(found.get(2)).map_or("", |it| it.as_str());
-            format!("cannot find package \"{package}\"{}", remedy(package, has_course))
+/// Rewrites the error `lines` of `go` for users. Removes folder names that exist only in the build
+/// folder, and uses the same message for all missing packages.
+pub(super) fn normalize(lines: &[String], has_course: bool) -> Vec<String> {
+    let missing_package = Regex::new(MISSING_PACKAGE_PATTERN).expect("valid");
+    let program_folder = Regex::new(&format!("{PROGRAM_FOLDER_PREFIX}[0-9a-f]+/")).expect("valid");
+    let normalize_line = |line: &String| {
+        let line = missing_package.replace(line, |captures: &Captures<'_>| {
+            let package = captures.get(1).or(captures.get(2)).map_or("", |group| group.as_str());
+            format!(
+                "cannot find package \"{package}\"{}",
+                missing_package_advice(package, has_course)
+            )
         });
-        program.replace_all(&line, "").replace(VENDOR, "vendor")
+        program_folder.replace_all(&line, "").replace(STAGED_VENDOR_FOLDER, "vendor")
     };
-    lines.iter().map(plain).collect()
+    lines.iter().map(normalize_line).collect()
 }
 
-/// Whether these are the errors of a package that is all there, with functions that do nothing yet.
-pub(super) fn are_of_a_skeleton(lines: &[String]) -> bool {
+/// Returns whether all compiler errors in `lines` are typical of a starter, which declares
+/// everything but has unimplemented functions. Returns false if there are no errors.
+pub(super) fn are_starter_errors(lines: &[String]) -> bool {
     let errors: Vec<_> = lines.iter().filter(|line| line.contains(".go:")).collect();
-    let is_unfinished = |line: &&String| UNFINISHED.iter().any(|words| line.contains(words));
+    let is_unfinished =
+        |line: &&String| UNFINISHED_CODE_ERRORS.iter().any(|phrase| line.contains(phrase));
     !errors.is_empty() && errors.iter().all(is_unfinished)
 }
 
-/// Whether the `lines` say that a module which `lab` requires refuses this version of Go.
+/// Returns whether the error `lines` report that a module which `lab` requires needs a newer Go
+/// version.
 pub(super) fn need_newer_go(lines: &[String], lab: &Lab) -> bool {
-    let refuses = |line: &String| line.starts_with("go: ") && line.contains(" requires go >= ");
-    lab.settings.requires_any() && lines.iter().any(refuses)
+    let is_version_error =
+        |line: &String| line.starts_with("go: ") && line.contains(" requires go >= ");
+    lab.go_mod.requires_any() && lines.iter().any(is_version_error)
 }
 
-/// Whether the course's own files cannot work, whatever students write: why. The `lines` are the
-/// errors of `lab`, which has nothing else.
-pub(super) fn of_course(lines: &[String], lab: &Lab, course: &Course) -> Option<String> {
-    let is_alone = course.package == Path::new("") && !course.folder.join("go.mod").exists();
+/// Returns the reason why the course's files cannot build with any submission, or `None` if no such
+/// problem is found. `lab` contains only the course's files, and `lines` are its compiler errors.
+pub(super) fn find_course_error(lines: &[String], lab: &Lab, course: &Course) -> Option<String> {
+    let is_lone_package = course.package == Path::new("") && !course.folder.join("go.mod").exists();
     let mut package = "";
     for line in lines {
-        if OF_MODULE.iter().any(|words| line.contains(words)) {
+        if MODULE_ERRORS.iter().any(|phrase| line.contains(phrase)) {
             return Some(format!("need `go mod tidy`, or their go.sum: {}", line.trim()));
         }
         if let Some(heading) = line.strip_prefix("# ") {
@@ -73,18 +80,20 @@ pub(super) fn of_course(lines: &[String], lab: &Lab, course: &Course) -> Option<
         }
         let missing = line.split_once("cannot find package \"");
         let missing = missing.and_then(|(_, name)| name.split_once('"'));
-        if let Some((name, _)) = missing.filter(|_| is_alone) {
-            let why = "which is not there; name the folder above, which has both";
-            return Some(format!("import `{name}`, {why}"));
+        if let Some((name, _)) = missing.filter(|_| is_lone_package) {
+            let advice = "which is not there; name the folder above, which has both";
+            return Some(format!("import `{name}`, {advice}"));
         }
         let Some((_, name)) = line.split_once(": undefined: ") else { continue };
-        // `raft.Make` is missing there, and not here.
+        // A qualified name such as `raft.Make` is missing from the package `raft`, not from the
+        // package that is being compiled.
         let folder = match name.split_once('.') {
-            Some((other, _)) => lab.folder_called(other),
-            None => lab.folder_of(package),
+            Some((qualifier, _)) => lab.find_folder_by_name(qualifier),
+            None => lab.package_folder(package),
         };
-        let is_students = |folder: &&Path| *folder == course.package || course.is_written(folder);
-        if let Some(folder) = folder.filter(|folder| !is_students(folder)) {
+        let is_student_package =
+            |folder: &&Path| *folder == course.package || course.is_written(folder);
+        if let Some(folder) = folder.filter(|folder| !is_student_package(folder)) {
             let folder = folder.display();
             return Some(format!(
                 "have no `{name}` in the package `{folder}`; if students write that one, too, add \
@@ -95,25 +104,29 @@ pub(super) fn of_course(lines: &[String], lab: &Lab, course: &Course) -> Option<
     None
 }
 
-/// Reads the errors, one a line: `./raft.go:12:3: undefined: term`.
-pub(super) fn read(lines: &[String]) -> Diagnosis {
-    let place = Regex::new(r"^(?:\./)?(\S+\.go):(\d+)(?::\d+)?: (.*)$").expect("valid");
+/// Parses compiler errors, one per line, such as `./raft.go:12:3: undefined: term`.
+pub(super) fn parse(lines: &[String]) -> Diagnosis {
+    let location_pattern = Regex::new(r"^(?:\./)?(\S+\.go):(\d+)(?::\d+)?: (.*)$").expect("valid");
     let mut diagnosis = Diagnosis::default();
-    for line in lines.iter().filter(|line| !HEADINGS.iter().any(|word| line.starts_with(word))) {
-        diagnosis.hear(match place.captures(line) {
-            Some(found) => {
-                Diagnostic::error(&found[3], line).at(&found[1], found[2].parse().unwrap_or(1))
-            }
+    for line in lines
+        .iter()
+        .filter(|line| !NON_ERROR_PREFIXES.iter().any(|prefix| line.starts_with(prefix)))
+    {
+        diagnosis.hear(match location_pattern.captures(line) {
+            Some(captures) => Diagnostic::error(&captures[3], line)
+                .at(&captures[1], captures[2].parse().unwrap_or(1)),
             None => Diagnostic::error(line, line),
         });
     }
     diagnosis
 }
 
-/// Advice where a package of somebody else's is missing: those have a host in their names.
-fn remedy(package: &str, has_course: bool) -> &'static str {
+/// Returns advice for a missing third-party package, or an empty string for any other package. The
+/// import path of a third-party package starts with a host name.
+fn missing_package_advice(package: &str, has_course: bool) -> &'static str {
     let host = package.split('/').next().unwrap_or_default();
-    // MIT's modules are called like its courses: 6.5840.
+    // Require a letter after the last dot, because MIT uses course numbers such as `6.5840` as
+    // module names.
     let is_host =
         host.rsplit_once('.').is_some_and(|(_, end)| end.starts_with(char::is_alphabetic));
     match (is_host, has_course) {
@@ -131,24 +144,25 @@ mod tests {
     fn a_skeleton_has_mistakes_but_lacks_nothing() {
         let lines = ["# lab/raft", "raft/raft.go:5:2: \"sync\" imported and not used", "FAIL"];
         let mut lines = lines.map(str::to_owned).to_vec();
-        assert!(are_of_a_skeleton(&lines));
+        assert!(are_starter_errors(&lines));
         lines.push("raft/config.go:22:40: undefined: Make".to_owned());
-        assert!(!are_of_a_skeleton(&lines));
-        assert!(!are_of_a_skeleton(&[]));
+        assert!(!are_starter_errors(&lines));
+        assert!(!are_starter_errors(&[]));
     }
 
     #[test]
     fn each_line_is_an_error_at_its_place() {
         let lines =
             ["# lab/raft", "./raft.go:12:3: undefined: term", "net/a.go:1: no", "go: oh", "\tno"];
-        let diagnosis = read(&lines.map(str::to_owned));
+        let diagnosis = parse(&lines.map(str::to_owned));
         assert_eq!((diagnosis.count(), diagnosis.first()), (3, Some("undefined: term")));
-        let places = diagnosis.mistakes_in(Path::new("/me"));
-        let places: Vec<_> = places.iter().map(|it| (it.file.to_str(), it.line)).collect();
-        assert_eq!(places, [(Some("/me/raft.go"), Some(12)), (Some("/me/net/a.go"), Some(1))]);
+        let locations = diagnosis.mistakes_in(Path::new("/me"));
+        let locations: Vec<_> =
+            locations.iter().map(|mistake| (mistake.file.to_str(), mistake.line)).collect();
+        assert_eq!(locations, [(Some("/me/raft.go"), Some(12)), (Some("/me/net/a.go"), Some(1))]);
         let missing = "a.go:5:2: no required module provides package a.org/lock; to add it:";
-        let told = read(&plain(&[missing.to_owned()], false));
-        let why = "cannot find package \"a.org/lock\"; `go get` adds its module to go.mod";
-        assert_eq!(told.first(), Some(why));
+        let missing_diagnosis = parse(&normalize(&[missing.to_owned()], false));
+        let expected = "cannot find package \"a.org/lock\"; `go get` adds its module to go.mod";
+        assert_eq!(missing_diagnosis.first(), Some(expected));
     }
 }

@@ -1,7 +1,8 @@
-//! Downloads the modules that a lab needs, with the user's own settings and outside the sandbox.
+//! Downloads the modules that a lab needs. The download uses the user's Go settings, and runs
+//! outside the sandbox.
 //!
-//! Only `go list` runs here, on the `go.mod` that we wrote. It compiles nothing, and looks for no
-//! module that is not required there.
+//! The modules are downloaded by `go list`, with a `go.mod` that the grader generated. This command
+//! compiles nothing, and downloads only the modules that `go.mod` requires.
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -11,87 +12,100 @@ use std::time::Duration;
 use protocol::{cut, harmless};
 
 use super::GoBuilder;
-use super::command::Answer;
+use super::command::GoOutcome;
 use super::lab::Lab;
 use crate::exit::{MACHINE, Result, Stop};
 use crate::machine;
 use crate::process::{self, End, Line};
 
-/// Wall time for all downloads.
-const TIMEOUT: Duration = Duration::from_mins(5);
+/// Wall-clock timeout for a `go` command that downloads modules.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Words with which `go` says that it would have to download a module, and that `go.sum` has
-/// another checksum for one.
-const MISSING: &str = "disabled by GOPROXY=off";
-const MISMATCH: &str = "checksum mismatch";
+/// Substring of the error that `go` prints if it needs to download a module while downloads are
+/// disabled.
+const NEEDS_DOWNLOAD_ERROR: &str = "disabled by GOPROXY=off";
+/// Substring of the error that `go` prints if a module does not match its checksum in `go.sum`.
+const CHECKSUM_ERROR: &str = "checksum mismatch";
 
-/// How the lines of `go` begin that are no errors.
-pub(super) const DOWNLOADING: &str = "go: downloading ";
+/// Prefix of the progress lines that `go` prints during a download. These lines are not errors.
+pub(super) const DOWNLOADING_PREFIX: &str = "go: downloading ";
 
-/// The module cache in our own folder, for a user without a home.
-const CACHE: &str = "go/modules";
+/// Path of the module cache inside the grader's target folder. It is used if the user has no home
+/// directory.
+const FALLBACK_MODULE_CACHE: &str = "go/modules";
 
-/// The outcome of fetching.
-pub(super) enum Fetched {
-    /// All modules are in this folder, the module cache.
-    Into(PathBuf),
-    /// The lab's own files are wrong.
-    Refused(Answer),
+/// The outcome of downloading the modules of a lab.
+pub(super) enum FetchOutcome {
+    /// All modules are available in the module cache at this path.
+    Cached(PathBuf),
+    /// A downloaded module does not match the lab's `go.sum`. This is reported as a build error.
+    ChecksumMismatch(GoOutcome),
 }
 
 impl GoBuilder<'_> {
-    /// Brings the modules that `lab` imports into the module cache. It is staged in `sources`.
+    /// Downloads the modules that `lab` imports into the module cache. `sources` is the folder to
+    /// which the lab's module was written.
     ///
     /// # Errors
-    /// When one cannot be downloaded, which is the machine's fault.
-    pub(super) fn fetch(&self, lab: &Lab, sources: &Path) -> Result<Fetched> {
+    /// Fails if a module cannot be downloaded. The error blames the machine.
+    pub(super) fn fetch_modules(&self, lab: &Lab, sources: &Path) -> Result<FetchOutcome> {
         let list = |may_download: bool| {
-            let mut command = self.own_go(sources);
+            let mut command = self.unsandboxed_go(sources);
             command.args(["list", "-e", "-deps", "-mod=readonly", "-buildvcs=false", "-f"]);
-            command.arg("{{with .Error}}{{.Err}}{{end}}").args(&lab.foreign);
+            command.arg("{{with .Error}}{{.Err}}{{end}}").args(&lab.external_imports);
             if !may_download {
-                // Private modules pass by the proxy.
+                // Also set `GONOPROXY`, because private modules bypass the proxy and would still be
+                // downloaded.
                 command.env("GOPROXY", "off").env("GONOPROXY", "none");
             }
-            self.lines(&mut command)
+            self.output_lines(&mut command)
         };
-        let is_missing = || Ok::<_, Stop>(list(false)?.iter().any(|line| line.contains(MISSING)));
+        let is_missing =
+            || Ok::<_, Stop>(list(false)?.iter().any(|line| line.contains(NEEDS_DOWNLOAD_ERROR)));
         if is_missing()? {
             let errors = list(true)?;
-            if let Some(line) = errors.iter().find(|line| line.contains(MISMATCH)) {
+            if let Some(line) = errors.iter().find(|line| line.contains(CHECKSUM_ERROR)) {
                 let errors = vec![format!("{line}: go.sum does not fit the module")];
-                return Ok(Fetched::Refused(Answer { is_ok: false, errors }));
+                return Ok(FetchOutcome::ChecksumMismatch(GoOutcome { is_ok: false, errors }));
             }
             if is_missing()? {
-                return Err(offline(&errors, lab));
+                return Err(download_error(&errors, lab));
             }
         }
-        let cache = self.lines(self.own_go(sources).args(["env", "GOMODCACHE"]))?;
+        let cache = self.output_lines(self.unsandboxed_go(sources).args(["env", "GOMODCACHE"]))?;
         let cache = cache.iter().map(PathBuf::from).find(|folder| folder.is_absolute());
-        Ok(Fetched::Into(cache.unwrap_or_else(|| self.target.join(CACHE))))
+        Ok(FetchOutcome::Cached(
+            cache.unwrap_or_else(|| self.target_folder.join(FALLBACK_MODULE_CACHE)),
+        ))
     }
 
-    /// The command `go` in `folder`, with the user's settings as far as they concern downloads.
-    pub(super) fn own_go(&self, folder: &Path) -> Command {
+    /// Returns an unsandboxed `go` command that runs in `folder` and uses the user's download
+    /// settings.
+    pub(super) fn unsandboxed_go(&self, folder: &Path) -> Command {
         let mut command = Command::new(self.toolchain.program());
         command.current_dir(folder).env("GOROOT", &self.toolchain.root);
         command.envs([("GO111MODULE", "on"), ("GOTOOLCHAIN", "local"), ("GOWORK", "off")]);
         command.env("GOCACHE", self.shared_cache());
         if ["HOME", "GOPATH", "GOMODCACHE"].iter().all(|name| std::env::var_os(name).is_none()) {
-            command.env("GOMODCACHE", self.target.join(CACHE));
+            command.env("GOMODCACHE", self.target_folder.join(FALLBACK_MODULE_CACHE));
         }
         command
     }
 
-    /// All that `command` prints.
-    pub(super) fn lines(&self, command: &mut Command) -> Result<Vec<String>> {
+    /// Runs `command`, and returns all lines of its stdout and stderr. The exit code is ignored.
+    pub(super) fn output_lines(&self, command: &mut Command) -> Result<Vec<String>> {
         let mut lines = Vec::new();
-        let end =
-            process::run_with(command, Stdio::null(), self.interrupt, Some(TIMEOUT), |line| {
+        let end = process::run_with(
+            command,
+            Stdio::null(),
+            self.interrupt,
+            Some(DOWNLOAD_TIMEOUT),
+            |line| {
                 let (Line::Out(line) | Line::Err(line)) = line;
                 lines.push(line);
                 ControlFlow::Continue(())
-            });
+            },
+        );
         match end.map_err(|error| machine::fault("cannot run go", error))? {
             End::Interrupted => Err(self.interrupt.stop()),
             _ => Ok(lines),
@@ -99,11 +113,11 @@ impl GoBuilder<'_> {
     }
 }
 
-/// The end of a command that cannot download the modules of `lab`, as the `errors` of `go` say.
-pub(super) fn offline(errors: &[String], lab: &Lab) -> Stop {
-    let why = errors.iter().find(|line| !line.starts_with(DOWNLOADING));
-    let why = cut(&harmless::line(why.map_or("no answer", String::as_str)));
+/// Returns the error for a failed download of the modules of `lab`. `errors` is the output of `go`.
+pub(super) fn download_error(errors: &[String], lab: &Lab) -> Stop {
+    let reason = errors.iter().find(|line| !line.starts_with(DOWNLOADING_PREFIX));
+    let reason = cut(&harmless::line(reason.map_or("no answer", String::as_str)));
     let folder = lab.module_folder.display();
     let remedy = format!("with a network, run `go mod download` in {folder}, or set GOPROXY");
-    Stop::new(MACHINE, format!("cannot download the lab's Go modules ({why}); {remedy}"))
+    Stop::new(MACHINE, format!("cannot download the lab's Go modules ({reason}); {remedy}"))
 }

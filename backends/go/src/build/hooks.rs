@@ -1,21 +1,22 @@
-//! Puts the hooks of `runtime/record.go` into a lab's functions, so that its runs are recorded.
+//! Inserts calls of the hooks in `runtime/record.go` into a lab's functions, so that runs of the
+//! lab are recorded.
 //!
 //! The functions are recognised by their signatures:
 //!
-//! | recorded | is found as |
+//! | recorded event | hooked code |
 //! | --- | --- |
-//! | a request and its fate | `Call(method string, args, reply any)`, or the client of `net/rpc` |
-//! | its receiver and its reply | a handler: an exported method such as `Get(args A, reply *R)` |
-//! | a start | a function that makes an object with handlers, or a new process |
-//! | a crash | `Kill`, `Stop`, a copy of the server's storage, or the end of its process |
-//! | what is applied | whatever is received from a channel that the starting function was given |
-//! | what is saved | a method `Save…` or `Write…` that takes only bytes |
-//! | a client's operations | the exported methods of an object that makes calls |
-//! | partitions | the network's `Enable(end, on)` |
+//! | a request and its outcome | `Call(method string, args, reply any)`, or the `net/rpc` client |
+//! | the receiver and the reply | a handler: an exported method such as `Get(args A, reply *R)` |
+//! | a server starts | a function that creates an object with handlers, or a new process |
+//! | a server crashes | `Kill`, `Stop`, a copy of the server's storage, or a process exit |
+//! | a command is applied | a receive from a channel that was passed to the server's constructor |
+//! | state is persisted | a method `Save…` or `Write…` that takes only bytes |
+//! | a client operation | an exported method of an object that sends RPCs |
+//! | a network partition | the network's `Enable(end, on)` |
 //!
-//! The tester's own handlers get no hooks. They are those in `config.go`, in a file with `test` in
-//! its name, and in a folder with `test` in its name, unless that is the tested package. A hook is
-//! put on the line of its function's brace, so all lines keep their numbers.
+//! The tester's handlers get no hooks. The tester consists of `config.go`, files with `test` in
+//! their name, and folders with `test` in their name (except the tested package). Each hook is
+//! inserted on the line of the function's opening brace, so line numbers do not change.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -23,280 +24,361 @@ use std::path::Path;
 
 use recording::{Class, Hook};
 
-use super::shapes::{Function, Parameter, Signature, functions};
-use crate::plan::syntax::tokens;
+use super::shapes::{Function, Parameter, Signature, parse_functions};
+use crate::plan::syntax::tokenize;
 
-const IMPORT: &str = "; import graderHooks \"runtime\"";
+const HOOKS_IMPORT: &str = "; import graderHooks \"runtime\"";
 
-/// The types of a lab that take part in its runs.
+/// Inserts recording hooks into the sources of a lab. It stores which types are servers, Rafts or
+/// clients.
 #[derive(Debug)]
 pub(super) struct Hooks<'a> {
-    /// The functions that the course has named as those that send a request.
-    calls: &'a [String],
+    /// Names of additional functions that send an RPC, from the `calls` setting.
+    rpc_functions: &'a [String],
     /// The folder of the tested package.
-    tested: &'a Path,
-    /// The classes of types, by the folder of their package and their name.
+    tested_folder: &'a Path,
+    /// The class (client, server or Raft) of each recognised type. The key is the folder of the
+    /// type's package and the type's name.
     classes: BTreeMap<(&'a Path, String), Class>,
 }
 
-/// The name and the values that a hook records of a function.
-struct Recorded {
+/// The hook to insert into one function, with the name and the values that the hook records.
+struct HookCall {
     hook: Hook,
     class: Class,
     name: String,
-    /// Expressions for the beginning of a call, and for its end before the results.
-    first: Vec<String>,
-    last: Vec<String>,
+    /// Go expressions to record when the function is entered.
+    entry_values: Vec<String>,
+    /// Go expressions to record when the function returns. The function's results are added after
+    /// them.
+    exit_values: Vec<String>,
 }
 
 impl<'a> Hooks<'a> {
-    /// Reads the `files` of a lab, each with its text.
-    pub(super) fn of(
+    /// Finds the servers, Rafts and clients in `files`, which yields the path and the text of each
+    /// source file of a lab.
+    pub(super) fn from_sources(
         files: impl Iterator<Item = (&'a Path, &'a str)>,
-        tested: &'a Path,
-        calls: &'a [String],
+        tested_folder: &'a Path,
+        rpc_functions: &'a [String],
     ) -> Self {
-        let mut hooks = Self { calls, tested, classes: BTreeMap::new() };
+        let mut hooks = Self { rpc_functions, tested_folder, classes: BTreeMap::new() };
         for (file, text) in files {
-            let tokens = tokens(text);
-            let all = functions(&tokens);
-            if hooks.is_testers(file) || all.iter().any(is_call) {
+            let tokens = tokenize(text);
+            let file_functions = parse_functions(&tokens);
+            if hooks.is_tester_file(file) || file_functions.iter().any(is_rpc_call) {
                 continue;
             }
-            for function in &all {
-                if let Some((of, class)) = function.owner().zip(hooks.class_shown_by(function)) {
-                    let known = hooks.classes.entry((folder(file), of.to_owned())).or_insert(class);
-                    *known = class.max(*known);
+            for function in &file_functions {
+                if let Some((type_name, class)) =
+                    function.receiver_type().zip(hooks.infer_class(function))
+                {
+                    let stored_class = hooks
+                        .classes
+                        .entry((parent_folder(file), type_name.to_owned()))
+                        .or_insert(class);
+                    *stored_class = class.max(*stored_class);
                 }
             }
         }
         hooks
     }
 
-    /// Whether a type has the shape of a Raft.
+    /// Returns whether any type in the lab has the RPC handlers of a Raft.
     pub(super) fn has_raft(&self) -> bool {
         self.classes.values().any(|class| *class == Class::Raft)
     }
 
-    /// The class that a method shows its type to have.
-    fn class_shown_by(&self, method: &Function<'_>) -> Option<Class> {
+    /// Infers from `method` whether its receiver type is a Raft, another server or a client.
+    /// Returns `None` if the method neither handles nor sends RPCs.
+    fn infer_class(&self, method: &Function<'_>) -> Option<Class> {
         if is_handler(method) {
-            let votes = method.name.to_lowercase().contains("vote");
-            return Some(if votes { Class::Raft } else { Class::Server });
+            let is_vote_handler = method.name.to_lowercase().contains("vote");
+            return Some(if is_vote_handler { Class::Raft } else { Class::Server });
         }
-        let mut senders = ["Call", "call"].into_iter().chain(self.calls.iter().map(|it| &**it));
-        senders.any(|name| method.has(&[name, "("])).then_some(Class::Client)
+        let mut senders =
+            ["Call", "call"].into_iter().chain(self.rpc_functions.iter().map(|name| &**name));
+        senders.any(|name| method.body_contains(&[name, "("])).then_some(Class::Client)
     }
 
-    /// Whether a package is the tester's library, whose own calls are not the lab's.
-    fn is_in_tester(&self, file: &Path) -> bool {
-        let name = folder(file).file_name().unwrap_or_default().to_string_lossy();
-        name.contains("test") && folder(file) != self.tested
+    /// Returns whether `file` is in a library package of the tester. RPCs inside such a package are
+    /// not recorded.
+    fn is_in_tester_package(&self, file: &Path) -> bool {
+        let name = parent_folder(file).file_name().unwrap_or_default().to_string_lossy();
+        name.contains("test") && parent_folder(file) != self.tested_folder
     }
 
-    fn is_testers(&self, file: &Path) -> bool {
+    fn is_tester_file(&self, file: &Path) -> bool {
         let name = file.file_stem().unwrap_or_default().to_string_lossy();
-        name.contains("test") || name == "config" || self.is_in_tester(file)
+        name.contains("test") || name == "config" || self.is_in_tester_package(file)
     }
 
-    /// The `text` of `file`, with its hooks.
-    pub(super) fn hooked(&self, file: &Path, text: &str) -> String {
-        let tokens = tokens(text);
-        let all = functions(&tokens);
-        let mut added = Vec::new();
-        for function in &all {
-            let recorded = (self.of_call(file, function))
-                .or_else(|| of_network(function, &all).filter(|_| !self.is_in_tester(file)))
-                .or_else(|| of_storage(function, &all))
-                .or_else(|| self.of_object(file, function).filter(|_| !self.is_testers(file)));
-            added.extend(recorded.and_then(|it| insertions(function, it)).into_iter().flatten());
+    /// Returns the source `text` of `file` with the recording hooks inserted.
+    pub(super) fn insert_hooks(&self, file: &Path, text: &str) -> String {
+        let tokens = tokenize(text);
+        let file_functions = parse_functions(&tokens);
+        let mut edits = Vec::new();
+        for function in &file_functions {
+            let hook_call = (self.rpc_hook(file, function))
+                .or_else(|| {
+                    network_hook(function, &file_functions)
+                        .filter(|_| !self.is_in_tester_package(file))
+                })
+                .or_else(|| storage_hook(function, &file_functions))
+                .or_else(|| {
+                    self.object_hook(file, function).filter(|_| !self.is_tester_file(file))
+                });
+            edits.extend(
+                hook_call.and_then(|call| hook_insertions(function, call)).into_iter().flatten(),
+            );
         }
-        let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
+        let name = tokens.get(1).filter(|_| tokens[0].is("package") && !edits.is_empty());
         let Some(name) = name else { return text.to_owned() };
-        added.push((name.start + name.text.len(), IMPORT.to_owned()));
-        super::loops::inserted(text, added)
+        edits.push((name.start + name.text.len(), HOOKS_IMPORT.to_owned()));
+        super::loops::apply_insertions(text, edits)
     }
 
-    /// The hook of a function that sends a request.
-    fn of_call(&self, file: &Path, function: &Function<'_>) -> Option<Recorded> {
-        let is_named = self.calls.iter().any(|name| name == function.name);
-        if !is_named && (!is_call(function) || self.is_in_tester(file)) {
+    /// Returns the hook for `function` if it sends an RPC.
+    fn rpc_hook(&self, file: &Path, function: &Function<'_>) -> Option<HookCall> {
+        let is_configured = self.rpc_functions.iter().any(|name| name == function.name);
+        if !is_configured && (!is_rpc_call(function) || self.is_in_tester_package(file)) {
             return None;
         }
-        let all = &function.signature.parameters;
-        let (method, message) = match all.iter().rposition(|it| it.of == "string") {
-            Some(at) if at + 1 < all.len() => (value(&all[at]), &all[at + 1..]),
-            _ => (format!("{:?}", function.name), &all[all.len().saturating_sub(1)..]),
-        };
-        let part = |at: usize| message.get(at).map_or_else(|| "nil".to_owned(), value);
-        let first = vec![method, part(0)];
-        // Without a parameter for the reply, that may be the first result.
+        let parameters = &function.signature.parameters;
+        let (method, message) =
+            match parameters.iter().rposition(|parameter| parameter.type_name == "string") {
+                Some(index) if index + 1 < parameters.len() => {
+                    (value_expression(&parameters[index]), &parameters[index + 1..])
+                }
+                _ => (
+                    format!("{:?}", function.name),
+                    &parameters[parameters.len().saturating_sub(1)..],
+                ),
+            };
+        let message_part =
+            |index: usize| message.get(index).map_or_else(|| "nil".to_owned(), value_expression);
+        let entry_values = vec![method, message_part(0)];
+        // If the function has no reply parameter, its first result may be the reply.
         let mut results = function.signature.results.iter().take(1);
-        let is_returned =
-            message.len() < 2 && results.any(|it| !matches!(&*it.of, "bool" | "error"));
-        let last = if is_returned { Vec::new() } else { vec![part(1)] };
-        Some(Recorded { first, last, ..Recorded::of(Hook::Call, function) })
+        let returns_reply = message.len() < 2
+            && results.any(|result| !matches!(&*result.type_name, "bool" | "error"));
+        let exit_values = if returns_reply { Vec::new() } else { vec![message_part(1)] };
+        Some(HookCall { entry_values, exit_values, ..HookCall::for_function(Hook::Call, function) })
     }
 
-    /// The hook of a constructor or a method of a server or a client.
-    fn of_object(&self, file: &Path, function: &Function<'_>) -> Option<Recorded> {
-        let in_package = |((of, _), _): &(&(&Path, String), &Class)| *of == folder(file);
-        let mut classes = self.classes.iter().filter(in_package).map(|((_, of), it)| (of, *it));
+    /// Returns the hook for `function` if it is a constructor or a recorded method of a server or a
+    /// client.
+    fn object_hook(&self, file: &Path, function: &Function<'_>) -> Option<HookCall> {
+        let in_package = |((type_folder, _), _): &(&(&Path, String), &Class)| {
+            *type_folder == parent_folder(file)
+        };
+        let mut classes = self
+            .classes
+            .iter()
+            .filter(in_package)
+            .map(|((_, type_name), class)| (type_name, *class));
         let parameters = &function.signature.parameters;
         if function.receiver.is_some() {
-            let (_, class) = classes.find(|(of, _)| Some(&***of) == function.owner())?;
+            let (_, class) =
+                classes.find(|(type_name, _)| Some(&***type_name) == function.receiver_type())?;
             if is_handler(function) {
-                let (first, last) = (vec![place(&parameters[0])], vec![value(&parameters[1])]);
-                return Some(Recorded {
+                let (entry_values, exit_values) = (
+                    vec![address_expression(&parameters[0])],
+                    vec![value_expression(&parameters[1])],
+                );
+                return Some(HookCall {
                     class,
-                    first,
-                    last,
-                    ..Recorded::of(Hook::Handler, function)
+                    entry_values,
+                    exit_values,
+                    ..HookCall::for_function(Hook::Handler, function)
                 });
             }
-            let is_told = function.is_exported() || function.name == "kill";
-            return is_told.then(|| Recorded { class, ..Recorded::of(Hook::Method, function) });
+            let is_recorded = function.is_exported() || function.name == "kill";
+            return is_recorded
+                .then(|| HookCall { class, ..HookCall::for_function(Hook::Method, function) });
         }
-        // A Raft's constructor may leave it to another to make the object.
-        let takes = |of: &str| parameters.iter().any(|it| it.of.starts_with(of));
-        let is_of_raft = takes("[]*") && takes("int") && takes("chan");
-        let makes = |(of, class): &(&String, Class)| {
-            function.has(&[of, "{"])
-                || function.has(&["new", "(", of, ")"])
-                || *class == Class::Raft && is_of_raft
+        // Also recognise a Raft's constructor by its parameter types, because it may call another
+        // function to create the object.
+        let has_parameter = |type_prefix: &str| {
+            parameters.iter().any(|parameter| parameter.type_name.starts_with(type_prefix))
         };
-        let class = classes.filter(makes).map(|(_, class)| class).max()?;
-        let package = folder(file).file_name().unwrap_or_default().to_string_lossy();
-        let names = parameters.iter().map(|it| it.name.unwrap_or("_"));
-        let name = names.fold(package.replace(' ', "_"), |all, name| all + " " + name);
-        let returns = !function.signature.results.is_empty();
-        returns.then(|| Recorded { class, name, ..Recorded::of(Hook::Constructor, function) })
+        let has_raft_parameters =
+            has_parameter("[]*") && has_parameter("int") && has_parameter("chan");
+        let is_constructed = |(type_name, class): &(&String, Class)| {
+            function.body_contains(&[type_name, "{"])
+                || function.body_contains(&["new", "(", type_name, ")"])
+                || *class == Class::Raft && has_raft_parameters
+        };
+        let class = classes.filter(is_constructed).map(|(_, class)| class).max()?;
+        let package = parent_folder(file).file_name().unwrap_or_default().to_string_lossy();
+        let names = parameters.iter().map(|parameter| parameter.name.unwrap_or("_"));
+        let name = names.fold(package.replace(' ', "_"), |joined, name| joined + " " + name);
+        let has_results = !function.signature.results.is_empty();
+        has_results.then(|| HookCall {
+            class,
+            name,
+            ..HookCall::for_function(Hook::Constructor, function)
+        })
     }
 }
 
-impl Recorded {
-    /// All parameters and results of `function`.
-    fn of(hook: Hook, function: &Function<'_>) -> Self {
-        let first = function.signature.parameters.iter().map(place).collect();
-        Self { hook, class: Class::Client, name: function.name.to_owned(), first, last: Vec::new() }
+impl HookCall {
+    /// Creates a hook that records all parameters and results of `function`.
+    fn for_function(hook: Hook, function: &Function<'_>) -> Self {
+        let entry_values = function.signature.parameters.iter().map(address_expression).collect();
+        Self {
+            hook,
+            class: Class::Client,
+            name: function.name.to_owned(),
+            entry_values,
+            exit_values: Vec::new(),
+        }
     }
 }
 
-fn folder(file: &Path) -> &Path {
+fn parent_folder(file: &Path) -> &Path {
     file.parent().unwrap_or(file)
 }
 
-/// The expression for what a parameter holds.
-pub(super) fn value(of: &Parameter<'_>) -> String {
-    of.name.filter(|name| *name != "_").unwrap_or("nil").to_owned()
+/// Returns the Go expression for the value of `parameter`, or `nil` if the parameter has no name.
+pub(super) fn value_expression(parameter: &Parameter<'_>) -> String {
+    parameter.name.filter(|name| *name != "_").unwrap_or("nil").to_owned()
 }
 
-/// The expression for its address, which can be put into an interface without a copy.
-fn place(of: &Parameter<'_>) -> String {
-    of.name.filter(|name| *name != "_").map_or_else(|| "nil".to_owned(), |name| format!("&{name}"))
+/// Returns the Go expression for the address of `parameter`, or `nil` if the parameter has no name.
+/// An address can be stored in an interface without copying the value.
+fn address_expression(parameter: &Parameter<'_>) -> String {
+    parameter
+        .name
+        .filter(|name| *name != "_")
+        .map_or_else(|| "nil".to_owned(), |name| format!("&{name}"))
 }
 
-/// Whether it is a network's `Call(method, args, reply)`.
-pub(super) fn is_call(function: &Function<'_>) -> bool {
+/// Returns whether `function` has the signature of a network's `Call(method, args, reply)`.
+pub(super) fn is_rpc_call(function: &Function<'_>) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
     function.name == "Call"
-        && matches!(&**parameters, [m, a, b] if m.of == "string" && a.is_any() && b.is_any())
-        && matches!(&**results, [ok] if ok.of == "bool" || ok.of == "error")
+        && matches!(&**parameters, [method, args, reply]
+            if method.type_name == "string" && args.is_any() && reply.is_any())
+        && matches!(&**results, [ok] if ok.type_name == "bool" || ok.type_name == "error")
 }
 
-/// Whether labrpc or `net/rpc` would take it for a handler.
+/// Returns whether labrpc or `net/rpc` would treat `function` as an RPC handler.
 fn is_handler(function: &Function<'_>) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
     function.is_exported()
-        && matches!(&**parameters, [_, reply] if reply.of.starts_with('*'))
-        && results.iter().all(|it| it.of == "error")
+        && matches!(&**parameters, [_, reply] if reply.type_name.starts_with('*'))
+        && results.iter().all(|result| result.type_name == "error")
         && results.len() < 2
 }
 
-/// The hook of a method that makes, connects or switches the ends whose `Call` is among `all`.
-fn of_network(function: &Function<'_>, all: &[Function<'_>]) -> Option<Recorded> {
-    let end = all.iter().find(|it| is_call(it))?.receiver.as_ref()?;
+/// Returns the hook for `function` if it creates, connects, enables or disables a network endpoint.
+/// The endpoint type is the receiver of the `Call` method in `file_functions`.
+fn network_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Option<HookCall> {
+    let endpoint =
+        file_functions.iter().find(|candidate| is_rpc_call(candidate))?.receiver.as_ref()?;
     let Signature { parameters, results, .. } = &function.signature;
-    let is_of_ends = match (&**parameters, &**results) {
-        ([_], [made]) => made.of == end.of,
-        ([.., on], []) => on.of == "bool" || function.name == "Connect",
+    let manages_endpoints = match (&**parameters, &**results) {
+        ([_], [result]) => result.type_name == endpoint.type_name,
+        ([.., last], []) => last.type_name == "bool" || function.name == "Connect",
         _ => false,
     };
-    (is_of_ends && function.is_exported()).then(|| Recorded::of(Hook::Network, function))
+    (manages_endpoints && function.is_exported())
+        .then(|| HookCall::for_function(Hook::Network, function))
 }
 
-/// Whether it is a method that writes to a stable storage, as those of a `Persister` do.
-pub(super) fn is_save(function: &Function<'_>) -> bool {
+/// Returns whether `function` is a method that writes to stable storage, such as `Persister.Save`.
+pub(super) fn is_storage_write(function: &Function<'_>) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
-    function.owner().is_some()
+    function.receiver_type().is_some()
         && ["Save", "Write"].iter().any(|verb| function.name.starts_with(verb))
         && !parameters.is_empty()
-        && parameters.iter().all(|parameter| parameter.of == "[]byte")
+        && parameters.iter().all(|parameter| parameter.type_name == "[]byte")
         && results.is_empty()
 }
 
-/// Whether it copies a stable storage whose other methods are among `all`.
-pub(super) fn is_copy(function: &Function<'_>, all: &[Function<'_>]) -> bool {
+/// Returns whether `function` copies a stable storage object, such as a `Persister`. The receiver
+/// type must also have a write method in `file_functions`.
+pub(super) fn is_storage_copy(function: &Function<'_>, file_functions: &[Function<'_>]) -> bool {
     let Signature { parameters, results, .. } = &function.signature;
     parameters.is_empty()
-        && matches!(&**results, [copy] if copy.of.strip_prefix('*') == function.owner())
-        && all.iter().any(|other| other.owner() == function.owner() && is_save(other))
+        && matches!(&**results, [copy]
+            if copy.type_name.strip_prefix('*') == function.receiver_type())
+        && file_functions.iter().any(|other| {
+            other.receiver_type() == function.receiver_type() && is_storage_write(other)
+        })
 }
 
-/// The hook of a method that writes or copies a stable storage.
-fn of_storage(function: &Function<'_>, all: &[Function<'_>]) -> Option<Recorded> {
-    if is_save(function) {
-        return Some(Recorded::of(Hook::Save, function));
+/// Returns the hook for `function` if it writes to or copies stable storage.
+fn storage_hook(function: &Function<'_>, file_functions: &[Function<'_>]) -> Option<HookCall> {
+    if is_storage_write(function) {
+        return Some(HookCall::for_function(Hook::Save, function));
     }
-    is_copy(function, all).then(|| Recorded::of(Hook::Copy, function))
+    is_storage_copy(function, file_functions).then(|| HookCall::for_function(Hook::Copy, function))
 }
 
-/// The words that hook `function`, and their places. A hook reads results by their names, so they
-/// get some. That would let a wrong `return` compile, and such a function stays as it is.
-fn insertions(function: &Function<'_>, recorded: Recorded) -> Option<Vec<(usize, String)>> {
-    let Recorded { hook, class, name, first, mut last } = recorded;
+/// Returns the code to insert for the hook of `function`, as pairs of byte offset and text.
+///
+/// A hook reads results by name, so unnamed results are given names. Returns `None` if that would
+/// make an invalid bare `return` compile.
+fn hook_insertions(function: &Function<'_>, hook_call: HookCall) -> Option<Vec<(usize, String)>> {
+    let HookCall { hook, class, name, entry_values, mut exit_values } = hook_call;
     let Signature { results, bare_result, .. } = &function.signature;
-    if results.iter().any(|it| it.name.is_none()) && function.has_bare_return() {
+    if results.iter().any(|result| result.name.is_none()) && function.has_bare_return() {
         return None;
     }
-    let mut added = Vec::new();
-    added.extend(bare_result.iter().flat_map(|it| [(it.start, "(".into()), (it.end, ")".into())]));
+    let mut edits = Vec::new();
+    edits.extend(
+        bare_result.iter().flat_map(|range| [(range.start, "(".into()), (range.end, ")".into())]),
+    );
     for (number, result) in results.iter().enumerate() {
-        // A result called `_` keeps that as the end of its new name.
-        let (new, space) =
+        // The new name is inserted before the old one, so a result named `_` becomes
+        // `graderResult0_`.
+        let (new_name, space) =
             (format!("graderResult{number}"), if result.name.is_none() { " " } else { "" });
         match result.name {
-            Some(own) if own != "_" => last.push(format!("&{own}")),
+            Some(result_name) if result_name != "_" => exit_values.push(format!("&{result_name}")),
             blank => {
-                last.push(format!("&{new}{}", blank.unwrap_or_default()));
-                added.push((result.start, new + space));
+                exit_values.push(format!("&{new_name}{}", blank.unwrap_or_default()));
+                edits.push((result.start, new_name + space));
             }
         }
     }
-    let receiver = function.receiver.as_ref().filter(|it| it.of.starts_with('*'));
-    let receiver = receiver.map_or_else(|| "nil".to_owned(), value);
+    let receiver =
+        function.receiver.as_ref().filter(|receiver| receiver.type_name.starts_with('*'));
+    let receiver = receiver.map_or_else(|| "nil".to_owned(), value_expression);
     let mut call = format!("'{}', {}, {name:?}, {receiver}", hook as u8 as char, class as u8);
-    for expression in first {
+    for expression in entry_values {
         let _ = write!(call, ", {expression}");
     }
-    let last = last.join(", ");
-    added.push((function.top, format!(" defer graderHooks.GraderEnter({call}).Leave({last});")));
-    Some(added)
+    let exit_values = exit_values.join(", ");
+    edits.push((
+        function.body_start,
+        format!(" defer graderHooks.GraderEnter({call}).Leave({exit_values});"),
+    ));
+    Some(edits)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The `files` of a lab as they are compiled, in short.
-    fn hooked(files: &[(&str, &str)], calls: &[String]) -> String {
-        let texts: Vec<_> =
-            files.iter().map(|(it, text)| (Path::new(it), format!("package a\n{text}"))).collect();
-        let all = texts.iter().map(|(file, text)| (*file, &**text));
-        let hooks = Hooks::of(all.clone(), Path::new("lab/raft"), calls);
-        let all: String = all.map(|(file, text)| hooks.hooked(file, text) + "\n").collect();
-        let all = all.replace(IMPORT, "").replace("package a\n", "").replace("graderResult", "r");
-        all.replace(" defer graderHooks.GraderEnter", "")
+    /// Inserts hooks into `files`, and returns the concatenated sources with the generated code
+    /// abbreviated.
+    fn hooked_sources(files: &[(&str, &str)], calls: &[String]) -> String {
+        let texts: Vec<_> = files
+            .iter()
+            .map(|(path, text)| (Path::new(path), format!("package a\n{text}")))
+            .collect();
+        let sources = texts.iter().map(|(file, text)| (*file, &**text));
+        let hooks = Hooks::from_sources(sources.clone(), Path::new("lab/raft"), calls);
+        let output: String =
+            sources.map(|(file, text)| hooks.insert_hooks(file, text) + "\n").collect();
+        let output = output
+            .replace(HOOKS_IMPORT, "")
+            .replace("package a\n", "")
+            .replace("graderResult", "r");
+        output.replace(" defer graderHooks.GraderEnter", "")
     }
 
     #[test]
@@ -313,7 +395,7 @@ mod tests {
                         .Leave(&r0_, &ok);}\n\
                         func (r *R) Wrong() int { return }\n\
                         func (r *R) helper() {}\n";
-        assert_eq!(hooked(&[("lab/raft/raft.go", raft)], &[]), expected);
+        assert_eq!(hooked_sources(&[("lab/raft/raft.go", raft)], &[]), expected);
     }
 
     #[test]
@@ -321,16 +403,17 @@ mod tests {
         let call = "func (e *E) Call(m string, a, r any) bool {}";
         let handler = "func (t *T) Check(a A, b *B) {}";
         let files = [("lab/tester/a.go", call), ("lab/raft/test.go", handler)];
-        assert_eq!(hooked(&files, &[]), format!("{call}\n{handler}\n"));
+        assert_eq!(hooked_sources(&files, &[]), format!("{call}\n{handler}\n"));
         assert!(
-            hooked(&[("lab/rpc/a.go", call)], &[]).contains("\"Call\", e, m, a).Leave(r, &r0)")
+            hooked_sources(&[("lab/rpc/a.go", call)], &[])
+                .contains("\"Call\", e, m, a).Leave(r, &r0)")
         );
     }
 
     #[test]
     fn a_course_can_name_what_sends_a_request() {
         let text = "func ask(to, m string, a, r any) {}\nfunc Post(to int, m Mail) {}";
-        let hooked = hooked(&[("lab/a.go", text)], &["ask".into(), "Post".into()]);
+        let hooked = hooked_sources(&[("lab/a.go", text)], &["ask".into(), "Post".into()]);
         assert!(hooked.contains("\"ask\", nil, m, a).Leave(r);"), "{hooked}");
         assert!(hooked.contains("\"Post\", nil, \"Post\", m).Leave(nil);"), "{hooked}");
     }

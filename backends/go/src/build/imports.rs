@@ -1,38 +1,40 @@
-//! Import paths of Go, and the folders of a lab that they mean.
+//! Converts between Go import paths and the folders of a lab.
 
 use std::path::{Component, Path, PathBuf};
 
-/// The module of a lab that says nothing of it.
-pub(super) const UNNAMED: &str = "lab";
+/// The module name for a lab that does not specify a module name.
+pub(super) const DEFAULT_MODULE_NAME: &str = "lab";
 
-/// The folder that `vendor` is staged as. Its packages count as the lab's own, so that it needs no
-/// `modules.txt`.
-pub(super) const VENDOR: &str = "grader-vendor";
+/// Name of the `vendor` folder in the build folder. With this name, Go treats vendored packages as
+/// part of the lab, so no `modules.txt` is needed.
+pub(super) const STAGED_VENDOR_FOLDER: &str = "grader-vendor";
 
-/// How the names of the folders begin that programs are staged in.
-pub(super) const PROGRAM_FOLDER: &str = "grader-program-";
+/// Name prefix of the generated folders that contain the sources of a lab's programs during a
+/// build.
+pub(super) const PROGRAM_FOLDER_PREFIX: &str = "grader-program-";
 
-/// The import path of a folder of the lab.
+/// Returns the import path of `folder`, which is relative to the root of `module`.
 pub(super) fn import_path(module: &str, folder: &Path) -> String {
     match folder.strip_prefix("vendor") {
-        Ok(below) => format!("{module}/{VENDOR}/{}", below.display()),
+        Ok(relative) => format!("{module}/{STAGED_VENDOR_FOLDER}/{}", relative.display()),
         Err(_) if folder == Path::new("") => module.to_owned(),
         Err(_) => format!("{module}/{}", folder.display()),
     }
 }
 
-/// The folder that an import path names; none if it leads anywhere but down, or has letters that no
-/// import path may have.
-pub(super) fn plain(path: &str) -> Option<PathBuf> {
-    let is_plain = |part: &str| {
-        let is_known = |letter: char| letter.is_alphanumeric() || "+-._~".contains(letter);
-        !matches!(part, "" | "." | "..") && part.chars().all(is_known)
+/// Converts the import path `path` to a relative folder path. Returns `None` if it has an empty,
+/// `.` or `..` component, or a character that import paths do not allow.
+pub(super) fn import_to_folder(path: &str) -> Option<PathBuf> {
+    let is_valid_part = |part: &str| {
+        let is_allowed = |letter: char| letter.is_alphanumeric() || "+-._~".contains(letter);
+        !matches!(part, "" | "." | "..") && part.chars().all(is_allowed)
     };
-    (path.is_empty() || path.split('/').all(is_plain)).then(|| path.into())
+    (path.is_empty() || path.split('/').all(is_valid_part)).then(|| path.into())
 }
 
-/// The folder that a file in `folder` names by `import`, such as `../labrpc`.
-pub(super) fn beside(folder: &Path, import: &str) -> Option<PathBuf> {
+/// Resolves a relative `import`, such as `../labrpc`, against `folder`. Returns `None` if `import`
+/// is absolute or has more `..` components than `folder` allows.
+pub(super) fn resolve_relative(folder: &Path, import: &str) -> Option<PathBuf> {
     let mut target = folder.to_owned();
     for part in Path::new(import).components() {
         match part {

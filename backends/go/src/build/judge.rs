@@ -1,5 +1,5 @@
-//! The program that judges runs of Go packages. It has no line of a submission in it, so it is made
-//! once, and the same for all.
+//! Builds the judge for labs in Go. The judge contains no code of any submission, so it is built
+//! once and shared by all submissions.
 
 use std::ffi::OsString;
 use std::fs::{File, TryLockError};
@@ -10,8 +10,8 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
-use super::command::Go;
-use super::stage::{HARNESS, SOURCES};
+use super::command::GoCommand;
+use super::stage::{HARNESS_PACKAGE, SOURCES_FOLDER};
 use super::versions::Release;
 use super::{GoBuilder, errors};
 use crate::cache::OTHER_BUILDS;
@@ -22,8 +22,9 @@ use crate::exit::{Result, Stop};
 use crate::machine;
 use crate::terminal::Activity;
 
-/// The part of it that is also in the submissions' programs.
-const FILES: &[(&str, &str)] = &[
+/// The Go sources of the judge, as pairs of path and text. The test binaries of submissions also
+/// import this code.
+const JUDGE_SOURCES: &[(&str, &str)] = &[
     ("bubble.go", go_source!("judge/bubble.go")),
     ("clock.go", go_source!("judge/clock.go")),
     ("deadlock.go", go_source!("judge/deadlock.go")),
@@ -58,130 +59,142 @@ const FILES: &[(&str, &str)] = &[
     ("trace.go", go_source!("judge/trace.go")),
 ];
 
-/// The program itself: its second argument is what it has to know of a submission.
-const MAIN: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc main() { \
-                    graderharness.StandIn(); graderharness.Judge(os.Args[2]) }\n";
+/// Source of the judge's `main` package. The judge's second argument is a JSON description of the
+/// lab.
+const MAIN_SOURCE: &str = "package main\n\nimport (\n\t\"os\"\n\n\t\"graderharness\"\n)\n\nfunc \
+                    main() { graderharness.StandIn(); graderharness.Judge(os.Args[2]) }\n";
 
-/// How often to check whether another process has built it.
-const PAUSE: Duration = Duration::from_millis(50);
+/// Interval between attempts to acquire a build lock that another process holds.
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The argument of `go` with which a program gets the race detector, and where the C compiler is
-/// from that this needs.
-pub(super) const RACE: &str = "-race";
-pub(super) const C_COMPILER: &str = "`apt-get install gcc libc6-dev` brings one";
+/// The `go` flag that enables the race detector.
+pub(super) const RACE_FLAG: &str = "-race";
+/// Advice on how to install the C compiler that the race detector and plugins need.
+pub(super) const C_COMPILER_ADVICE: &str = "`apt-get install gcc libc6-dev` brings one";
 
 impl GoBuilder<'_> {
-    /// The folder of the judge: its program, and the sources that submissions are built with.
-    pub(super) fn judge(&self, activity: &mut Activity) -> Result<PathBuf> {
-        let all = self.programs()?;
-        let folder = all.join(format!("judge-{}", self.key()));
-        let is_there = || folder.join(PROGRAM).is_file();
-        if !is_there() {
-            let _lock = self.wait_for_others("go.lock", activity)?;
-            if !is_there() {
-                self.fill(&self.shared_cache(), activity)?;
+    /// Builds the judge unless it is cached, and returns its folder. The folder contains the
+    /// judge's executable, and the Go sources that submissions are built with.
+    pub(super) fn ensure_judge(&self, activity: &mut Activity) -> Result<PathBuf> {
+        let programs_folder = self.programs_folder()?;
+        let folder = programs_folder.join(format!("judge-{}", self.judge_cache_key()));
+        let is_built = || folder.join(PROGRAM).is_file();
+        if !is_built() {
+            let _lock = self.acquire_build_lock("go.lock", activity)?;
+            if !is_built() {
+                self.prefill_cache(&self.shared_cache(), activity)?;
                 activity.at("compiling Go's own library (once, up to 2 minutes)");
-                keep(self.build_judge()?, &folder).map_err(|error| self.failed(&error))?;
+                keep(self.build_judge()?, &folder)
+                    .map_err(|error| self.build_folder_error(&error))?;
             }
         }
         touch(&folder);
         Ok(folder)
     }
 
-    /// Waits until nobody else holds the lock `name`, and holds it until the file is closed.
-    /// Otherwise each would compile Go's own library, and none would be faster.
-    pub(super) fn wait_for_others(
+    /// Waits for the lock file `name`, and returns the locked file. Closing the file releases the
+    /// lock.
+    ///
+    /// The lock prevents several processes from compiling Go's standard library at the same time,
+    /// which would only duplicate work.
+    pub(super) fn acquire_build_lock(
         &self,
         name: &str,
         activity: &mut Activity,
     ) -> Result<Option<File>> {
-        // It may be another user's, and some file systems have no locks. Then each compiles for
-        // itself.
-        let lock = File::create(self.target.join(name)).ok();
+        // If locking fails, continue and compile without the lock. The file may belong to another
+        // user, and some file systems do not support locks.
+        let lock = File::create(self.target_folder.join(name)).ok();
         let is_taken = |lock: &File| matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
-        let mut is_told = false;
+        let mut is_wait_shown = false;
         while lock.as_ref().is_some_and(is_taken) {
             if self.interrupt.signal().is_some() {
                 return Err(self.interrupt.stop());
             }
-            if !is_told {
+            if !is_wait_shown {
                 activity.waits(OTHER_BUILDS);
-                is_told = true;
+                is_wait_shown = true;
             }
-            thread::sleep(PAUSE);
+            thread::sleep(LOCK_POLL_INTERVAL);
         }
         Ok(lock)
     }
 
-    /// Builds the judge in a folder of its own. That works on every machine that can build
+    /// Builds the judge in a new temporary folder. This succeeds on every machine that can build
     /// submissions.
     pub(super) fn build_judge(&self) -> Result<TempDir> {
-        let stage = self.stage()?;
+        let stage = self.create_stage()?;
         let folder = stage.path();
-        write(folder).map_err(|error| self.failed(&error))?;
-        if let Some(runtime) = &self.runtime {
-            runtime.write(folder).map_err(|error| self.failed(&error))?;
+        write_sources(folder).map_err(|error| self.build_folder_error(&error))?;
+        if let Some(runtime) = &self.patched_runtime {
+            runtime.write(folder).map_err(|error| self.build_folder_error(&error))?;
         }
-        let module = folder.join(SOURCES).join(HARNESS);
-        let go = Go::new(self, &module, folder);
+        let module = folder.join(SOURCES_FOLDER).join(HARNESS_PACKAGE);
+        let go = GoCommand::new(self, &module, folder);
         let output = || ["-o".into(), OsString::from(folder.join(PROGRAM))];
         let build = |options: Vec<OsString>, package: &str| {
             let command = ["build", "-trimpath"].map(OsString::from);
-            let answer = go.call(command.into_iter().chain(options).chain([package.into()]))?;
-            if answer.is_ok {
+            let outcome = go.run(command.into_iter().chain(options).chain([package.into()]))?;
+            if outcome.is_ok {
                 return Ok(());
             }
-            let why = CompileError::Errors(errors::read(&answer.errors)).told().0;
-            Err(machine::fault("the judge of labs in Go does not build", why))
+            let reason = CompileError::Errors(errors::parse(&outcome.errors)).told().0;
+            Err(machine::fault("the judge of labs in Go does not build", reason))
         };
-        let is_tested = Release::called(&self.toolchain.version).is_some();
-        let advised = |stop: Stop| {
-            let is_in_doubt = !is_tested && self.interrupt.signal().is_none();
-            if is_in_doubt { stop.with_remedy(self.toolchain.remedy()) } else { stop }
+        let is_tested = Release::from_name(&self.toolchain.version).is_some();
+        let add_remedy = |stop: Stop| {
+            let suspects_version = !is_tested && self.interrupt.signal().is_none();
+            if suspects_version { stop.with_remedy(self.toolchain.install_advice()) } else { stop }
         };
-        // Go keeps what it compiles.
-        if self.runtime.is_some() {
-            build(self.on_runtime(folder, folder)?, HARNESS).map_err(advised)?;
+        // Compile the harness package with the patched runtime, so that Go's build cache has it for
+        // later builds.
+        if self.patched_runtime.is_some() {
+            build(self.runtime_arguments(folder, folder)?, HARNESS_PACKAGE).map_err(add_remedy)?;
         }
-        if self.race {
-            // Not the judge, but a whole program, to see whether there is a C compiler.
-            build([RACE.into()].into_iter().chain(output()).collect(), "./judge").map_err(
+        if self.detects_races {
+            // Link a complete program with `-race` to check that a C compiler exists. The next
+            // build overwrites this program with the real judge.
+            build([RACE_FLAG.into()].into_iter().chain(output()).collect(), "./judge").map_err(
                 |stop| Stop {
-                    message: format!("{}; --race needs a C compiler ({C_COMPILER})", stop.message),
+                    message: format!(
+                        "{}; --race needs a C compiler ({C_COMPILER_ADVICE})",
+                        stop.message
+                    ),
                     ..stop
                 },
             )?;
         }
-        build(output().into(), "./judge").map_err(advised)?;
+        build(output().into(), "./judge").map_err(add_remedy)?;
         Ok(stage)
     }
 
-    /// A hash of all that the judge is made of.
-    pub(super) fn key(&self) -> String {
+    /// Returns a hash of all inputs of the judge's build, for use as a cache key.
+    pub(super) fn judge_cache_key(&self) -> String {
         let mut hash = Sha256::new_with_prefix(&self.toolchain.version);
-        for (name, text) in FILES {
+        for (name, text) in JUDGE_SOURCES {
             hash.update(name);
             hash.update(text);
         }
-        if let Some(runtime) = &self.runtime {
+        if let Some(runtime) = &self.patched_runtime {
             runtime.hash(&mut hash);
             hash.update(self.base.settings.calls.join(" "));
         }
-        hash.update([u8::from(self.race)]);
+        hash.update([u8::from(self.detects_races)]);
         short_name(hash)
     }
 }
 
-/// Writes the sources of the judge to `stage`.
-pub(super) fn write(stage: &Path) -> std::io::Result<()> {
-    let sources = stage.join(SOURCES).join(HARNESS);
+/// Writes the sources of the judge to the build folder `stage`.
+pub(super) fn write_sources(stage: &Path) -> std::io::Result<()> {
+    let sources = stage.join(SOURCES_FOLDER).join(HARNESS_PACKAGE);
     for folder in ["history", "judge", "player", "std"] {
         std::fs::create_dir_all(sources.join(folder))?;
     }
-    for (name, text) in FILES {
+    for (name, text) in JUDGE_SOURCES {
         std::fs::write(sources.join(name), text)?;
     }
-    // A lab may require no module that is newer than itself. Each file names its own version.
-    std::fs::write(sources.join("go.mod"), format!("module {HARNESS}\ngo 1.20\n"))?;
-    std::fs::write(sources.join("judge/main.go"), MAIN)
+    // Declare an old Go version, because a lab cannot require a module with a newer version than
+    // its own. Each source file specifies the version that it needs in a build constraint.
+    std::fs::write(sources.join("go.mod"), format!("module {HARNESS_PACKAGE}\ngo 1.20\n"))?;
+    std::fs::write(sources.join("judge/main.go"), MAIN_SOURCE)
 }

@@ -1,285 +1,315 @@
-//! The files that a Go package is built from: its own, those of the packages that it imports, and
-//! the course's.
+//! Defines `Lab`, which contains the input files for building a Go package. These are the package's
+//! files, the files of the packages that it imports, and the course's files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
-use super::data::Data;
-use super::home::Home;
-use super::imports::{PROGRAM_FOLDER, VENDOR};
-use super::module::Module;
+use super::base_folder::BaseFolder;
+use super::data::DataFiles;
+use super::imports::{PROGRAM_FOLDER_PREFIX, STAGED_VENDOR_FOLDER};
+use super::module::GoMod;
 use super::raft_interface::RaftInterface;
-use super::script::Scripted;
+use super::script::ScriptTest;
 use super::toolchain::Toolchain;
 use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::is_test;
 use crate::plan::syntax::GoFile;
 
-/// A file of a lab.
+/// A source file of a lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct File {
-    /// The file's text.
+pub(super) struct SourceFile {
+    /// The contents of the source file.
     pub(super) text: String,
-    /// Whether it is the course's.
-    pub(super) is_ours: bool,
+    /// Whether the file comes from the course (or the grader generated it), rather than from the
+    /// submission.
+    pub(super) is_from_course: bool,
 }
 
-/// The files of a lab for Go's assembler, by paths like those of its Go files.
+/// The assembly files and headers of a lab. Each path consists of the package's import path and the
+/// file name.
 #[derive(Debug, Default)]
 pub(super) struct Assembly {
-    pub(super) files: BTreeMap<PathBuf, File>,
-    /// The submission's files that the course lacks, or has with another text.
-    pub(super) own: Vec<PathBuf>,
+    pub(super) files: BTreeMap<PathBuf, SourceFile>,
+    /// Paths of the submitted assembly files and headers that the course's folder lacks, or has
+    /// with different contents.
+    pub(super) submitted_paths: Vec<PathBuf>,
 }
 
-/// A program or a plugin that tests need.
+/// Describes a program or a plugin that must be built for the tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Wanted {
-    /// The program's Go file or the folder of its package, in the lab: `main/mrworker.go`.
+pub(super) struct ProgramSpec {
+    /// Path of the program's Go file or package folder within the lab, such as `main/mrworker.go`.
     pub(super) source: PathBuf,
-    /// The program's place in the lab once it is built: `main/mrworker`.
+    /// Path of the built program within the lab, such as `main/mrworker`.
     pub(super) output: PathBuf,
-    /// Whether it is a plugin.
+    /// Whether to build a plugin instead of an ordinary program.
     pub(super) is_plugin: bool,
 }
 
-/// A program or a plugin whose files were taken.
+/// A program or a plugin whose source files have been added to a `Lab`.
 #[derive(Debug)]
 pub(super) struct Executable {
-    /// The import path under which it is staged.
+    /// The import path of the program's package in the build folder.
     pub(super) package: String,
-    /// The program's place in the lab once it is built.
+    /// Path of the built program within the lab.
     pub(super) output: PathBuf,
-    /// Whether it is a plugin.
+    /// Whether this executable is a plugin instead of an ordinary program.
     pub(super) is_plugin: bool,
 }
 
-/// Tests of ours in place of a package's own files, as for a course's script.
+/// A package of Go tests that the grader generates from a lab's test scripts.
 #[derive(Debug, Default)]
-pub(super) struct Generated {
-    /// The texts of their files, by name.
+pub(super) struct GeneratedPackage {
+    /// The contents of the generated source files, by file name.
     pub(super) files: BTreeMap<PathBuf, String>,
-    /// The programs that they start.
-    pub(super) programs: Vec<Wanted>,
-    /// The tests in the files.
-    pub(super) tests: Vec<Scripted>,
+    /// The programs that the generated tests start.
+    pub(super) programs: Vec<ProgramSpec>,
+    /// The tests that the generated files define.
+    pub(super) tests: Vec<ScriptTest>,
 }
 
-/// All that a Go package is built from.
+/// All source files, data files and settings that are needed to build the tests of one Go package.
 #[derive(Debug, Default)]
 pub(super) struct Lab {
-    /// The import path of the package: `lab/raft`.
+    /// Import path of the package whose tests are built, such as `lab/raft`.
     pub(super) package: String,
-    /// The import path of the graded package, which is another one where scripts test it.
-    pub(super) graded: String,
-    /// The import path of the lab's folder: `lab`.
-    pub(super) module: String,
-    /// The `go.mod` that counts, and its folder.
-    pub(super) settings: Module,
+    /// Import path of the graded package. It differs from `package` if the tests are generated from
+    /// scripts.
+    pub(super) graded_package: String,
+    /// Import path of the lab's root folder, such as `lab`.
+    pub(super) module_path: String,
+    /// The parsed `go.mod` that is used for the build.
+    pub(super) go_mod: GoMod,
+    /// The course's folder, or the submission's folder if there is no course. Error messages tell
+    /// the user to download modules in this folder.
     pub(super) module_folder: PathBuf,
-    /// The submission's folder.
+    /// The root folder of the submission.
     pub(super) root: PathBuf,
-    /// The folder from which import paths and places in a run count.
-    pub(super) home: Home,
-    /// The imported packages of other modules.
-    pub(super) foreign: BTreeSet<String>,
-    /// A hash of the modules that `replace` takes from folders.
-    pub(super) local: String,
-    /// The programs and plugins that its tests need.
+    /// The folder that import paths and paths in a run are relative to.
+    pub(super) base_folder: BaseFolder,
+    /// Import paths of the third-party packages that the lab imports.
+    pub(super) external_imports: BTreeSet<String>,
+    /// Hash of the local modules that `replace` directives in `go.mod` refer to.
+    pub(super) local_modules_hash: String,
+    /// The programs and plugins that the lab's tests need.
     pub(super) programs: Vec<Executable>,
-    /// The lab's tests, where they are those of scripts.
-    pub(super) scripted: Vec<Scripted>,
-    /// The interface through which scenarios are played, in a lab that was changed for that.
-    pub(super) played: Option<RaftInterface>,
-    /// Whether its tests may start processes.
+    /// The tests that were generated from test scripts. Empty if the lab has ordinary Go tests.
+    pub(super) script_tests: Vec<ScriptTest>,
+    /// The Raft interface that scenarios use, or `None` if this build runs the lab's ordinary
+    /// tests.
+    pub(super) scenario_interface: Option<RaftInterface>,
+    /// Whether the lab's tests may start subprocesses.
     pub(super) starts_programs: bool,
-    /// The files, by folders that are called like import paths.
-    pub(super) files: BTreeMap<PathBuf, File>,
-    /// The folders of its packages in the lab, by their import paths.
-    pub(super) places: BTreeMap<PathBuf, PathBuf>,
-    /// The files that its tests find, by their places in the lab: the course's, where it has tests.
-    pub(super) data: Data,
-    /// Files that packages take into the program, by paths like those of `files`.
-    pub(super) embedded: BTreeMap<PathBuf, Vec<u8>>,
-    /// The assembly of its packages.
+    /// The Go source files. Each path consists of the package's import path and the file name.
+    pub(super) files: BTreeMap<PathBuf, SourceFile>,
+    /// Maps the import path of each package to its folder in the lab.
+    pub(super) package_folders: BTreeMap<PathBuf, PathBuf>,
+    /// The data files that the tests can read, by their paths in the lab. They come from the
+    /// course's folder if the course's tests are used.
+    pub(super) data: DataFiles,
+    /// The files that packages can include with `//go:embed`. Each path starts with the package's
+    /// import path.
+    pub(super) embedded_files: BTreeMap<PathBuf, Vec<u8>>,
+    /// The assembly files of the lab's packages.
     pub(super) assembly: Assembly,
-    /// Whether the course has a source of the package, no test, that the submission has, too, and
-    /// another one.
-    pub(super) is_replaced: bool,
-    /// Whether those files are the course's.
+    /// Whether a course file replaces a submitted non-test file with different contents, in a
+    /// package that students write.
+    pub(super) has_replaced_source: bool,
+    /// Whether the lab is built with the course's tests instead of the submission's tests.
     pub(super) has_course: bool,
-    /// Remarks on what was taken in place of what.
+    /// Notes for the report about files that were replaced or skipped.
     pub(super) notes: Vec<String>,
-    /// The notes that name files of the submission that do not count.
-    pub(super) on_files: Vec<String>,
+    /// The subset of `notes` that lists submitted files which are not used.
+    pub(super) unused_file_notes: Vec<String>,
 }
 
 impl Lab {
-    /// Folders of the lab by their import paths, seen from its own; that of the package is empty.
-    pub(super) fn folders(&self) -> BTreeMap<&Path, &Path> {
-        let shown = |path: &Path, place| {
-            if path == Path::new(&self.package) { Path::new("") } else { place }
+    /// Maps the import path of each package to the folder that messages show for it. The folder is
+    /// relative to the lab's root, and is empty for the tested package.
+    pub(super) fn display_folders(&self) -> BTreeMap<&Path, &Path> {
+        let display_folder = |path: &Path, folder| {
+            if path == Path::new(&self.package) { Path::new("") } else { folder }
         };
-        self.places.iter().map(|(path, place)| (&**path, shown(path, place))).collect()
+        self.package_folders
+            .iter()
+            .map(|(path, folder)| (&**path, display_folder(path, folder)))
+            .collect()
     }
 
-    /// The folder in the lab of the package with this import path.
-    pub(super) fn folder_of(&self, package: &str) -> Option<&Path> {
-        self.places.get(Path::new(package)).map(PathBuf::as_path)
+    /// Returns the folder in the lab of the package with the import path `package`.
+    pub(super) fn package_folder(&self, package: &str) -> Option<&Path> {
+        self.package_folders.get(Path::new(package)).map(PathBuf::as_path)
     }
 
-    /// The folder in the lab that is called like the package `name`.
-    pub(super) fn folder_called(&self, name: &str) -> Option<&Path> {
-        self.places.values().map(PathBuf::as_path).find(|folder| folder.ends_with(name))
+    /// Returns the folder of a package in the lab whose path ends with `name`.
+    pub(super) fn find_folder_by_name(&self, name: &str) -> Option<&Path> {
+        self.package_folders.values().map(PathBuf::as_path).find(|folder| folder.ends_with(name))
     }
 
-    /// Whether the course's files make the whole of a package that students write besides the
-    /// tested one: why that cannot be. The `errors` are those of a lab that has nothing else.
-    pub(super) fn is_complete(&self, errors: &[String], course: &Course) -> Option<String> {
+    /// Returns an error message if the course's folder contains a complete package that the
+    /// `written` setting lists as student work. `errors` are the compiler errors from building the
+    /// course's files alone.
+    pub(super) fn complete_package_error(
+        &self,
+        errors: &[String],
+        course: &Course,
+    ) -> Option<String> {
         let is_broken = |package: &Path| {
             let heading = format!("# {}", package.display());
             errors.contains(&heading)
         };
-        // What imports a broken package was not even compiled.
+        // A package that imports a broken package is not compiled, so the absence of errors does
+        // not show that it is complete.
         let is_compiled = |package: &Path| {
             let files = self.files.iter().filter(|(file, _)| file.parent() == Some(package));
             let mut imports = files.flat_map(|(_, file)| GoFile::read(&file.text).imports);
             !imports.any(|import| is_broken(Path::new(&import.text)))
         };
-        let mut written = self.places.iter().filter(|(_, folder)| course.written.contains(folder));
+        let mut written =
+            self.package_folders.iter().filter(|(_, folder)| course.written.contains(folder));
         let (_, folder) =
             written.find(|(package, _)| !is_broken(package) && is_compiled(package))?;
-        let (remedy, folder) = (course.remedy_for_skeleton(folder), folder.display());
+        let (remedy, folder) = (course.starter_removal_advice(folder), folder.display());
         Some(format!(
             "have the whole package `{folder}`, which `written` in [go] of grader.toml names; \
              {remedy}"
         ))
     }
 
-    /// The path of one of its files, as people know it.
-    pub(super) fn shown(&self, file: &Path) -> PathBuf {
-        let folders = self.folders();
+    /// Converts a key of `files` to the path that messages show to the user.
+    pub(super) fn display_path(&self, file: &Path) -> PathBuf {
+        let folders = self.display_folders();
         let folder = file.parent().and_then(|folder| folders.get(folder));
-        folder.map_or(file.to_owned(), |folder| folder.join(name(file)))
+        folder.map_or(file.to_owned(), |folder| folder.join(base_name(file)))
     }
 
-    /// The folder of the package in the lab.
-    pub(super) fn inside(&self) -> &Path {
-        self.folder_of(&self.package).unwrap_or(Path::new(""))
+    /// Returns the folder of the tested package, relative to the lab's root.
+    pub(super) fn tested_folder(&self) -> &Path {
+        self.package_folder(&self.package).unwrap_or(Path::new(""))
     }
 
-    /// The place in the staged module of a file or a folder with this import path.
-    pub(super) fn staged<'a>(&self, path: &'a Path) -> &'a Path {
-        path.strip_prefix(&self.module).unwrap_or(path)
+    /// Converts the import path of a file or a folder to a path relative to the module's root in
+    /// the build folder.
+    pub(super) fn staged_path<'a>(&self, path: &'a Path) -> &'a Path {
+        path.strip_prefix(&self.module_path).unwrap_or(path)
     }
 
-    /// Whether the file is that of a program, which shares no process with the tests.
-    pub(super) fn is_program(file: &Path) -> bool {
-        name(file.parent().unwrap_or(file)).to_string_lossy().starts_with(PROGRAM_FOLDER)
+    /// Returns whether `file` belongs to a separate program, which does not run in the test
+    /// process.
+    pub(super) fn is_program_file(file: &Path) -> bool {
+        base_name(file.parent().unwrap_or(file))
+            .to_string_lossy()
+            .starts_with(PROGRAM_FOLDER_PREFIX)
     }
 
-    /// The flag that frees vendored packages from the lab's version of the language.
-    pub(super) fn vendor_language(&self, toolchain: &Toolchain) -> Option<String> {
-        let vendor = Path::new(&self.module).join(VENDOR);
-        let minor =
-            toolchain.minor().filter(|_| self.files.keys().any(|it| it.starts_with(&vendor)));
+    /// Returns the `go` flag that compiles vendored packages with the toolchain's language version
+    /// instead of the lab's version. Returns `None` if the lab has no vendored packages.
+    pub(super) fn vendor_language_flag(&self, toolchain: &Toolchain) -> Option<String> {
+        let vendor = Path::new(&self.module_path).join(STAGED_VENDOR_FOLDER);
+        let minor = toolchain
+            .minor_version()
+            .filter(|_| self.files.keys().any(|path| path.starts_with(&vendor)));
         Some(format!("-gcflags={}/...=-lang=go1.{}", vendor.display(), minor?))
     }
 
-    /// The import paths of `package` and of all that it imports, as far as the lab's files tell.
-    pub(super) fn closure(&self, package: &str) -> BTreeSet<String> {
-        let (mut found, mut open) = (BTreeSet::new(), vec![package.to_owned()]);
-        while let Some(next) = open.pop() {
-            if found.insert(next.clone()) {
-                let files = self.files.iter().filter(|(it, _)| it.parent() == Some(next.as_ref()));
-                let counted = files.filter(|(path, _)| next == package || !is_test(path));
-                let imports = counted.flat_map(|(_, file)| GoFile::read(&file.text).imports);
-                open.extend(imports.map(|import| import.text));
+    /// Returns the import paths of `package` and of its transitive imports. Only the imports in the
+    /// lab's own files are followed.
+    pub(super) fn import_closure(&self, package: &str) -> BTreeSet<String> {
+        let (mut visited, mut pending) = (BTreeSet::new(), vec![package.to_owned()]);
+        while let Some(next) = pending.pop() {
+            if visited.insert(next.clone()) {
+                let files =
+                    self.files.iter().filter(|(path, _)| path.parent() == Some(next.as_ref()));
+                let compiled_files = files.filter(|(path, _)| next == package || !is_test(path));
+                let imports = compiled_files.flat_map(|(_, file)| GoFile::read(&file.text).imports);
+                pending.extend(imports.map(|import| import.text));
             }
         }
-        found
+        visited
     }
 
-    /// Whether `package` imports `other`, itself or through packages of the lab.
-    pub(super) fn imports(&self, package: &str, other: &str) -> bool {
-        self.closure(package).contains(other)
+    /// Returns whether `package` imports `dependency`, directly or through other packages of the
+    /// lab.
+    pub(super) fn depends_on(&self, package: &str, dependency: &str) -> bool {
+        self.import_closure(package).contains(dependency)
     }
 
-    /// One with these files and nothing else.
+    /// Creates a lab for the package `raft` that contains only `files`.
     #[cfg(test)]
-    pub(super) fn with(files: BTreeMap<PathBuf, File>) -> Self {
+    pub(super) fn from_files(files: BTreeMap<PathBuf, SourceFile>) -> Self {
         let folders = files.keys().filter_map(|file| Some(file.parent()?.to_owned()));
-        let places = folders.map(|folder| (folder.clone(), folder)).collect();
+        let package_folders = folders.map(|folder| (folder.clone(), folder)).collect();
         Self {
             package: "raft".to_owned(),
-            graded: "raft".to_owned(),
-            places,
+            graded_package: "raft".to_owned(),
+            package_folders,
             files,
             ..Self::default()
         }
     }
 
-    /// The tests of the package, and after them its fuzz tests and examples, which thus never take
-    /// the id of a test.
-    pub(super) fn tests(&self) -> Vec<String> {
-        let tests = self.files.iter().filter(|(path, _)| self.has_test(path));
+    /// Returns the names of the package's test functions. Fuzz tests and examples come last, so
+    /// that an ordinary test keeps its ID if two IDs collide.
+    pub(super) fn test_names(&self) -> Vec<String> {
+        let tests = self.files.iter().filter(|(path, _)| self.is_package_test_file(path));
         let tests = tests.filter(|(path, file)| is_built(path, &file.text));
-        let mut tests: Vec<_> = tests.flat_map(|(_, it)| GoFile::read(&it.text).tests).collect();
+        let mut tests: Vec<_> =
+            tests.flat_map(|(_, file)| GoFile::read(&file.text).tests).collect();
         tests.sort_by_key(|name| !name.starts_with("Test"));
         tests
     }
 
-    /// Whether this is a test file of the package.
-    pub(super) fn has_test(&self, file: &Path) -> bool {
+    /// Returns whether `file` is a test file of the tested package.
+    pub(super) fn is_package_test_file(&self, file: &Path) -> bool {
         file.parent() == Some(Path::new(&self.package)) && is_test(file)
     }
 
-    /// Adds to `hash` all that somebody handed in.
-    pub(super) fn hash(&self, hash: &mut Sha256) {
-        add(hash, self.package.as_ref(), self.settings.content().as_bytes());
-        add(hash, Path::new(""), self.local.as_bytes());
-        for (path, file) in self.files.iter().filter(|(_, file)| !file.is_ours) {
-            add(hash, path, file.text.as_bytes());
+    /// Adds the submitted files and the module settings of this lab to `hash`.
+    pub(super) fn hash_submission(&self, hash_submission: &mut Sha256) {
+        hash_file(hash_submission, self.package.as_ref(), self.go_mod.hash_input().as_bytes());
+        hash_file(hash_submission, Path::new(""), self.local_modules_hash.as_bytes());
+        for (path, file) in self.files.iter().filter(|(_, file)| !file.is_from_course) {
+            hash_file(hash_submission, path, file.text.as_bytes());
         }
-        for path in &self.assembly.own {
-            add(hash, path, self.assembly.files[path].text.as_bytes());
+        for path in &self.assembly.submitted_paths {
+            hash_file(hash_submission, path, self.assembly.files[path].text.as_bytes());
         }
         for (path, bytes) in
-            self.data.files.iter().filter(|_| !self.has_course).chain(&self.embedded)
+            self.data.files.iter().filter(|_| !self.has_course).chain(&self.embedded_files)
         {
-            add(hash, path, bytes);
+            hash_file(hash_submission, path, bytes);
         }
     }
 
-    /// Adds to `hash` all that the executable of `package` is made of.
-    pub(super) fn hash_of(&self, package: &str, hash: &mut Sha256) {
-        add(hash, package.as_ref(), self.settings.content().as_bytes());
-        add(hash, Path::new(""), self.local.as_bytes());
-        let closure = self.closure(package);
+    /// Adds all inputs of the executable for `package` to `hash`.
+    pub(super) fn hash_build_inputs(&self, package: &str, hash: &mut Sha256) {
+        hash_file(hash, package.as_ref(), self.go_mod.hash_input().as_bytes());
+        hash_file(hash, Path::new(""), self.local_modules_hash.as_bytes());
+        let closure = self.import_closure(package);
         for (path, file) in self.files.iter().chain(&self.assembly.files) {
             if path.parent().and_then(Path::to_str).is_some_and(|folder| closure.contains(folder)) {
-                add(hash, path, file.text.as_bytes());
-                hash.update([u8::from(file.is_ours)]);
+                hash_file(hash, path, file.text.as_bytes());
+                hash.update([u8::from(file.is_from_course)]);
             }
         }
-        for (path, bytes) in &self.embedded {
-            add(hash, path, bytes);
+        for (path, bytes) in &self.embedded_files {
+            hash_file(hash, path, bytes);
         }
     }
 }
 
-/// Adds a file to `hash`.
-pub(super) fn add(hash: &mut Sha256, path: &Path, content: &[u8]) {
+/// Adds the path and the contents of a file to `hash`, each with a length prefix.
+pub(super) fn hash_file(hash: &mut Sha256, path: &Path, content: &[u8]) {
     for bytes in [path.as_os_str().as_encoded_bytes(), content] {
         hash.update((bytes.len() as u64).to_le_bytes());
         hash.update(bytes);
     }
 }
 
-/// The file's name, without its folder.
-pub(super) fn name(file: &Path) -> PathBuf {
+/// Returns the last component of the path `file`, or an empty path if there is none.
+pub(super) fn base_name(file: &Path) -> PathBuf {
     file.file_name().unwrap_or_default().into()
 }

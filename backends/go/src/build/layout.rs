@@ -1,4 +1,5 @@
-//! The files of a built lab where its runs reach them, and all that the judge has to know of it.
+//! Makes the files of a built lab accessible to its runs, and creates the description of the lab
+//! that the judge receives.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,25 +12,26 @@ use protocol::{Catalogue, Failure, Locks};
 use runner::{Judge, Program};
 use serde::Serialize;
 
-use super::compile::made;
-use super::home::IN_RUN;
+use super::base_folder::LAB_FOLDER_IN_RUN;
+use super::compile::output_path;
 use super::hooks::Hooks;
-use super::lab::{Lab, name};
+use super::lab::{Lab, base_name};
 use super::raft_interface::RaftInterface;
 use super::{GoBuilder, runtime, suites};
 use crate::cache::PROGRAM;
 use crate::calibration;
 use crate::exit::Result;
 use crate::harness::place;
-use crate::observer::{RaftInLab, Recorder};
+use crate::observer::{RaftDetection, RecordingObserver};
 use crate::plan::is_test;
-use crate::plan::syntax::{texts, tokens};
+use crate::plan::syntax::{string_literals, tokenize};
 use crate::settings::Violations;
 
-/// The argument of the judge: `lab` in `harness/lab.go`, which explains the fields.
+/// The description of a lab that is passed to the judge as a JSON argument. The type `lab` in
+/// `judge/lab.go` documents the fields.
 #[derive(Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, as the judge reads them")]
-struct About<'a> {
+struct LabDescription<'a> {
     folders: BTreeMap<&'a Path, &'a Path>,
     own_files: Vec<&'a Path>,
     course_files: Vec<&'a Path>,
@@ -54,9 +56,12 @@ struct About<'a> {
 }
 
 impl GoBuilder<'_> {
-    /// The program that makes the runs of `lab`, which was compiled in `stage`, and the files that
-    /// it is started from. With an `obstacle`, a run that fails is undetermined for that reason.
-    pub(super) fn program(
+    /// Creates the `Program` that runs the tests of `lab`, which was compiled in `stage`. Also
+    /// returns the handles of the files that the program needs.
+    ///
+    /// If `obstacle` is set, each failed run is reported as undetermined, with `obstacle` as the
+    /// reason.
+    pub(super) fn lab_program(
         &self,
         lab: &Lab,
         catalogue: &Catalogue,
@@ -65,168 +70,195 @@ impl GoBuilder<'_> {
         (stage, judge): (&Path, &Path),
     ) -> Result<(Program, Vec<Placed>)> {
         let sandbox = &self.base.sandbox;
-        let mut placed = BTreeMap::new();
-        let mut put = |file: PathBuf| -> Result<PathBuf> {
-            if !placed.contains_key(&file) {
-                placed.insert(file.clone(), place(&file, sandbox)?);
+        let mut placed_files = BTreeMap::new();
+        let mut place_file = |file: PathBuf| -> Result<PathBuf> {
+            if !placed_files.contains_key(&file) {
+                placed_files.insert(file.clone(), place(&file, sandbox)?);
             }
-            Ok(placed[&file].path().to_owned())
+            Ok(placed_files[&file].path().to_owned())
         };
         let (mut links, mut programs) = (BTreeMap::new(), Vec::new());
-        let data = lab.data.files.iter().map(|(path, bytes)| (lab.home.in_run(path), &**bytes));
+        let data = lab
+            .data
+            .files
+            .iter()
+            .map(|(path, bytes)| (lab.base_folder.path_in_run(path), &**bytes));
         let mut data: BTreeMap<PathBuf, &[u8]> = data.collect();
         for program in &lab.programs {
-            let file = put(made(stage, lab, &program.package))?;
+            let file = place_file(output_path(stage, lab, &program.package))?;
             programs.extend((!program.is_plugin).then(|| file.clone()));
-            data.remove(&lab.home.in_run(&program.output));
-            links.insert(lab.home.in_run(&program.output), file);
+            data.remove(&lab.base_folder.path_in_run(&program.output));
+            links.insert(lab.base_folder.path_in_run(&program.output), file);
         }
         let zip = stage.join("data.zip");
-        let packed = super::data::packed(&data).and_then(|bytes| write_executable(&zip, &bytes));
-        packed.map_err(|error| self.failed(&error))?;
-        let data = if data.is_empty() { None } else { Some(put(zip)?) };
-        let path = put(judge.join(PROGRAM))?;
+        let zip_result =
+            super::data::zip_files(&data).and_then(|bytes| write_executable(&zip, &bytes));
+        zip_result.map_err(|error| self.build_folder_error(&error))?;
+        let data = if data.is_empty() { None } else { Some(place_file(zip)?) };
+        let path = place_file(judge.join(PROGRAM))?;
         let program = Program {
             judge: Some(Judge { path, locks: Locks::default(), anew: false, obeys: false }),
             sources: data.iter().cloned().collect(),
             starts: lab.starts_programs.then(|| links.values().cloned().collect()),
-            ..Program::confined(put(made(stage, lab, &lab.package))?, sandbox)
+            ..Program::confined(place_file(output_path(stage, lab, &lab.package))?, sandbox)
         };
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let limits = tests.clone().filter_map(|test| test.limits.time_s);
-        let about = About {
-            folders: lab.folders(),
-            own_files: files_of(lab, false),
-            course_files: files_of(lab, true),
+        let description = LabDescription {
+            folders: lab.display_folders(),
+            own_files: source_paths(lab, false),
+            course_files: source_paths(lab, true),
             functions: tests.map(|test| (&*test.id, &*test.course_name)).collect(),
-            seconds: limits.fold(suites::LIMIT_S, f64::max),
-            seeded: self.runtime.is_some(),
+            seconds: limits.fold(suites::DEFAULT_LIMIT_S, f64::max),
+            seeded: self.patched_runtime.is_some(),
             start: self.base.date.unix_s(),
             starts_programs: lab.starts_programs,
             runs_go: runs_go(lab),
             reuses_timers: reuses_timers(lab),
-            module: &lab.module,
-            top: IN_RUN,
-            aliases: alias(lab).into_iter().collect(),
-            folder: lab.home.in_run(lab.inside()),
+            module: &lab.module_path,
+            top: LAB_FOLDER_IN_RUN,
+            aliases: base_folder_alias(lab).into_iter().collect(),
+            folder: lab.base_folder.path_in_run(lab.tested_folder()),
             data,
             links,
             programs,
             flags,
-            foreign_flags: foreign_flags(lab, flags),
+            foreign_flags: unknown_flags(lab, flags),
             obstacle,
             knows_level: lab.files.values().any(|file| file.text.contains("\"vlevel\"")),
         };
-        let about = serde_json::to_string(&about).map_err(|error| self.failed(&error.into()))?;
-        let args = program.args.iter().cloned().chain([about.into()]).collect();
+        let description = serde_json::to_string(&description)
+            .map_err(|error| self.build_folder_error(&error.into()))?;
+        let args = program.args.iter().cloned().chain([description.into()]).collect();
         let mut program = Program { args, ..program };
-        program.observer = Some(Arc::new(self.recorder(lab, &program)?));
-        Ok((program, placed.into_values().collect()))
+        program.observer = Some(Arc::new(self.create_observer(lab, &program)?));
+        Ok((program, placed_files.into_values().collect()))
     }
 
-    /// The reader of the recordings that `program` makes of `lab`.
-    fn recorder(&self, lab: &Lab, program: &Program) -> Result<Recorder> {
-        let recorder = Recorder {
-            unseeded: (self.runtime.is_none())
-                .then(|| runtime::why_unseeded(&self.toolchain, self.race)),
-            raft: raft_in(lab, &self.base.settings.calls),
+    /// Creates the observer that checks the recordings of `lab`. For a scenario build, this first
+    /// runs `program` to learn the Raft's message format.
+    fn create_observer(&self, lab: &Lab, program: &Program) -> Result<RecordingObserver> {
+        let observer = RecordingObserver {
+            unrecorded_reason: (self.patched_runtime.is_none())
+                .then(|| runtime::unrecorded_reason(&self.toolchain, self.detects_races)),
+            raft_detection: detect_raft(lab, &self.base.settings.calls),
             violations: self.base.settings.violations,
             has_snapshots: false,
             dialect: None,
         };
-        let Some(RaftInterface { has_snapshots, .. }) = lab.played else { return Ok(recorder) };
-        let dialect = calibration::dialect(program, has_snapshots, self.interrupt.cancel())?;
-        // A scenario has no other judge than the checkers.
-        Ok(Recorder { violations: Violations::Fail, has_snapshots, dialect, ..recorder })
+        let Some(RaftInterface { has_snapshots, .. }) = lab.scenario_interface else {
+            return Ok(observer);
+        };
+        let dialect = calibration::learn_dialect(program, has_snapshots, self.interrupt.cancel())?;
+        // A violation must fail a scenario, because the checkers are the only source of its
+        // verdict.
+        Ok(RecordingObserver { violations: Violations::Fail, has_snapshots, dialect, ..observer })
     }
 
-    /// A program whose runs all end with `failure`: the judge alone. And the judge's file.
+    /// Creates a `Program` that consists only of the judge, and that fails every run with
+    /// `failure`. Also returns the handle of the judge's executable.
     pub(super) fn failing_program(
         &self,
         failure: &Failure,
         judge: &Path,
     ) -> Result<(Program, Placed)> {
-        let placed = place(&judge.join(PROGRAM), &self.base.sandbox)?;
-        let path = placed.path().to_owned();
+        let judge_file = place(&judge.join(PROGRAM), &self.base.sandbox)?;
+        let path = judge_file.path().to_owned();
         let mut program = Program::confined(&path, &self.base.sandbox);
         program.judge = Some(Judge { path, locks: Locks::default(), anew: false, obeys: false });
         program.args.push(serde_json::json!({ "unbuilt": failure }).to_string().into());
-        Ok((program, placed))
+        Ok((program, judge_file))
     }
 }
 
-/// The sources of `lab` that are the course's, or the others. Without a course's folder, only tests
-/// are known to be. The runtime has no room for more.
-fn files_of(lab: &Lab, of_course: bool) -> Vec<&Path> {
-    let files = lab.files.iter().filter(|(path, it)| (it.is_ours || is_test(path)) == of_course);
+/// Returns the course's source files in `lab` if `from_course` is true, and otherwise the
+/// submission's source files. Test files are always treated as the course's files.
+///
+/// Returns at most 256 files, because the patched runtime cannot store more.
+fn source_paths(lab: &Lab, from_course: bool) -> Vec<&Path> {
+    let files = lab
+        .files
+        .iter()
+        .filter(|(path, file)| (file.is_from_course || is_test(path)) == from_course);
     files.map(|(path, _)| &**path).take(256).collect()
 }
 
-/// A link that gives the home of `lab` its own name back, if a test goes there by `../NAME`: the
-/// link's place in the run, and the home's. With the course's tests, only the folder of one of the
-/// course's assignments gets a link, since the name of a student's folder must not change a run.
-fn alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
-    let own = lab.root.file_name().filter(|_| !lab.has_course);
-    let name = lab.home.folder.file_name().or(own)?.to_str()?;
-    let home = lab.home.in_run(&lab.home.folder);
+/// Returns a symlink that gives the lab's base folder its original name in a run, if a source file
+/// refers to `../NAME`. The result is the path of the symlink and the path of its target.
+///
+/// With the course's tests, only the folder of a course assignment gets such a symlink, because the
+/// name of a student's folder must not affect a run.
+fn base_folder_alias(lab: &Lab) -> Option<(PathBuf, PathBuf)> {
+    let submission_name = lab.root.file_name().filter(|_| !lab.has_course);
+    let name = lab.base_folder.folder.file_name().or(submission_name)?.to_str()?;
+    let base_in_run = lab.base_folder.path_in_run(&lab.base_folder.folder);
     let is_used = lab.files.values().any(|file| file.text.contains(&format!("../{name}")));
-    is_used.then(|| (home.with_file_name(name), home))
+    is_used.then(|| (base_in_run.with_file_name(name), base_in_run))
 }
 
-/// Whether `lab` has a Raft, by the name of its package or the words of its sources.
-fn raft_in(lab: &Lab, calls: &[String]) -> RaftInLab {
+/// Detects whether `lab` contains a Raft, based on the name of its package and the identifiers in
+/// its sources.
+fn detect_raft(lab: &Lab, calls: &[String]) -> RaftDetection {
     let texts = || lab.files.iter().map(|(path, file)| (&**path, &*file.text));
-    let appends = |(_, text)| {
-        tokens(text).iter().any(|token| token.text.to_lowercase().contains("appendentr"))
+    let has_append_entries = |(_, text)| {
+        tokenize(text).iter().any(|token| token.text.to_lowercase().contains("appendentr"))
     };
-    let graded = Path::new(&lab.graded);
-    if !name(graded).to_string_lossy().starts_with("raft") && !texts().any(appends) {
-        RaftInLab::Absent
-    } else if Hooks::of(texts(), graded, calls).has_raft() {
-        RaftInLab::Hooked
+    let graded_package = Path::new(&lab.graded_package);
+    if !base_name(graded_package).to_string_lossy().starts_with("raft")
+        && !texts().any(has_append_entries)
+    {
+        RaftDetection::Absent
+    } else if Hooks::from_sources(texts(), graded_package, calls).has_raft() {
+        RaftDetection::Hooked
     } else {
-        RaftInLab::Unhooked
+        RaftDetection::Unhooked
     }
 }
 
-/// Whether the tests of `lab` may call `go`. With a course, a submission's files do not count: its
-/// failure could pass for a refusal.
+/// Returns whether the tests of `lab` may run the `go` command.
+///
+/// If the course's tests are used, submitted files are ignored. Otherwise a submission could make
+/// its failure look as if the grader had refused a `go` command.
 fn runs_go(lab: &Lab) -> bool {
-    let mut testers = lab.files.values().filter(|file| file.is_ours || !lab.has_course);
+    let mut tester_files = lab.files.values().filter(|file| file.is_from_course || !lab.has_course);
     let is_command = |text: &&str| *text == "go" || text.contains("go build");
     lab.starts_programs
-        && lab.scripted.is_empty()
-        && testers.any(|file| texts(&file.text).iter().any(is_command))
+        && lab.script_tests.is_empty()
+        && tester_files.any(|file| string_literals(&file.text).iter().any(is_command))
 }
 
-/// Whether `lab` may notice that timers changed in Go 1.23. Before, a tick stayed in the timer's
-/// channel after `Stop` and `Reset`, and `len` showed it.
+/// Returns whether `lab` may depend on the timer behaviour before Go 1.23. In those versions, a
+/// tick stayed in the timer's channel after `Stop` or `Reset`, and `len` counted it.
 fn reuses_timers(lab: &Lab) -> bool {
-    let (mut makes, mut reuses) = (false, false);
+    let (mut creates_timer, mut reuses_timer) = (false, false);
     for file in lab.files.values() {
-        let words: Vec<&str> = tokens(&file.text).iter().map(|token| token.text).collect();
+        let words: Vec<&str> = tokenize(&file.text).iter().map(|token| token.text).collect();
         for statement in words.split(|word| matches!(*word, "\n" | ";" | "{")) {
-            let has = |any: &[&str]| statement.iter().any(|word| any.contains(word));
-            if has(&["len", "cap"]) && statement.windows(3).any(|it| it == [".", "C", ")"]) {
+            let contains_any =
+                |candidates: &[&str]| statement.iter().any(|word| candidates.contains(word));
+            if contains_any(&["len", "cap"])
+                && statement.windows(3).any(|window| window == [".", "C", ")"])
+            {
                 return true;
             }
-            makes |= has(&["NewTimer", "NewTicker"]);
-            reuses |= has(&["Reset", "Stop"]) && !has(&["defer"]);
+            creates_timer |= contains_any(&["NewTimer", "NewTicker"]);
+            reuses_timer |= contains_any(&["Reset", "Stop"]) && !contains_any(&["defer"]);
         }
     }
-    makes && reuses
+    creates_timer && reuses_timer
 }
 
-/// Writes a file with the mode that it needs to be placed like a program.
+/// Writes `bytes` to `file` and makes the file executable, which `place` requires.
 fn write_executable(file: &Path, bytes: &[u8]) -> std::io::Result<()> {
     fs::write(file, bytes)?;
     fs::set_permissions(file, fs::Permissions::from_mode(0o755))
 }
 
-/// The names of those `flags` that no source of the course has as a string.
-fn foreign_flags<'a>(lab: &Lab, flags: &'a [String]) -> Vec<&'a str> {
+/// Returns the names of the test `flags` that do not appear as a string literal in any source file
+/// of the course.
+fn unknown_flags<'a>(lab: &Lab, flags: &'a [String]) -> Vec<&'a str> {
     let names = flags.iter().filter(|flag| flag.starts_with('-'));
     let names = names.filter_map(|flag| flag.trim_start_matches('-').split('=').next());
-    let sources = || lab.files.values().filter(|file| file.is_ours);
-    names.filter(|name| !sources().any(|it| it.text.contains(&format!("\"{name}\"")))).collect()
+    let sources = || lab.files.values().filter(|file| file.is_from_course);
+    names.filter(|name| !sources().any(|file| file.text.contains(&format!("\"{name}\"")))).collect()
 }

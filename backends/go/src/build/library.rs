@@ -1,8 +1,10 @@
-//! The common packages of Go's standard library, compiled once for labs in Go and for servers.
+//! Precompiles the common packages of Go's standard library, for labs in Go and for servers written
+//! in Go.
 //!
-//! They are kept as a build cache that no build can write to and that holds nothing of a
-//! submission. Other caches begin as copies of it. Go names each entry by a hash of its compiler,
-//! flags and sources, so one that does not fit is never used.
+//! The result is stored as a Go build cache. No build can write to this cache, and it contains
+//! nothing from a submission. Other build caches start as copies of it. Go identifies each cache
+//! entry by a hash of the compiler, the flags and the sources, so it never uses an entry that does
+//! not match.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -16,7 +18,7 @@ use confine::walk::Walk;
 use sha2::{Digest, Sha256};
 
 use super::GoBuilder;
-use super::command::Go;
+use super::command::GoCommand;
 use super::toolchain::Toolchain;
 use crate::cache::{short_name, touch};
 use crate::date::StartDate;
@@ -26,29 +28,34 @@ use crate::settings::{Base, GoSettings};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
-/// The variables with which the library is compiled. A build with other flags cannot use it.
+/// The environment variables with which Go's standard library is precompiled. A build with
+/// different flags cannot use the precompiled packages.
 pub const VARIABLES: [(&str, &str); 5] = [
     ("GOPROXY", "off"),
     ("GOTOOLCHAIN", "local"),
-    // Without data for debuggers and with fewer collections, it compiles a third faster.
-    // Our folder may lie in a repository, which the sandbox hides from git.
+    // Omitting debug data and collecting garbage less often makes compilation a third faster.
+    // `-buildvcs=false` is needed because the build folder may be in a Git repository that the
+    // sandbox hides.
     ("GOFLAGS", "-trimpath -gcflags=all=-dwarf=false -buildvcs=false"),
     ("GOGC", "400"),
     ("GOMEMLIMIT", "512MiB"),
 ];
 
-/// What the SDK imports, and small packages that many servers do. Their imports come along.
-const PACKAGES: &str = "bufio bytes container/heap container/list context encoding/json fmt log \
-                        maps math/rand os slices sort strconv strings";
+/// The standard packages to precompile, together with their imports. These are the packages that
+/// our Go SDK imports, and small packages that many servers use.
+const PRECOMPILED_PACKAGES: &str = "bufio bytes container/heap container/list context \
+                        encoding/json fmt log maps math/rand os slices sort strconv strings";
 
-/// The folder of the library that holds the cache.
-const CACHE: &str = "cache";
+/// Name of the subfolder that contains the build cache with the precompiled standard library.
+const CACHE_FOLDER: &str = "cache";
 
-/// Copies the library of the command `go` into the build cache `cache`. The first call compiles it
-/// and keeps it in `target`. Where that fails, builds compile what they need themselves.
+/// Copies the precompiled standard library of the toolchain `go` into the build cache `cache`.
+///
+/// The first call compiles the library and stores it in `target`. If this fails, the error is
+/// ignored, and each build compiles the packages that it needs.
 ///
 /// # Errors
-/// When we are interrupted.
+/// Fails if a signal interrupts the command.
 pub fn fill(
     cache: &Path,
     go: &Path,
@@ -56,7 +63,7 @@ pub fn fill(
     sandbox: &Sandbox,
     interrupt: &Interrupt,
 ) -> Result<()> {
-    let Ok(toolchain) = Toolchain::of_any_version(go) else { return Ok(()) };
+    let Ok(toolchain) = Toolchain::query_any_version(go) else { return Ok(()) };
     let base = Base {
         settings: GoSettings::default(),
         allow_unsafe: false,
@@ -66,36 +73,37 @@ pub fn fill(
     };
     let builder = GoBuilder {
         toolchain,
-        runtime: None,
-        race: false,
-        target: target.to_owned(),
+        patched_runtime: None,
+        detects_races: false,
+        target_folder: target.to_owned(),
         base,
         interrupt,
-        shows: false,
-        checked: Mutex::default(),
-        hidden: Vec::new(),
+        shows_progress: false,
+        checked_packages: Mutex::default(),
+        hidden_tests: Vec::new(),
     };
-    builder.fill(cache, &mut Activity::unseen())
+    builder.prefill_cache(cache, &mut Activity::unseen())
 }
 
 impl GoBuilder<'_> {
-    /// Like [`fill`], with our toolchain.
-    pub(super) fn fill(&self, cache: &Path, activity: &mut Activity) -> Result<()> {
-        if let Ok(library) = self.library(activity) {
-            // Go compiles again what is missing or cut short.
-            let _ = copy(&library.join(CACHE), cache);
+    /// Like [`fill`], but uses the toolchain of this builder.
+    pub(super) fn prefill_cache(&self, cache: &Path, activity: &mut Activity) -> Result<()> {
+        if let Ok(library) = self.ensure_library(activity) {
+            // Ignore errors, because Go recompiles missing or truncated cache entries.
+            let _ = copy_missing_files(&library.join(CACHE_FOLDER), cache);
         }
         if self.interrupt.signal().is_some() { Err(self.interrupt.stop()) } else { Ok(()) }
     }
 
-    /// The folder of the library. It appears whole, and never changes.
-    fn library(&self, activity: &mut Activity) -> Result<PathBuf> {
+    /// Precompiles the standard library unless it is cached, and returns its folder. The folder is
+    /// created atomically and never changes.
+    fn ensure_library(&self, activity: &mut Activity) -> Result<PathBuf> {
         let Toolchain { version, root, .. } = &self.toolchain;
-        let key = format!("{version} {} {VARIABLES:?} {PACKAGES}", root.display());
+        let key = format!("{version} {} {VARIABLES:?} {PRECOMPILED_PACKAGES}", root.display());
         let name = format!("library-{}", short_name(Sha256::new_with_prefix(key)));
-        let folder = self.programs()?.join(name);
+        let folder = self.programs_folder()?.join(name);
         if !folder.is_dir() {
-            let _lock = self.wait_for_others("go-library.lock", activity)?;
+            let _lock = self.acquire_build_lock("go-library.lock", activity)?;
             if !folder.is_dir() {
                 activity.at("compiling Go's own library (once, up to 2 minutes)");
                 self.compile_library(&folder)?;
@@ -106,32 +114,40 @@ impl GoBuilder<'_> {
     }
 
     fn compile_library(&self, folder: &Path) -> Result<()> {
-        let temporary = self.stage()?;
+        let temporary = self.create_stage()?;
         let stage = temporary.path();
-        // Otherwise Go would look for a module in the folders around.
-        fs::write(stage.join("go.mod"), "module library\n").map_err(|error| self.failed(&error))?;
-        let cache = stage.join(CACHE);
-        let go = Go { cache: Some(&cache), uses_c: false, ..Go::new(self, stage, stage) };
-        let answer =
-            go.call(["build"].into_iter().chain(PACKAGES.split(' ')).map(OsString::from))?;
-        if !answer.is_ok {
-            return Err(machine::fault("Go's library does not build", answer.errors.join("; ")));
+        // Write a `go.mod`, so that Go does not search the parent folders for a module.
+        fs::write(stage.join("go.mod"), "module library\n")
+            .map_err(|error| self.build_folder_error(&error))?;
+        let cache = stage.join(CACHE_FOLDER);
+        let go = GoCommand {
+            build_cache: Some(&cache),
+            uses_c: false,
+            ..GoCommand::new(self, stage, stage)
+        };
+        let outcome = go.run(
+            ["build"].into_iter().chain(PRECOMPILED_PACKAGES.split(' ')).map(OsString::from),
+        )?;
+        if !outcome.is_ok {
+            return Err(machine::fault("Go's library does not build", outcome.errors.join("; ")));
         }
-        // Where there are no locks, another grader may have been faster.
+        // Ignore errors, because another grader process may have created the folder first if file
+        // locks are not supported.
         let _ = fs::rename(stage, folder);
         Ok(())
     }
 }
 
-/// Copies the files that `to` lacks. Links would not do, since Go rewrites entries in place.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
+/// Copies the files in `from` that do not exist in `to`. Hard links would not work, because Go
+/// rewrites cache entries in place.
+fn copy_missing_files(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in Walk::new(from, Links::Refused) {
         let entry = entry?;
-        let place = to.join(entry.relative);
+        let destination = to.join(entry.relative);
         if entry.kind.is_dir() {
-            fs::create_dir_all(place)?;
-        } else if let Ok(mut file) = File::create_new(place) {
+            fs::create_dir_all(destination)?;
+        } else if let Ok(mut file) = File::create_new(destination) {
             io::copy(&mut File::open(entry.path)?, &mut file)?;
         }
     }

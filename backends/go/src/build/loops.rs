@@ -1,142 +1,163 @@
-//! Makes the loops of a lab count their rounds, so that computing takes time on the seeded clock.
+//! Instruments the loops of a lab, so that each iteration takes simulated time on the seeded clock.
 //!
-//! Each loop's body begins with a call into the runtime, on the line of its brace: all lines keep
-//! their numbers. A loop whose body cannot be told for certain stays as it is.
+//! A call into the runtime is inserted at the start of each loop body. The call is on the line of
+//! the opening brace, so line numbers do not change. A loop stays unchanged if its body cannot be
+//! identified with certainty.
 
 use std::path::Path;
 
-use super::spins::Spins;
-use crate::plan::syntax::{Kind, Token, tokens};
+use super::spins::IdleAnalysis;
+use crate::plan::syntax::{Token, TokenKind, tokenize};
 
-const IMPORT: &str = "; import graderRuntime \"runtime\"";
-const COUNT: &str = " graderRuntime.GraderLoop();";
-/// The variable of a loop that does not count its rounds, and its first value. By it the runtime
-/// paces a test's clients; see `runtime/pace.go`.
-const ROUNDS: &str = "graderRounds";
-const NO_ROUNDS: &str = "(graderRuntime.GraderRounds{})";
-/// The part of that variable by which the runtime knows an idle spin; see `runtime/spin.go`.
-const SPIN: &str = "graderRounds.Spin";
-/// The call at the top of a tester's loop that counts its rounds; see `runtime/pace.go`.
-const WORK: &str = "graderRuntime.GraderCount";
+const RUNTIME_IMPORT: &str = "; import graderRuntime \"runtime\"";
+const COUNT_CALL: &str = " graderRuntime.GraderLoop();";
+/// Name of the state variable that is added to unbounded loops and to loops that can be idle. The
+/// runtime uses it to slow down a test's busy clients (see `runtime/pace.go`).
+const STATE_VAR: &str = "graderRounds";
+/// Go expression for the initial value of a loop's state variable.
+const INITIAL_STATE: &str = "(graderRuntime.GraderRounds{})";
+/// The field of a loop's state variable with which the runtime detects an idle busy loop (see
+/// `runtime/spin.go`).
+const SPIN_FIELD: &str = "graderRounds.Spin";
+/// The runtime function that is called in each iteration of a bounded loop in a test file (see
+/// `runtime/pace.go`).
+const FIXED_WORK_CALL: &str = "graderRuntime.GraderCount";
 
-/// How the names of a tester's files end: `kv_test.go`, `test.go`, `kvtest.go`.
-const TESTER: &str = "test.go";
+/// File name suffix of a tester's files, such as `kv_test.go`, `test.go` and `kvtest.go`.
+const TESTER_SUFFIX: &str = "test.go";
 
-/// The `text` of `file`, with the calls.
-pub(super) fn counted(file: &Path, text: &str, spins: &Spins<'_>) -> String {
-    let tokens = tokens(text);
-    let is_tester = file.to_string_lossy().ends_with(TESTER);
-    // A jump can make a loop, too.
+/// Returns the source `text` of `file` with calls into the runtime inserted in each loop.
+pub(super) fn instrument(file: &Path, text: &str, spins: &IdleAnalysis<'_>) -> String {
+    let tokens = tokenize(text);
+    let is_tester = file.to_string_lossy().ends_with(TESTER_SUFFIX);
+    // Also instrument each `goto`, because it can form a loop.
     let jumps = tokens.iter().filter(|token| token.is("goto"));
-    let mut added: Vec<_> = jumps.map(|word| (word.start, COUNT.to_owned())).collect();
-    for (at, word) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
-        let Some((header, brace)) = header(&tokens[at + 1..]) else { continue };
-        added.push((brace.start + 1, COUNT.to_owned()));
-        let has = |text| header.iter().any(|token| token.is(text));
-        let is_bounded = has("<") || has(">");
-        let is_paced = !has("range") && (!is_bounded || has("time"));
-        if is_tester && !is_paced && !is_over_channel(&header, &tokens) {
-            added.extend(counted_work(file, &tokens[..=at], brace));
+    let mut edits: Vec<_> = jumps.map(|keyword| (keyword.start, COUNT_CALL.to_owned())).collect();
+    for (index, keyword) in tokens.iter().enumerate().filter(|(_, token)| token.is("for")) {
+        let Some((header, brace)) = parse_header(&tokens[index + 1..]) else { continue };
+        edits.push((brace.start + 1, COUNT_CALL.to_owned()));
+        let header_has = |text| header.iter().any(|token| token.is(text));
+        let is_bounded = header_has("<") || header_has(">");
+        let is_paced = !header_has("range") && (!is_bounded || header_has("time"));
+        if is_tester && !is_paced && !ranges_over_channel(&header, &tokens) {
+            edits.extend(fixed_work_calls(file, &tokens[..=index], brace));
         }
-        let changes = spins.changes(file, &tokens[at + 1..]);
-        let declared = declare_rounds(word.start + word.text.len(), &header, brace);
-        let Some(declared) = declared.filter(|_| is_paced || changes.is_some()) else { continue };
-        added.extend(declared);
+        let change_offsets = spins.loop_changes(file, &tokens[index + 1..]);
+        let declaration = declare_state_var(keyword.start + keyword.text.len(), &header, brace);
+        let Some(declaration) = declaration.filter(|_| is_paced || change_offsets.is_some()) else {
+            continue;
+        };
+        edits.extend(declaration);
         if is_paced {
-            // A pause would take from the time that a loop with a deadline has.
-            let rests = is_tester && !has("time");
-            added.push((brace.start + 1, format!(" {ROUNDS}.Next({rests});")));
+            // Do not pause a loop that uses `time`, because a pause would use up the time until the
+            // loop's deadline.
+            let may_pause = is_tester && !header_has("time");
+            edits.push((brace.start + 1, format!(" {STATE_VAR}.Next({may_pause});")));
         }
-        if let Some(changes) = changes {
-            added.push((brace.start + 1, format!(" {SPIN}.Next();")));
-            added.extend(changes.into_iter().map(|at| (at, format!(" {SPIN}.Change();"))));
+        if let Some(change_offsets) = change_offsets {
+            edits.push((brace.start + 1, format!(" {SPIN_FIELD}.Next();")));
+            edits.extend(
+                change_offsets
+                    .into_iter()
+                    .map(|offset| (offset, format!(" {SPIN_FIELD}.Change();"))),
+            );
         }
     }
-    let name = tokens.get(1).filter(|_| tokens[0].is("package") && !added.is_empty());
+    let name = tokens.get(1).filter(|_| tokens[0].is("package") && !edits.is_empty());
     let Some(name) = name else { return text.to_owned() };
-    added.push((name.start + name.text.len(), IMPORT.to_owned()));
-    inserted(text, added)
+    edits.push((name.start + name.text.len(), RUNTIME_IMPORT.to_owned()));
+    apply_insertions(text, edits)
 }
 
-/// The calls by which the runtime knows that a tester does a fixed amount of work, and so paces
-/// nobody. `before` ends with the loop's `for`.
-fn counted_work(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(usize, String); 2] {
-    // A label must stay right before its loop.
+/// Returns the calls to insert for a bounded loop in a test file. They tell the runtime that the
+/// tester does a fixed amount of work, so that no client is paused. `before` ends with the loop's
+/// `for` token.
+fn fixed_work_calls(file: &Path, before: &[Token<'_>], brace: Token<'_>) -> [(usize, String); 2] {
+    // If the loop has a label, insert the call before the label, because a label must directly
+    // precede its loop.
     let first = match before {
         [.., end, label, colon, _]
             if colon.is(":")
                 && !label.is("default")
-                && (end.kind == Kind::End || end.is("{") || end.is(":")) =>
+                && (end.kind == TokenKind::StatementEnd || end.is("{") || end.is(":")) =>
         {
             label
         }
         _ => &before[before.len() - 1],
     };
-    // Two loops that share a number can only be paced a little more or less.
+    // Derive a one-byte loop ID from the file name and the offset. A collision is harmless, because
+    // it only makes clients pause a little more or less.
     let name = file.file_name().unwrap_or_default().as_encoded_bytes();
-    let number =
+    let loop_id =
         name.iter().fold(first.start.to_le_bytes()[0], |sum, byte| sum.wrapping_add(*byte));
     [
-        (first.start, format!("{WORK}From({number}); ")),
-        (brace.start + 1, format!(" {WORK}({number});")),
+        (first.start, format!("{FIXED_WORK_CALL}From({loop_id}); ")),
+        (brace.start + 1, format!(" {FIXED_WORK_CALL}({loop_id});")),
     ]
 }
 
-/// Whether `header` ranges over a name that `tokens` declare as a channel. Such a loop has no end.
-fn is_over_channel(header: &[Token<'_>], tokens: &[Token<'_>]) -> bool {
-    let Some(name) = header.last().filter(|last| last.kind == Kind::Word) else { return false };
-    let declares = |statement: &[Token<'_>]| {
+/// Returns whether the loop `header` ranges over a variable that `tokens` declare as a channel.
+/// Such a loop is unbounded.
+fn ranges_over_channel(header: &[Token<'_>], tokens: &[Token<'_>]) -> bool {
+    let Some(name) = header.last().filter(|last| last.kind == TokenKind::Word) else {
+        return false;
+    };
+    let declares_channel = |statement: &[Token<'_>]| {
         let mut rest = statement.iter().skip_while(|token| !token.is(name.text));
         rest.any(|token| token.is("chan"))
     };
     header.iter().any(|token| token.is("range"))
-        && tokens.split(|token| token.kind == Kind::End || token.is("{")).any(declares)
+        && tokens
+            .split(|token| token.kind == TokenKind::StatementEnd || token.is("{"))
+            .any(declares_channel)
 }
 
-/// `text` with the `added` words, each at its byte.
-pub(super) fn inserted(text: &str, mut added: Vec<(usize, String)>) -> String {
-    added.sort_by_key(|(at, _)| *at);
-    let (mut changed, mut done) = (String::new(), 0);
-    for (at, words) in added {
-        changed.extend([&text[done..at], &words]);
-        done = at;
+/// Returns `text` with `edits` inserted. Each edit is a byte offset and the string to insert there.
+pub(super) fn apply_insertions(text: &str, mut edits: Vec<(usize, String)>) -> String {
+    edits.sort_by_key(|(offset, _)| *offset);
+    let (mut output, mut copied_until) = (String::new(), 0);
+    for (offset, insertion) in edits {
+        output.extend([&text[copied_until..offset], &insertion]);
+        copied_until = offset;
     }
-    changed + &text[done..]
+    output + &text[copied_until..]
 }
 
-/// Most tokens of a loop's header.
-const LONGEST_HEADER: usize = 2000;
+/// Maximum number of tokens in a loop header.
+const MAX_HEADER_TOKENS: usize = 2000;
 
-/// The tokens of a loop's header that are in no brackets, and the brace of its body. `rest` begins
-/// after `for`.
+/// Parses a loop header from `rest`, which starts after `for`. Returns the header's tokens that are
+/// outside brackets, and the opening brace of the loop body.
 ///
-/// A brace in a header belongs to a type or a literal, and Go allows those only after `struct`,
-/// `interface`, `func` or `[…]` there, not after a type's name alone.
-pub(super) fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
+/// A brace inside a header belongs to a type or a literal. Go allows such a brace only after
+/// `struct`, `interface`, `func` or `[…]`, and not after a plain type name.
+pub(super) fn parse_header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a>)> {
     let (mut header, mut depth) = (Vec::<Token<'a>>::new(), 0_usize);
-    // Whether a type has begun whose literal, or a function whose body, is still to come.
+    // `in_type` is true after the start of a type or a function literal, until the brace of its
+    // value or body.
     let mut in_type = false;
-    for &token in rest.iter().take(LONGEST_HEADER) {
+    for &token in rest.iter().take(MAX_HEADER_TOKENS) {
         let last = header.last();
         if depth == 0 && token.is("{") {
-            let is_of_type = last.is_some_and(|last| last.is("struct") || last.is("interface"));
-            if !is_of_type && !std::mem::take(&mut in_type) {
+            let is_type_body = last.is_some_and(|last| last.is("struct") || last.is("interface"));
+            if !is_type_body && !std::mem::take(&mut in_type) {
                 return Some((header, token));
             }
         } else if depth == 0 {
-            let is_index = last.is_some_and(Token::may_end);
-            let is_function = token.is("func") || token.is("map") || token.is("struct");
-            if is_function || (token.is("[") && !is_index) {
+            let is_index = last.is_some_and(Token::can_end_statement);
+            let starts_type = token.is("func") || token.is("map") || token.is("struct");
+            if starts_type || (token.is("[") && !is_index) {
                 in_type = true;
-            } else if token.is("(") && last.is_some_and(|last| last.kind == Kind::Word) {
-                // A conversion, such as `[]byte(text)`.
+            } else if token.is("(") && last.is_some_and(|last| last.kind == TokenKind::Word) {
+                // A parenthesis after a type name starts a conversion such as `[]byte(text)`, so no
+                // brace of a literal follows.
                 in_type &= last.is_some_and(|last| last.is("func"));
-            } else if token.kind == Kind::End && (token.text == "\n" || in_type) {
+            } else if token.kind == TokenKind::StatementEnd && (token.text == "\n" || in_type) {
                 return None;
             }
         }
-        let opens = ["(", "[", "{"].iter().any(|mark| token.is(mark));
-        let closes = [")", "]", "}"].iter().any(|mark| token.is(mark));
+        let opens = ["(", "[", "{"].iter().any(|bracket| token.is(bracket));
+        let closes = [")", "]", "}"].iter().any(|bracket| token.is(bracket));
         depth = if closes { depth.checked_sub(1)? } else { depth };
         header.extend((depth == 0).then_some(token));
         depth += usize::from(opens);
@@ -144,36 +165,39 @@ pub(super) fn header<'a>(rest: &[Token<'a>]) -> Option<(Vec<Token<'a>>, Token<'a
     None
 }
 
-/// The words that give a loop the variable [`ROUNDS`], and their places. Its `header` begins at
-/// `start`.
-fn declare_rounds(
+/// Returns the insertions that declare [`STATE_VAR`] in a loop `header`, which begins at the byte
+/// offset `start`. Returns `None` if the variable cannot be added to the header's init statement.
+fn declare_state_var(
     start: usize,
     header: &[Token<'_>],
     brace: Token<'_>,
 ) -> Option<Vec<(usize, String)>> {
-    let alone = format!(" {ROUNDS} := {NO_ROUNDS}");
-    let Some(end) = header.iter().position(|token| token.kind == Kind::End) else {
-        return Some(vec![(start, alone + ";"), (brace.start, ";".to_owned())]);
+    let declaration = format!(" {STATE_VAR} := {INITIAL_STATE}");
+    let Some(end) = header.iter().position(|token| token.kind == TokenKind::StatementEnd) else {
+        return Some(vec![(start, declaration + ";"), (brace.start, ";".to_owned())]);
     };
     if end == 0 {
-        return Some(vec![(start, alone)]);
+        return Some(vec![(start, declaration)]);
     }
-    let (names, values) = header[..end].split_at(header[..end].iter().position(|it| it.is(":"))?);
+    let (names, values) =
+        header[..end].split_at(header[..end].iter().position(|token| token.is(":"))?);
     let commas = |tokens: &[Token<'_>]| tokens.iter().filter(|token| token.is(",")).count();
-    let value = (values[0].start + ":=".len(), format!(" {NO_ROUNDS},"));
-    (commas(names) == commas(values)).then(|| vec![(start, format!(" {ROUNDS},")), value])
+    let value = (values[0].start + ":=".len(), format!(" {INITIAL_STATE},"));
+    (commas(names) == commas(values)).then(|| vec![(start, format!(" {STATE_VAR},")), value])
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// `body` as it is compiled in `file`, in short: `#` counts, `R` is the variable and `0R` its
-    /// first value.
-    fn short(file: &str, body: &str) -> String {
-        let text = counted(Path::new(file), &format!("package a\n{body}"), &Spins::default());
-        let text = text.replace(COUNT, "#").replace(NO_ROUNDS, "0R").replace(ROUNDS, "R");
-        text.replace(IMPORT, "")["package a\n".len()..].to_owned()
+    /// Instruments `body` as the contents of `file`, and abbreviates the result. `#` replaces the
+    /// counting call, `R` the state variable, and `0R` its initial value.
+    fn abbreviated_output(file: &str, body: &str) -> String {
+        let text =
+            instrument(Path::new(file), &format!("package a\n{body}"), &IdleAnalysis::default());
+        let text =
+            text.replace(COUNT_CALL, "#").replace(INITIAL_STATE, "0R").replace(STATE_VAR, "R");
+        text.replace(RUNTIME_IMPORT, "")["package a\n".len()..].to_owned()
     }
 
     #[test]
@@ -192,7 +216,7 @@ mod tests {
             "for func() int { return 1 }() < n {#}",
             "x := `for {`; _ = \"for {\" /* for { */",
         ] {
-            assert_eq!(short("a.go", &expected.replace('#', "")), expected);
+            assert_eq!(abbreviated_output("a.go", &expected.replace('#', "")), expected);
         }
     }
 
@@ -213,7 +237,7 @@ mod tests {
                 "for R := 0R; a < b ;{# R.Spin.Next(); if c { R.Spin.Change(); a++ } }",
             ),
         ] {
-            assert_eq!(short(file, header), expected);
+            assert_eq!(abbreviated_output(file, header), expected);
         }
     }
 
@@ -226,7 +250,7 @@ mod tests {
             ("default: for range n {", "default: WFrom; for range n {# W;"),
             ("c := make(chan T); for m := range c {", "c := make(chan T); for m := range c {#"),
         ] {
-            let text = short("a_test.go", body).replace(WORK, "W");
+            let text = abbreviated_output("a_test.go", body).replace(FIXED_WORK_CALL, "W");
             let text = regex_lite::Regex::new(r"\(\d+\)").expect("valid").replace_all(&text, "");
             assert_eq!(text, expected);
         }
@@ -234,9 +258,10 @@ mod tests {
 
     #[test]
     fn a_file_gets_the_import_only_with_a_loop() {
-        let counted = |text| counted(Path::new("raft.go"), text, &Spins::default());
-        assert_eq!(counted("package a // for\n"), "package a // for\n");
-        let expected = format!("package a{IMPORT}\nfunc f() {{ for range 2 {{{COUNT}}} }}");
-        assert_eq!(counted("package a\nfunc f() { for range 2 {} }"), expected);
+        let instrumented = |text| instrument(Path::new("raft.go"), text, &IdleAnalysis::default());
+        assert_eq!(instrumented("package a // for\n"), "package a // for\n");
+        let expected =
+            format!("package a{RUNTIME_IMPORT}\nfunc f() {{ for range 2 {{{COUNT_CALL}}} }}");
+        assert_eq!(instrumented("package a\nfunc f() { for range 2 {} }"), expected);
     }
 }

@@ -1,57 +1,59 @@
-//! From a Go package to a program with its own tests, or the course's, and to what judges it.
+//! Builds a Go package into a test binary, with the package's tests or the course's tests. Also
+//! builds the judge that runs this binary.
 //!
 //! ```text
 //! package ─► lab ─► refusals? ─► stage ─► fetch ─► compile ─► layout
 //! ```
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `toolchain` | finds Go |
-//! | `versions` | the versions that are supported |
-//! | `install` | downloads one |
-//! | `servers` | the Go that builds a server |
-//! | `lab` | the files that a package is built from, the course's among them |
-//! | `reader` | finds these files, and says which of two counts |
-//! | `module` | its `go.mod` |
-//! | `imports` | import paths, and the folders that they mean |
-//! | `home` | the places of its folders in import paths and in a run |
-//! | `data` | the files that its tests read |
-//! | `variables` | the environment variables that it reads |
-//! | `refusals` | what a submission may not have in it |
-//! | `suites` | the suites, by the names of the tests |
-//! | `labs` | a whole course: several labs in one catalogue |
-//! | `carried` | what an autograder needs besides the course's folder |
-//! | `script`, `shell/` | Go tests for a test script, and their interpreter of bash |
-//! | `stage` | the sources as `go` gets them |
-//! | `loops` | makes their loops count on the seeded clock |
-//! | `spins` | finds the rounds of loops that change nothing |
-//! | `shapes`, `hooks` | recognises servers, clients and the network, and has them recorded |
-//! | `histories` | has a history recorded that is not linearizable |
+//! | `toolchain` | finds the Go toolchain |
+//! | `versions` | lists the supported Go versions |
+//! | `install` | downloads a supported Go version |
+//! | `servers` | selects the Go toolchain for servers that speak JSON lines |
+//! | `lab` | defines `Lab`, which contains all input files of a build |
+//! | `reader` | reads a `Lab`, and chooses between course files and submitted files |
+//! | `module` | parses and rewrites `go.mod` |
+//! | `imports` | converts between import paths and folders |
+//! | `base_folder` | maps a lab's folders to import paths and to paths in a run |
+//! | `data` | collects the data files that tests read |
+//! | `variables` | finds the environment variables that a lab reads |
+//! | `refusals` | finds forbidden code in a submission |
+//! | `suites` | groups tests into suites by their names |
+//! | `multi_lab` | combines several labs of a course into one catalogue |
+//! | `carried` | collects the files that an offline autograder needs |
+//! | `script`, `shell/` | generate Go tests from a test script, and interpret bash |
+//! | `stage` | writes the instrumented sources to a build folder |
+//! | `loops` | instruments loops, so that they take simulated time |
+//! | `spins` | finds loop iterations that have no side effects |
+//! | `shapes`, `hooks` | recognise servers, clients and the network, and add recording hooks |
+//! | `histories` | adds hooks that record non-linearizable histories |
 //! | `raft_interface` | recognises the interface of a course's Raft |
-//! | `player` | builds that Raft with the player of scenarios |
-//! | `dependencies` | makes loops count in copies of other modules |
-//! | `redirect` | makes the sources call our `runtime.Caller` and `log.Fatal` |
-//! | `fetch` | downloads the modules that it needs |
-//! | `compile` | builds its test binary, programs and plugins |
-//! | `layout` | puts them where runs reach them |
-//! | `network` | the network that its runs get |
-//! | `command` | one call of `go` |
-//! | `library` | Go's standard library, compiled once |
-//! | `errors` | what it says of a package that does not build |
-//! | `hidden` | takes hidden tests out of those errors |
-//! | `cgo` | the packages that do not work without C |
-//! | `runtime` | changes Go's runtime, so that a run follows from its seed |
-//! | `judge` | the program that judges runs |
-//! | `sample` | a known-good lab, with which the machine is tried |
-//! | `harness/` | the part in Go: it judges a run, and runs the test in another process |
+//! | `player` | builds the test binary that runs scenarios on a Raft |
+//! | `dependencies` | instruments the loops in copies of third-party modules |
+//! | `redirect` | redirects calls of `runtime.Caller` and `log.Fatal` |
+//! | `fetch` | downloads third-party modules |
+//! | `compile` | compiles the test binary, programs and plugins |
+//! | `layout` | makes the built files accessible to runs |
+//! | `network` | decides whether runs get network access |
+//! | `command` | runs `go` in the sandbox |
+//! | `library` | precompiles Go's standard library |
+//! | `errors` | parses compiler errors |
+//! | `hidden_tests` | removes hidden tests from compiler errors |
+//! | `cgo` | finds packages that need cgo |
+//! | `runtime` | patches Go's runtime, so that the seed determines a run |
+//! | `judge` | builds the judge |
+//! | `sample` | checks the machine with a known-good lab |
+//! | `judge/` | the judge's Go code, which runs a test in a subprocess and decides the verdict |
 
-/// The text of a file in `backends/go`.
+/// Includes a file as a string. The path is relative to `backends/go`.
 macro_rules! go_source {
     ($path:literal) => {
         include_str!(concat!("../../", $path))
     };
 }
 
+mod base_folder;
 pub mod carried;
 mod cgo;
 mod command;
@@ -60,19 +62,18 @@ mod data;
 mod dependencies;
 mod errors;
 mod fetch;
-mod hidden;
+mod hidden_tests;
 mod histories;
-mod home;
 mod hooks;
 mod imports;
 pub mod install;
 mod judge;
 mod lab;
-mod labs;
 mod layout;
 pub mod library;
 mod loops;
 mod module;
+mod multi_lab;
 pub mod network;
 mod player;
 mod raft_interface;
@@ -120,97 +121,106 @@ use crate::settings::{Disputes, GoClock, Violations};
 use crate::signals::Interrupt;
 use crate::terminal::{self, Activity};
 use lab::Lab;
-use network::Network;
-use runtime::Runtime;
+use network::NetworkAccess;
+use runtime::PatchedRuntime;
 use toolchain::Toolchain;
 
-/// The patched runtime keeps its descriptors just below this number.
-const OPEN_FILES: u64 = 1024;
+/// Minimum limit on open files that a run needs. The patched Go runtime uses the file descriptors
+/// just below this number.
+const MIN_OPEN_FILES: u64 = 1024;
 
-/// All that is needed to build Go packages.
+/// Builds Go packages. It contains the toolchain and the settings that all builds share.
 pub struct GoBuilder<'a> {
-    /// The toolchain.
     toolchain: Toolchain,
-    /// The runtime for submissions, where it is not the toolchain's own.
-    runtime: Option<Runtime>,
+    /// The patched Go runtime for submissions, or `None` if they use the unmodified runtime.
+    patched_runtime: Option<PatchedRuntime>,
     /// Whether submissions are built with the race detector.
-    race: bool,
-    /// Our folder for all that is made.
-    target: PathBuf,
-    /// Settings and sandbox.
+    detects_races: bool,
+    /// The folder for all build output and caches.
+    target_folder: PathBuf,
+    /// The Go settings and the sandbox for builds.
     base: Base,
-    /// When to stop.
+    /// Reports whether a signal has interrupted the command.
     interrupt: &'a Interrupt,
-    /// Whether to show what is being done.
-    shows: bool,
-    /// The packages in which [`check_course`](Self::check_course) has found nothing wrong.
-    checked: Mutex<Vec<PathBuf>>,
-    /// Patterns for the ids of the tests that no error may quote.
-    hidden: Vec<Regex>,
+    /// Whether to show build progress in the terminal. Executables are cached only if this is set.
+    shows_progress: bool,
+    /// The course packages that have already passed [`check_course`](Self::check_course).
+    checked_packages: Mutex<Vec<PathBuf>>,
+    /// Patterns that match the IDs of hidden tests. Compiler errors must not quote these tests.
+    hidden_tests: Vec<Regex>,
 }
 
-/// A remark for reports.
-const RACES: &str = "built with the race detector: the simulated clock is synctest, and a seed \
-                     does not fix a run";
+/// The note that is added to reports if the race detector is enabled.
+const RACE_DETECTOR_NOTE: &str = "built with the race detector: the simulated clock is synctest, \
+                     and a seed does not fix a run";
 
 impl<'a> GoBuilder<'a> {
-    /// One that builds with the toolchain that `base` means, and the race detector if `race` or the
-    /// settings say so.
+    /// Creates a builder for the Go toolchain that the settings in `base` select. The race detector
+    /// is enabled if `race` is true or the settings enable it.
     ///
     /// # Errors
-    /// When there is none, or not one for the clock that is wanted.
-    pub fn new(base: Base, race: bool, interrupt: &'a Interrupt, shows: bool) -> Result<Self> {
+    /// Fails if there is no Go toolchain, or if the toolchain does not support the requested clock.
+    pub fn new(
+        base: Base,
+        race: bool,
+        interrupt: &'a Interrupt,
+        shows_progress: bool,
+    ) -> Result<Self> {
         let toolchain = Toolchain::find(base.settings.toolchain.as_deref())?;
         let race = race || base.settings.race;
-        // The detector has threads and a memory of its own, which follow from no seed.
+        // The race detector needs the `synctest` clock, because the seed cannot control the
+        // detector's threads and memory.
         let clock = if race { Some(GoClock::Synctest) } else { base.settings.clock };
-        let runtime = Runtime::of(&toolchain, clock)?;
-        let target = base.target.clone();
-        let checked = Mutex::default();
+        let patched_runtime = PatchedRuntime::for_toolchain(&toolchain, clock)?;
+        let target_folder = base.target.clone();
+        let checked_packages = Mutex::default();
         Ok(Self {
             toolchain,
-            runtime,
-            race,
-            target,
+            patched_runtime,
+            detects_races: race,
+            target_folder,
             base,
             interrupt,
-            shows,
-            checked,
-            hidden: Vec::new(),
+            shows_progress,
+            checked_packages,
+            hidden_tests: Vec::new(),
         })
     }
 
-    /// Returns a builder whose errors quote no test with an id that matches one of `hidden`.
+    /// Returns a builder whose compiler errors do not quote any test whose ID matches a pattern in
+    /// `hidden`.
     #[doc(hidden)]
     #[must_use]
     pub fn hiding(self, hidden: Vec<Regex>) -> Self {
-        Self { hidden, ..self }
+        Self { hidden_tests: hidden, ..self }
     }
 
-    /// The program of `package` with its tests, and the judge. Of a whole course, those of the labs
-    /// with `wanted` suites.
+    /// Builds the test binary of `package` and the judge. If `package` consists of several labs,
+    /// builds only the labs that have a suite in `wanted`.
     pub fn harness(&self, package: &GoPackage, wanted: Wanted<'_>) -> Result<Harness> {
         if !package.labs.is_empty() {
-            return self.harness_of_labs(package, wanted);
+            return self.build_multi_lab_harness(package, wanted);
         }
-        let lab = Lab::read(package).map_err(|why| unreadable(&package.folder, &why))?;
+        let lab = Lab::read(package).map_err(|error| unreadable_error(&package.folder, &error))?;
         let catalogue = self.catalogue(&lab)?;
-        let mut harness = self.harness_of(lab, package, catalogue)?;
-        harness.notes.extend(package.remarks());
+        let mut harness = self.build_lab_harness(lab, package, catalogue)?;
+        harness.notes.extend(package.ungraded_test_notes());
         Ok(harness)
     }
 
-    /// The line that shows that `name` is being built, followed by a `purpose`.
-    fn activity(&self, name: &str, purpose: &str) -> Activity {
-        if self.shows {
+    /// Starts a progress line that says "building `name`", followed by `purpose`. The line is
+    /// invisible if progress output is disabled.
+    fn start_activity(&self, name: &str, purpose: &str) -> Activity {
+        if self.shows_progress {
             Activity::new(format!("building `{name}`{purpose}"))
         } else {
             Activity::unseen()
         }
     }
 
-    /// The harness of a `lab` that was read from `package`, and whose tests are in `catalogue`.
-    fn harness_of(
+    /// Checks `lab` for forbidden code, and builds its harness. `lab` was read from `package`, and
+    /// `catalogue` lists its tests.
+    fn build_lab_harness(
         &self,
         mut lab: Lab,
         package: &GoPackage,
@@ -218,32 +228,41 @@ impl<'a> GoBuilder<'a> {
     ) -> Result<Harness> {
         let folder = &package.folder;
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        // A script's tests share no process with the submission.
-        let is_free = self.base.allow_unsafe || !lab.scripted.is_empty();
+        // Allow unsafe code in a lab that a script tests, because the script does not run in the
+        // submission's process.
+        let allows_unsafe = self.base.allow_unsafe || !lab.script_tests.is_empty();
         let has_course = package.course.is_some();
-        if !is_free && !has_course {
-            lab.notes.extend(refusals::warning(&lab));
+        if !allows_unsafe && !has_course {
+            lab.notes.extend(refusals::forbidden_code_warning(&lab));
         }
-        let refusals = if !is_free && has_course { refusals::of(&lab) } else { Vec::new() };
+        let refusals = if !allows_unsafe && has_course {
+            refusals::check_submission(&lab)
+        } else {
+            Vec::new()
+        };
         if !refusals.is_empty() {
-            return Err(refused(&name, folder, &refusals).with_remedy(refusals::REMEDY));
+            return Err(
+                refused(&name, folder, &refusals).with_remedy(refusals::ALLOW_UNSAFE_ADVICE)
+            );
         }
-        let assembly = refusals::of_assembly(&lab);
-        if !assembly.is_empty() && !self.base.allow_unsafe {
-            return Err(refused(&name, folder, &assembly));
+        let assembly_refusals = refusals::check_assembly(&lab);
+        if !assembly_refusals.is_empty() && !self.base.allow_unsafe {
+            return Err(refused(&name, folder, &assembly_refusals));
         }
-        if let Some(interface) = lab.played.clone() {
-            player::add(&mut lab, &interface);
+        if let Some(interface) = lab.scenario_interface.clone() {
+            player::add_to_lab(&mut lab, &interface);
         }
-        let mut activity =
-            self.activity(&name, if lab.played.is_some() { " for scenarios" } else { "" });
+        let mut activity = self.start_activity(
+            &name,
+            if lab.scenario_interface.is_some() { " for scenarios" } else { "" },
+        );
         let start = Instant::now();
-        if let Some(course) = package.course.as_ref().filter(|_| lab.is_replaced) {
+        if let Some(course) = package.course.as_ref().filter(|_| lab.has_replaced_source) {
             self.check_course(course, &mut activity)?;
         }
         if catalogue.suites.is_empty() {
             let folder = folder.display();
-            return Err(no_tests(
+            return Err(no_tests_error(
                 package,
                 format!(
                     "there are no tests in {folder}: a test is a function `TestName` in a file \
@@ -251,16 +270,19 @@ impl<'a> GoBuilder<'a> {
                 ),
             ));
         }
-        let judge = self.judge(&mut activity)?;
+        let judge = self.ensure_judge(&mut activity)?;
         let toolkit_time = start.elapsed();
         activity.at("compiling");
         let flags = &self.base.settings.flags;
-        Ok(Harness { toolkit_time, ..self.assemble(lab, folder, catalogue, flags, &judge)? })
+        Ok(Harness {
+            toolkit_time,
+            ..self.assemble_harness(lab, folder, catalogue, flags, &judge)?
+        })
     }
 
-    /// Compiles `lab`, whose package lies in `folder` and whose tests get `flags`, and puts it
-    /// together with the `judge`.
-    fn assemble(
+    /// Compiles `lab`, and combines its test binary with the judge into a `Harness`. `folder` is
+    /// the folder of the lab's package, and `flags` are passed to the tests.
+    fn assemble_harness(
         &self,
         lab: Lab,
         folder: &Path,
@@ -268,27 +290,36 @@ impl<'a> GoBuilder<'a> {
         flags: &[String],
         judge: &Path,
     ) -> Result<Harness> {
-        if self.runtime.is_some() {
-            machine::check_files(OPEN_FILES)?;
+        if self.patched_runtime.is_some() {
+            machine::check_files(MIN_OPEN_FILES)?;
         }
-        let network = Network::of(&lab, &self.base.sandbox)?;
+        let network = NetworkAccess::for_lab(&lab, &self.base.sandbox)?;
         let stage = match self.build(&lab, folder, &catalogue, judge) {
             Err(stop) if stop.defect().is_some() => {
-                let failure = self.cgo(&lab, judge)?.excuse(&stop).ok_or(stop)?;
-                return Ok(Harness { catalogue, ..self.failing(&failure, judge)? });
+                let failure =
+                    self.find_cgo_packages(&lab, judge)?.undetermined_failure(&stop).ok_or(stop)?;
+                return Ok(Harness { catalogue, ..self.failing_harness(&failure, judge)? });
             }
-            built => built?,
+            result => result?,
         };
-        let cgo = self.cgo(&lab, judge)?;
+        let cgo = self.find_cgo_packages(&lab, judge)?;
         adopt_orphans();
-        let (program, placed) =
-            self.program(&lab, &catalogue, flags, cgo.obstacle(), (stage.path(), judge))?;
-        let untried = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some());
-        let notes = cgo.note().into_iter().chain(lab.notes).chain(network.note).chain(untried);
-        let notes = notes.chain(self.race.then(|| RACES.to_owned())).collect();
+        let (program, placed_files) = self.lab_program(
+            &lab,
+            &catalogue,
+            flags,
+            cgo.needs_cgo_message(),
+            (stage.path(), judge),
+        )?;
+        let version_note =
+            runtime::untested_version_note(&self.toolchain, self.patched_runtime.is_some());
+        let notes = cgo.note().into_iter().chain(lab.notes).chain(network.note).chain(version_note);
+        let notes =
+            notes.chain(self.detects_races.then(|| RACE_DETECTOR_NOTE.to_owned())).collect();
         let program = Program { network: network.is_allowed, ..program };
-        let files = (placed, Some(stage));
-        let subjects = lab.on_files.iter().map(|note| Note::new(note, Subject::Files)).collect();
+        let files = (placed_files, Some(stage));
+        let subjects =
+            lab.unused_file_notes.iter().map(|note| Note::new(note, Subject::Files)).collect();
         Ok(Harness {
             notes,
             subjects,
@@ -296,59 +327,74 @@ impl<'a> GoBuilder<'a> {
         })
     }
 
-    /// Seconds to compile `package` after a change, which `number` makes another than the last.
+    /// Returns the time, in seconds, that it takes to recompile `package` after a source change.
+    /// `number` is appended to each source file in a comment, so that each call compiles different
+    /// sources.
     pub fn build_s(&self, package: &GoPackage, number: usize) -> Result<f64> {
         let package = package.labs.first().unwrap_or(package);
         let mut lab = Lab::read(package).map_err(Stop::usage)?;
         for file in lab.files.values_mut() {
             let _ = write!(file.text, "\n// {number}, {}\n", std::process::id());
         }
-        let judge = self.judge(&mut Activity::unseen())?;
+        let judge = self.ensure_judge(&mut Activity::unseen())?;
         let start = Instant::now();
-        self.build(&lab, &package.folder, &labs::catalogue(&lab, &BTreeMap::new())?, &judge)?;
+        self.build(
+            &lab,
+            &package.folder,
+            &multi_lab::lab_catalogue(&lab, &BTreeMap::new())?,
+            &judge,
+        )?;
         Ok(start.elapsed().as_secs_f64())
     }
 
-    /// The suites of the course's own tests. The staff gets a warning if Go is not a tested one,
-    /// since they do not read each student's report.
+    /// Validates the course's files, and returns the suites of the course's tests.
+    ///
+    /// Prints a warning if the Go version is untested, because the course staff does not read each
+    /// student's report.
     pub fn suites(&self, course: &Course) -> Result<Catalogue> {
         static WARNED: Once = Once::new();
-        if let Some(remark) = runtime::remark_on_untried(&self.toolchain, self.runtime.is_some()) {
+        if let Some(remark) =
+            runtime::untested_version_note(&self.toolchain, self.patched_runtime.is_some())
+        {
             WARNED.call_once(|| terminal::warn(&remark));
         }
         course.each().iter().try_for_each(|lab| self.check_course(lab, &mut Activity::unseen()))?;
         if course.labs.is_empty() {
-            self.catalogue(&lab_of(course)?)
+            self.catalogue(&read_course_lab(course)?)
         } else {
-            self.suites_of_labs(course)
+            self.combined_suites(course)
         }
     }
 
-    /// Refuses a course's files that make a whole package without a submission, as a handout does
-    /// with its skeleton. They would count in place of what students have written. Warns about
-    /// single files that seem to be left over from the skeleton.
+    /// Validates the course's files by compiling them without a submission.
+    ///
+    /// Fails if the files form a complete package, as an unchanged starter does, because they would
+    /// replace the students' work. Warns about single files that seem to be left over from the
+    /// starter.
     fn check_course(&self, course: &Course, activity: &mut Activity) -> Result<()> {
-        let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
+        let checked = || self.checked_packages.lock().unwrap_or_else(PoisonError::into_inner);
         if checked().contains(&course.package) {
             return Ok(());
         }
-        let lab = lab_of(course)?;
-        let stage = self.stage()?;
-        let judge = self.judge(activity)?;
+        let lab = read_course_lab(course)?;
+        let stage = self.create_stage()?;
+        let judge = self.ensure_judge(activity)?;
         activity.at("compiling the course's tests");
-        let mut answer = self.compile(&lab, stage.path(), &judge)?;
-        answer.errors = errors::plain(&answer.errors, true);
-        let found = errors::of_course(&answer.errors, &lab, course);
-        if let Some(why) = found.or_else(|| lab.is_complete(&answer.errors, course)) {
+        let mut outcome = self.compile(&lab, stage.path(), &judge)?;
+        outcome.errors = errors::normalize(&outcome.errors, true);
+        let course_error = errors::find_course_error(&outcome.errors, &lab, course);
+        if let Some(reason) =
+            course_error.or_else(|| lab.complete_package_error(&outcome.errors, course))
+        {
             let folder = course.folder.display();
-            return Err(Stop::usage(format!("the course's tests in {folder} {why}")));
+            return Err(Stop::usage(format!("the course's tests in {folder} {reason}")));
         }
-        if answer.is_ok || errors::are_of_a_skeleton(&answer.errors) {
+        if outcome.is_ok || errors::are_starter_errors(&outcome.errors) {
             return Err(Stop::usage(format!(
                 "the folder with the course's tests, {}, also has what students write, and that \
                  would replace their work; {}",
                 course.folder.display(),
-                course.remedy_for_skeleton(&course.package)
+                course.starter_removal_advice(&course.package)
             )));
         }
         for file in course.skeletons().keys() {
@@ -362,69 +408,75 @@ impl<'a> GoBuilder<'a> {
         Ok(())
     }
 
-    /// All that a result depends on besides submission, plan and seed, in words.
+    /// Returns the settings and versions that a result depends on, as pairs of name and value. The
+    /// submission, the plan and the seed are not included.
     pub fn terms(&self, course: &Course) -> Result<Vec<(&'static str, String)>> {
         let mut hash = Sha256::new();
-        for one in course.each() {
-            let lab = lab_of(&one)?;
-            lab.hash_of(&lab.package, &mut hash);
-            lab.programs.iter().for_each(|program| lab.hash_of(&program.package, &mut hash));
-            lab.data.files.iter().for_each(|(path, bytes)| lab::add(&mut hash, path, bytes));
+        for lab_course in course.each() {
+            let lab = read_course_lab(&lab_course)?;
+            lab.hash_build_inputs(&lab.package, &mut hash);
+            lab.programs
+                .iter()
+                .for_each(|program| lab.hash_build_inputs(&program.package, &mut hash));
+            lab.data.files.iter().for_each(|(path, bytes)| lab::hash_file(&mut hash, path, bytes));
         }
         let settings = &self.base.settings;
         Ok(vec![
             ("sandbox", self.base.sandbox.mode().to_string()),
             ("build.allow-unsafe", self.base.allow_unsafe.to_string()),
-            ("go.race", self.race.to_string()),
+            ("go.race", self.detects_races.to_string()),
             ("go.flags", settings.flags.join(" ")),
             ("go.violations", (settings.violations == Violations::Fail).to_string()),
             ("go.disputes", (settings.disputes == Disputes::Simulated).to_string()),
             ("go.suites", format!("{:?}", settings.suites)),
             ("the simulated date", self.base.date.to_string()),
             ("compiler", self.toolchain.version.clone()),
-            ("the judge", self.key()),
+            ("the judge", self.judge_cache_key()),
             ("the course's tests", short_name(hash)),
         ])
     }
 
     fn catalogue(&self, lab: &Lab) -> Result<Catalogue> {
-        labs::catalogue(lab, &self.base.settings.suites)
+        multi_lab::lab_catalogue(lab, &self.base.settings.suites)
     }
 
-    /// The folder with all programs.
-    fn programs(&self) -> Result<PathBuf> {
-        let all = self.target.join("programs");
-        std::fs::create_dir_all(&all).map_err(|error| self.failed(&error))?;
-        Ok(all)
+    /// Creates the folder that contains all built programs, and returns its path.
+    fn programs_folder(&self) -> Result<PathBuf> {
+        let folder = self.target_folder.join("programs");
+        std::fs::create_dir_all(&folder).map_err(|error| self.build_folder_error(&error))?;
+        Ok(folder)
     }
 
-    /// The build cache that all packages share. Only Go's own tools write to it.
+    /// Returns the path of the Go build cache that all packages share. Only Go's own tools write to
+    /// this cache.
     fn shared_cache(&self) -> PathBuf {
-        self.target.join("go/build")
+        self.target_folder.join("go/build")
     }
 
-    /// A new folder among them, in which something is built.
-    fn stage(&self) -> Result<TempDir> {
-        let all = self.programs()?;
-        prune(&all);
-        let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&all);
-        stage.map_err(|error| self.failed(&error))
+    /// Creates a temporary build folder inside the folder of built programs. Prunes old programs
+    /// first.
+    fn create_stage(&self) -> Result<TempDir> {
+        let programs_folder = self.programs_folder()?;
+        prune(&programs_folder);
+        let stage = tempfile::Builder::new().prefix("building-").tempdir_in(&programs_folder);
+        stage.map_err(|error| self.build_folder_error(&error))
     }
 
-    /// The arguments of `go` with which a program gets the runtime for submissions, whose files are
-    /// in `folder`.
-    fn on_runtime(&self, folder: &Path, stage: &Path) -> Result<Vec<OsString>> {
-        let Some(runtime) = &self.runtime else { return Ok(Vec::new()) };
-        let arguments = runtime.arguments(&self.toolchain, folder, stage);
-        arguments.map(Vec::from).map_err(|error| self.failed(&error))
+    /// Returns the `go` arguments that build a program with the patched runtime, whose files are in
+    /// `folder`. Returns no arguments if the patched runtime is not used.
+    fn runtime_arguments(&self, folder: &Path, stage: &Path) -> Result<Vec<OsString>> {
+        let Some(runtime) = &self.patched_runtime else { return Ok(Vec::new()) };
+        let arguments = runtime.build_arguments(&self.toolchain, folder, stage);
+        arguments.map(Vec::from).map_err(|error| self.build_folder_error(&error))
     }
 
-    /// The end of a command that cannot write where it builds.
-    fn failed(&self, error: &io::Error) -> Stop {
-        machine::fault(format_args!("cannot build in {}", self.target.display()), error)
+    /// Converts an I/O error in the build folder to an error that blames the machine.
+    fn build_folder_error(&self, error: &io::Error) -> Stop {
+        machine::fault(format_args!("cannot build in {}", self.target_folder.display()), error)
     }
 
-    /// Compiles `lab`, whose package lies in `folder`, and returns the folder with its executables.
+    /// Compiles `lab`, and returns the temporary folder that contains its executables. Error
+    /// messages refer to the package by `folder`.
     fn build(
         &self,
         lab: &Lab,
@@ -432,74 +484,82 @@ impl<'a> GoBuilder<'a> {
         catalogue: &Catalogue,
         judge: &Path,
     ) -> Result<TempDir> {
-        let stage = self.stage()?;
-        let answer = self.compile(lab, stage.path(), judge)?;
-        if answer.is_ok {
+        let stage = self.create_stage()?;
+        let outcome = self.compile(lab, stage.path(), judge)?;
+        if outcome.is_ok {
             return Ok(stage);
         }
-        let newer = lab.settings.language().and_then(|it| self.toolchain.remark_on_newer(&it));
-        if let Some(newer) = newer.as_ref().filter(|_| errors::need_newer_go(&answer.errors, lab)) {
-            return Err(machine::fault("the lab's modules need a newer Go", newer));
+        let newer_go_note = lab
+            .go_mod
+            .language_version()
+            .and_then(|version| self.toolchain.newer_version_note(&version));
+        if let Some(note) =
+            newer_go_note.as_ref().filter(|_| errors::need_newer_go(&outcome.errors, lab))
+        {
+            return Err(machine::fault("the lab's modules need a newer Go", note));
         }
-        let lines = errors::plain(&answer.errors, lab.has_course);
-        let diagnosis = errors::read(&hidden::redact(lines, lab, catalogue, &self.hidden));
-        let stop = does_not_build(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
-        let stop = stop.with_notes(newer.as_slice());
-        Err(Stop { on_files: lab.on_files.clone().into(), ..stop })
+        let lines = errors::normalize(&outcome.errors, lab.has_course);
+        let diagnosis =
+            errors::parse(&hidden_tests::redact(lines, lab, catalogue, &self.hidden_tests));
+        let stop = build_error(folder, CompileError::Errors(diagnosis)).with_notes(&lab.notes);
+        let stop = stop.with_notes(newer_go_note.as_slice());
+        Err(Stop { on_files: lab.unused_file_notes.clone().into(), ..stop })
     }
 }
 
-/// The lab that has nothing but the course's files.
-fn lab_of(course: &Course) -> Result<Lab> {
+/// Reads a lab that consists only of the course's files, without a submission.
+fn read_course_lab(course: &Course) -> Result<Lab> {
     let (folder, course) = (PathBuf::new(), Some(course.clone()));
-    let nothing = GoPackage::new(folder, None, course);
-    Lab::read(&nothing).map_err(Stop::usage)
+    let empty_package = GoPackage::new(folder, None, course);
+    Lab::read(&empty_package).map_err(Stop::usage)
 }
 
-/// Adds to `hash` all that is taken of the submission `package`; all its files if it is refused.
+/// Adds the files of the submission `package` that the build uses to `hash`. If the submission
+/// cannot be read as a lab, adds all its files.
 pub fn hash(package: &GoPackage, hash: &mut Sha256) {
     if !package.labs.is_empty() {
         return package.labs.iter().for_each(|lab| self::hash(lab, hash));
     }
     if let Ok(lab) = Lab::read(package) {
-        return lab.hash(hash);
+        return lab.hash_submission(hash);
     }
     let folder = package.root.as_ref().unwrap_or(&package.folder);
     work::Files::read(folder, work::Rules::default()).add_to(hash);
 }
 
-/// Like [`hash`], as version 1.1 did it. Classes of that time know their submissions by it.
+/// Like [`hash`], but computes the hash of version 1.1. Classes that were stored by that version
+/// identify their submissions by this hash.
 pub(crate) fn former_hash(package: &GoPackage, hash: &mut Sha256) {
     for package in package.labs.iter().chain(package.labs.is_empty().then_some(package)) {
-        match Lab::read_as_before(package) {
-            Ok(lab) => lab.hash(hash),
-            Err(why) => hash.update(format!("{why:#}")),
+        match Lab::read_with_v1_1_paths(package) {
+            Ok(lab) => lab.hash_submission(hash),
+            Err(error) => hash.update(format!("{error:#}")),
         }
     }
 }
 
-/// The end of a command that finds no tests for `package`. That is the submission's fault only
-/// where its own tests count.
-fn no_tests(package: &GoPackage, message: String) -> Stop {
-    let message = [vec![message], package.remarks()].concat().join("; ");
+/// Returns the error for a `package` without tests. The error blames the submission only if the
+/// submission's own tests are used.
+fn no_tests_error(package: &GoPackage, message: String) -> Stop {
+    let message = [vec![message], package.ungraded_test_notes()].concat().join("; ");
     match package.course {
         Some(_) => Stop::new(NO_TESTS, message),
         None => Stop::of_submission(Defect::NoTests, message),
     }
 }
 
-/// The end of a command whose submission in `folder` cannot be read.
-fn unreadable(folder: &Path, why: &anyhow::Error) -> Stop {
-    does_not_build(folder, CompileError::Other(format!("{why:#}")))
+/// Returns the build error for a submission in `folder` that cannot be read.
+fn unreadable_error(folder: &Path, error: &anyhow::Error) -> Stop {
+    build_error(folder, CompileError::Other(format!("{error:#}")))
 }
 
-/// The end of a command whose submission does not compile.
-fn does_not_build(folder: &Path, compile_error: CompileError) -> Stop {
-    let (why, details) = compile_error.told();
+/// Returns the error for a submission in `folder` that does not compile.
+fn build_error(folder: &Path, compile_error: CompileError) -> Stop {
+    let (reason, details) = compile_error.told();
     let mistakes = match compile_error {
         CompileError::Errors(diagnosis) => diagnosis.mistakes_in(folder),
         CompileError::Other(_) => Vec::new(),
     };
-    let stop = Stop::unbuilt(format_args!("the Go package in {}", folder.display()), &why);
+    let stop = Stop::unbuilt(format_args!("the Go package in {}", folder.display()), &reason);
     stop.with_details(details).with_mistakes(mistakes)
 }

@@ -1,43 +1,48 @@
-//! A lab's `go.mod`, and the one that is written for `go` in its place.
+//! Parses a lab's `go.mod`, and generates the `go.mod` that is used for the build.
 //!
-//! Only directives that decide what is compiled are passed on: never `toolchain` or `tool`.
+//! The generated file contains only the directives that determine which code is compiled. It never
+//! contains `toolchain` or `tool`.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use super::imports::{beside, plain};
-use super::stage::HARNESS;
-use super::toolchain::{dotted, numbers};
+use super::imports::{import_to_folder, resolve_relative};
+use super::stage::HARNESS_PACKAGE;
+use super::toolchain::{format_version, parse_version};
 
-/// The module's file, and the one with the checksums of its dependencies.
-pub(super) const MODULE: &str = "go.mod";
-pub(super) const SUMS: &str = "go.sum";
+/// Name of the file that defines a Go module.
+pub(super) const GO_MOD: &str = "go.mod";
+/// Name of the file with the checksums of a module's dependencies.
+pub(super) const GO_SUM: &str = "go.sum";
 
-/// The link by which the staged module finds our package.
+/// Path of the symlink to the grader's harness package, relative to the module in the build folder.
 pub(super) const HARNESS_LINK: &str = "../harness";
 
-/// The directives that are passed on as they are.
-const KEPT: [&str; 4] = ["exclude", "godebug", "replace", "require"];
+/// The `go.mod` directives that are copied to the generated `go.mod`.
+const COPIED_DIRECTIVES: [&str; 4] = ["exclude", "godebug", "replace", "require"];
 
-/// The directives of a `go.mod`.
+/// A parsed `go.mod` file, together with its `go.sum`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Module {
-    /// The words of each directive, its verb first; those of a block one by one.
+pub(super) struct GoMod {
+    /// The words of each directive, starting with its verb. Each line of a block is stored as a
+    /// separate directive.
     directives: Vec<Vec<String>>,
     /// The text of `go.sum`.
-    pub(super) sums: String,
-    /// Folders that stand in for modules, absolute.
-    pub(super) local: Vec<PathBuf>,
-    /// Modules within the lab, such as those that students write, and their folders in it.
-    pub(super) written: Vec<(String, PathBuf)>,
+    pub(super) go_sum: String,
+    /// Absolute paths of the local folders that `replace` directives refer to.
+    pub(super) local_folders: Vec<PathBuf>,
+    /// Modules inside the lab, such as modules that students write. Each entry is a module path and
+    /// its folder in the lab.
+    pub(super) inner_modules: Vec<(String, PathBuf)>,
 }
 
-impl Module {
-    /// Reads `text`. What `go` would not understand is left for it to say.
-    pub(super) fn read(text: &str) -> Self {
+impl GoMod {
+    /// Parses the `text` of a `go.mod`. Invalid directives are not rejected here, so that `go` can
+    /// report them.
+    pub(super) fn parse(text: &str) -> Self {
         let (mut directives, mut block) = (Vec::new(), None);
         for line in text.trim_start_matches('\u{feff}').lines() {
-            match (&words(line)[..], &block) {
+            match (&split_words(line)[..], &block) {
                 ([], _) => {}
                 ([end], Some(_)) if end == ")" => block = None,
                 ([verb, start], None) if start == "(" => block = Some(verb.clone()),
@@ -48,96 +53,128 @@ impl Module {
         Self { directives, ..Self::default() }
     }
 
-    fn first_words(&self, verb: &str) -> impl Iterator<Item = &str> {
-        let found = self.directives.iter().filter(move |words| words[0] == verb);
-        found.filter_map(|words| words.get(1)).map(String::as_str)
+    fn first_arguments(&self, verb: &str) -> impl Iterator<Item = &str> {
+        let matching = self.directives.iter().filter(move |words| words[0] == verb);
+        matching.filter_map(|words| words.get(1)).map(String::as_str)
     }
 
-    /// The module's path.
+    /// Returns the module path, or `None` if the `module` directive is missing or invalid.
     pub(super) fn name(&self) -> Option<String> {
-        self.first_words("module").next().filter(|path| plain(path).is_some()).map(str::to_owned)
+        self.first_arguments("module")
+            .next()
+            .filter(|path| import_to_folder(path).is_some())
+            .map(str::to_owned)
     }
 
-    /// The module with nothing but the version of the language: all that a student may decide.
+    /// Removes all directives except the `go` version, which is the only module setting that a
+    /// student may choose.
     pub(super) fn language_only(mut self) -> Self {
         self.directives.retain(|words| words[0] == "go");
         self
     }
 
-    /// Whether the package `import` belongs to a module that this one requires.
+    /// Returns whether the package `import` belongs to a module that this `go.mod` requires.
     pub(super) fn requires(&self, import: &str) -> bool {
-        self.first_words("require").any(|module| Path::new(import).starts_with(module))
+        self.first_arguments("require").any(|module| Path::new(import).starts_with(module))
     }
 
-    /// Whether it requires any module.
+    /// Returns whether this `go.mod` has a `require` directive.
     pub(super) fn requires_any(&self) -> bool {
-        self.first_words("require").next().is_some()
+        self.first_arguments("require").next().is_some()
     }
 
-    /// Looks for the folders of `replace` directives from `root`, the folder of the `go.mod`. Where
-    /// a course lacks one within the lab, students write that module. `home` is the place of `root`
-    /// in the course, if there is one.
-    pub(super) fn find_local(&mut self, root: &Path, home: Option<&Path>) {
+    /// Resolves the local folders in `replace` directives, relative to `root`, which contains the
+    /// `go.mod`.
+    ///
+    /// `module_folder` is the path of `root` within the course's folder, or `None` without a
+    /// course. If a replacement folder is inside the lab but the course lacks it, students write
+    /// that module.
+    pub(super) fn resolve_replacements(&mut self, root: &Path, module_folder: Option<&Path>) {
         for words in self.directives.iter_mut().filter(|words| words[0] == "replace") {
             let [_, module, .., arrow, target] = &mut words[..] else { continue };
             if arrow != "=>" || !target.starts_with(['.', '/']) {
                 continue;
             }
             let folder = root.join(&target).canonicalize().ok();
-            if let Some(folder) = folder.filter(|folder| folder.join(MODULE).is_file()) {
+            if let Some(folder) = folder.filter(|folder| folder.join(GO_MOD).is_file()) {
                 *target = folder.display().to_string();
-                self.local.push(folder);
-            } else if let Some(inside) = home.and_then(|home| beside(home, target)) {
-                self.written.push((module.clone(), inside));
+                self.local_folders.push(folder);
+            } else if let Some(folder_in_lab) =
+                module_folder.and_then(|module_folder| resolve_relative(module_folder, target))
+            {
+                self.inner_modules.push((module.clone(), folder_in_lab));
             }
         }
-        let is_written = |path: &String| self.written.iter().any(|(module, _)| module == path);
+        let is_written =
+            |path: &String| self.inner_modules.iter().any(|(module, _)| module == path);
         self.directives.retain(|words| !words.get(1).is_some_and(is_written));
     }
 
-    /// The [`local`](Self::local) folders, each with the link by which the staged module finds it.
-    pub(super) fn links(&self) -> impl Iterator<Item = (&Path, String)> {
-        self.local.iter().enumerate().map(|(at, folder)| (&**folder, format!("../module-{at}")))
+    /// Returns each of the [`local_folders`](Self::local_folders), with the path of the symlink
+    /// through which the generated `go.mod` refers to it.
+    pub(super) fn local_links(&self) -> impl Iterator<Item = (&Path, String)> {
+        self.local_folders
+            .iter()
+            .enumerate()
+            .map(|(index, folder)| (&**folder, format!("../module-{index}")))
     }
 
-    /// The version of Go that it asks for.
-    pub(super) fn language(&self) -> Option<Vec<u32>> {
-        self.first_words("go").next().map(numbers).filter(|said| said.len() > 1)
+    /// Returns the numbers of the Go version in the `go` directive, or `None` if the directive is
+    /// missing or invalid.
+    pub(super) fn language_version(&self) -> Option<Vec<u32>> {
+        self.first_arguments("go").next().map(parse_version).filter(|version| version.len() > 1)
     }
 
-    /// The `go.mod` of the module `name` for a toolchain of the version `own`. Without
-    /// `dependencies`, `go` need not know the modules that it names.
+    /// Generates the `go.mod` of the module `name` for a toolchain with `toolchain_version`. If
+    /// `with_dependencies` is false, other modules are omitted, so that `go` does not need them.
     ///
-    /// It names no path of the machine. `go` writes each `replace` into the executable, where its
-    /// length would move addresses, and with them the order of maps.
-    pub(super) fn text(&self, name: &str, own: &[u32], dependencies: bool) -> String {
-        let said = self.language();
-        // No other toolchain is fetched, and most labs need nothing of a newer one.
-        let language = said.as_deref().map_or(own, |said| said.min(own));
-        let mut text = format!("module {name:?}\ngo {}\n", dotted(language));
-        if said.is_none() && self.first_words("godebug").next().is_none() {
-            // The defaults of `go test` for a lab that names no version.
+    /// The result contains no machine-specific path. `go` stores each `replace` directive in the
+    /// executable, so the length of such a path would shift memory addresses and change the
+    /// iteration order of maps.
+    pub(super) fn generate(
+        &self,
+        name: &str,
+        toolchain_version: &[u32],
+        with_dependencies: bool,
+    ) -> String {
+        let declared_version = self.language_version();
+        // Limit the language version to the toolchain's version. No other toolchain is downloaded,
+        // and most labs do not need a newer version.
+        let language = declared_version
+            .as_deref()
+            .map_or(toolchain_version, |declared| declared.min(toolchain_version));
+        let mut text = format!("module {name:?}\ngo {}\n", format_version(language));
+        if declared_version.is_none() && self.first_arguments("godebug").next().is_none() {
+            // Use the same `GODEBUG` defaults as `go test` does for a module without a `go`
+            // directive.
             text += "godebug default=go1.20\n";
         }
-        let is_kept = |verb: &str| KEPT.contains(&verb) && (dependencies || verb == "godebug");
-        for words in self.directives.iter().filter(|words| is_kept(&words[0])) {
-            let link = |word: &String| self.links().find(|(folder, _)| *folder == Path::new(word));
-            let staged = |word| link(word).map_or_else(|| quoted(word), |(_, link)| link);
-            let words: Vec<_> = words.iter().map(staged).collect();
+        let is_copied = |verb: &str| {
+            COPIED_DIRECTIVES.contains(&verb) && (with_dependencies || verb == "godebug")
+        };
+        for words in self.directives.iter().filter(|words| is_copied(&words[0])) {
+            let link =
+                |word: &String| self.local_links().find(|(folder, _)| *folder == Path::new(word));
+            let rewrite_word =
+                |word| link(word).map_or_else(|| quote_if_needed(word), |(_, link)| link);
+            let words: Vec<_> = words.iter().map(rewrite_word).collect();
             let _ = writeln!(text, "{}", words.join(" "));
         }
-        let _ = writeln!(text, "require {HARNESS} v0.0.0\nreplace {HARNESS} => {HARNESS_LINK}");
+        let _ = writeln!(
+            text,
+            "require {HARNESS_PACKAGE} v0.0.0\nreplace {HARNESS_PACKAGE} => {HARNESS_LINK}"
+        );
         text
     }
 
-    /// All that it says, for a hash.
-    pub(super) fn content(&self) -> String {
-        format!("{:?}{}", self.directives, self.sums)
+    /// Returns a string with all directives and the text of `go.sum`, for use in a hash.
+    pub(super) fn hash_input(&self) -> String {
+        format!("{:?}{}", self.directives, self.go_sum)
     }
 }
 
-/// The words of a line, without their quotation marks and without a comment.
-fn words(line: &str) -> Vec<String> {
+/// Splits a line of `go.mod` into words. Removes quotation marks and a trailing comment.
+fn split_words(line: &str) -> Vec<String> {
     let (mut words, mut rest) = (Vec::new(), line.trim_start());
     while let Some(first) = rest.chars().next().filter(|_| !rest.starts_with("//")) {
         let end = match first {
@@ -155,7 +192,7 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-fn quoted(word: &str) -> String {
+fn quote_if_needed(word: &str) -> String {
     let is_plain =
         !word.contains(|letter: char| letter.is_whitespace() || "()[]{},'".contains(letter));
     if is_plain { word.to_owned() } else { format!("{word:?}") }
@@ -165,11 +202,11 @@ fn quoted(word: &str) -> String {
 mod tests {
     use super::*;
 
-    fn staged(text: &str) -> String {
-        let text = Module::read(text).text("lab", &[1, 25, 5], true);
-        let ours = "require graderharness v0.0.0\nreplace graderharness => ../harness\n";
+    fn generated_directives(text: &str) -> String {
+        let text = GoMod::parse(text).generate("lab", &[1, 25, 5], true);
+        let harness_lines = "require graderharness v0.0.0\nreplace graderharness => ../harness\n";
         text.strip_prefix("module \"lab\"\n")
-            .and_then(|it| it.strip_suffix(ours))
+            .and_then(|rest| rest.strip_suffix(harness_lines))
             .expect(&text)
             .into()
     }
@@ -179,12 +216,15 @@ mod tests {
         let text = "\u{feff}module x // y\r\ngo 1.22\r\ntoolchain go1.99\r\ntool a.org/t\r\n\
                     require (\r\n\t\"a.org/b\" v1.0.0// indirect\r\n)\r\n\
                     replace a.org/b => ../\r\n";
-        assert_eq!(staged(text), "go 1.22\nrequire a.org/b v1.0.0\nreplace a.org/b => ../\n");
+        assert_eq!(
+            generated_directives(text),
+            "go 1.22\nrequire a.org/b v1.0.0\nreplace a.org/b => ../\n"
+        );
     }
 
     #[test]
     fn the_language_is_no_newer_than_the_toolchain() {
-        assert_eq!(staged("go 1.99.1"), "go 1.25.5\n");
-        assert_eq!(staged("go what"), "go 1.25.5\ngodebug default=go1.20\n");
+        assert_eq!(generated_directives("go 1.99.1"), "go 1.25.5\n");
+        assert_eq!(generated_directives("go what"), "go 1.25.5\ngodebug default=go1.20\n");
     }
 }

@@ -1,71 +1,78 @@
-//! The network that a lab's runs get.
+//! Decides whether the runs of a lab get network access.
 //!
 //! Most labs that import `net` use only Unix sockets, which are files and need no network. A
-//! network of a run's own does no harm, so any such lab gets one where the machine allows it. Only
-//! a lab that needs TCP or UDP gets the machine's, and if there is a course, its files decide that.
+//! private network is harmless, so each such lab gets a private network if the machine supports it.
+//!
+//! Otherwise, only a lab that needs TCP or UDP gets the machine's network. If the course's tests
+//! are used, only the course's files are checked for TCP or UDP.
 
 use std::sync::LazyLock;
 
 use confine::{Mode, Sandbox};
 use regex_lite::Regex;
 
-use super::lab::{File, Lab};
+use super::lab::{Lab, SourceFile};
 use crate::exit::Result;
 use crate::machine;
-use crate::plan::syntax::{GoFile, words};
+use crate::plan::syntax::{GoFile, words_and_literals};
 
-/// Names and string literals that a program has only for TCP or UDP.
-const OF_PORTS: &str = r#"(?x)
+/// Regular expression for identifiers and string literals that show that a program uses TCP or UDP.
+const TCP_UDP_PATTERN: &str = r#"(?x)
     ^ListenAndServe(TLS)?$
     | ^["`] ( (tcp|udp)[46]? | net/http/httptest | :[0-9]{4,5} ) ["`]$
     | ^["`] (https?://)? (localhost|127\.0\.0\.1|\[::1\]) [:/"`]"#;
 
-/// A remark for reports.
-const WITHHELD: &str = "the submission seems to use TCP or UDP, and the course's files do not; \
-                        this machine gives a run no network of its own, so it got none";
+/// The note that is added to a report if a submission seems to need a network but does not get
+/// access.
+const NO_NETWORK_NOTE: &str = "the submission seems to use TCP or UDP, and the course's files do \
+                        not; this machine gives a run no network of its own, so it got none";
 
-/// The network of a lab.
+/// The decision about network access for the runs of a lab.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Network {
-    /// Whether runs may use one.
+pub(super) struct NetworkAccess {
+    /// Whether runs may use a network.
     pub(super) is_allowed: bool,
-    /// A remark for reports, where a submission does not get the one that it seems to want.
+    /// A note for the report, if the submission seems to need a network but does not get access.
     pub(super) note: Option<String>,
 }
 
-impl Network {
-    /// Decides for `lab`.
+impl NetworkAccess {
+    /// Decides whether the runs of `lab` may use a network.
     ///
     /// # Errors
-    /// When it needs the machine's network, and all protections are required.
-    pub(super) fn of(lab: &Lab, sandbox: &Sandbox) -> Result<Self> {
-        let users: Vec<&File> = lab.files.values().filter(|file| uses_ports(&file.text)).collect();
-        let imports = |file: &File| GoFile::read(&file.text).uses_network();
-        let Err(why) = sandbox.own_network() else {
-            let is_allowed = !users.is_empty() || lab.files.values().any(imports);
+    /// Fails if the lab needs the machine's network, but the sandbox mode requires all protections.
+    pub(super) fn for_lab(lab: &Lab, sandbox: &Sandbox) -> Result<Self> {
+        let port_users: Vec<&SourceFile> =
+            lab.files.values().filter(|file| uses_ports(&file.text)).collect();
+        let imports_net = |file: &SourceFile| GoFile::read(&file.text).uses_network();
+        let Err(reason) = sandbox.own_network() else {
+            let is_allowed = !port_users.is_empty() || lab.files.values().any(imports_net);
             return Ok(Self { is_allowed, note: None });
         };
         let allowed = Self { is_allowed: true, note: None };
-        let is_needed = users.iter().any(|file| file.is_ours || !lab.has_course);
+        let is_needed = port_users.iter().any(|file| file.is_from_course || !lab.has_course);
         match sandbox.mode() {
-            _ if users.is_empty() => Ok(Self::default()),
+            _ if port_users.is_empty() => Ok(Self::default()),
             Mode::Off => Ok(allowed),
-            _ if !is_needed => Ok(Self { is_allowed: false, note: Some(WITHHELD.to_owned()) }),
+            _ if !is_needed => {
+                Ok(Self { is_allowed: false, note: Some(NO_NETWORK_NOTE.to_owned()) })
+            }
             Mode::Auto => Ok(allowed),
             Mode::Require => Err(machine::fault(
                 "cannot confine a lab that uses TCP or UDP as required",
-                format!("{why}; use another machine, or --sandbox auto"),
+                format!("{reason}; use another machine, or --sandbox auto"),
             )),
         }
     }
 }
 
-/// Whether a Go file seems to use TCP or UDP. Comments do not count: MIT's handouts name TCP there.
+/// Returns whether the Go source `text` seems to use TCP or UDP. Comments are ignored, because
+/// MIT's starters mention TCP in comments.
 pub fn uses_ports(text: &str) -> bool {
-    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(OF_PORTS).expect("valid"));
-    // Most words are short names, which need no search.
+    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(TCP_UDP_PATTERN).expect("valid"));
+    // Skip the regular expression for words that cannot match. Most words are short identifiers.
     let is_candidate = |word: &&str| word.starts_with(['"', '`', 'L']);
-    words(text).filter(is_candidate).any(|word| PATTERN.is_match(word))
+    words_and_literals(text).filter(is_candidate).any(|word| PATTERN.is_match(word))
 }
 
 #[cfg(test)]

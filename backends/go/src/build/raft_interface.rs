@@ -1,113 +1,139 @@
-//! Recognises the interface that a course hands out with its Raft, by the shapes of its functions.
+//! Recognises the interface of a course's Raft by the signatures of its functions.
 
 use std::path::Path;
 
-use super::hooks::{is_call, is_copy};
-use super::lab::{Lab, name};
-use super::shapes::{Function, Parameter, functions};
+use super::hooks::{is_rpc_call, is_storage_copy};
+use super::lab::{Lab, base_name};
+use super::shapes::{Function, Parameter, parse_functions};
 use crate::plan::constraints::is_built;
 use crate::plan::is_test;
-use crate::plan::syntax::{Token, tokens};
+use crate::plan::syntax::{Token, tokenize};
 use crate::scenarios::RAFT;
 
-/// The facts that the player needs. `Lab` in `judge/player/lab.go` explains most of them.
+/// The names and features of a Raft that are needed to run scenarios on it. The type `Lab` in
+/// `judge/player/lab.go` documents most fields.
 #[derive(Clone, Debug)]
 pub(super) struct RaftInterface {
-    pub(super) make: String,
-    /// The types of the network's ends and of the storage, without their packages.
-    pub(super) end: String,
-    pub(super) disk: String,
-    pub(super) copy: String,
-    pub(super) kill: String,
+    pub(super) constructor: String,
+    /// Name of the network endpoint type without its package, such as `ClientEnd`.
+    pub(super) endpoint_type: String,
+    /// Name of the stable storage type without its package, such as `Persister`.
+    pub(super) storage_type: String,
+    pub(super) copy_method: String,
+    pub(super) kill_method: String,
     pub(super) has_snapshots: bool,
     pub(super) asks_to_install: bool,
     pub(super) reads_snapshot: bool,
-    /// Why the lab's snapshots are left out, if they are.
-    pub(super) remark: Option<&'static str>,
+    /// A note that says why scenarios take no snapshots, if the lab has snapshots with an
+    /// unsupported interface.
+    pub(super) snapshot_note: Option<&'static str>,
 }
 
 const NO_CONSTRUCTOR: &str = "a function like `Make(peers []*ClientEnd, me int, persister \
                               *Persister, applyCh chan ApplyMsg)`";
-const OTHER_SNAPSHOTS: &str = "scenarios take no snapshots, since `Snapshot` or \
+const UNSUPPORTED_SNAPSHOTS_NOTE: &str = "scenarios take no snapshots, since `Snapshot` or \
                                `CondInstallSnapshot` has other parameters than in MIT's lab";
 
-/// Whether the graded package of `lab` is meant to be a Raft. The course's files alone tell that,
-/// and a student's own say the same.
+/// Returns whether the graded package of `lab` is meant to be a Raft. Only the package name and the
+/// tester's files are checked, so the result is the same with and without a submission.
 pub(super) fn is_raft(lab: &Lab) -> bool {
-    let graded = Path::new(&lab.graded);
-    let testers =
-        lab.files.iter().filter(|(path, _)| path.parent() == Some(graded) && is_tester(lab, path));
-    let has = |word: &&str| testers.clone().any(|(_, file)| file.text.contains(word));
-    name(graded).to_string_lossy().to_lowercase().starts_with("raft")
-        || [".Start(", ".GetState()", "chan ApplyMsg"].iter().all(has)
+    let graded_package = Path::new(&lab.graded_package);
+    let testers = lab
+        .files
+        .iter()
+        .filter(|(path, _)| path.parent() == Some(graded_package) && is_tester(lab, path));
+    let tester_contains = |word: &&str| testers.clone().any(|(_, file)| file.text.contains(word));
+    base_name(graded_package).to_string_lossy().to_lowercase().starts_with("raft")
+        || [".Start(", ".GetState()", "chan ApplyMsg"].iter().all(tester_contains)
 }
 
-/// The kinds of contracts that scenarios can be played to, as far as a glance at `lab` tells. It is
-/// none for a lab that is no Raft, and empty for one without a storage.
-pub(super) fn explorers(lab: &Lab) -> Option<Vec<String>> {
+/// Returns the contract kinds that scenarios can test in `lab`, based on a quick text search.
+/// Returns `None` if the lab is not a Raft, and an empty list if the Raft has no stable storage.
+pub(super) fn explorable_contracts(lab: &Lab) -> Option<Vec<String>> {
     let has_storage = || lab.files.values().any(|file| file.text.contains("Persist"));
     is_raft(lab).then(|| has_storage().then(|| RAFT.to_owned()).into_iter().collect())
 }
 
-/// Whether courses have their tester in a file of this name, and it is not known to be a student's.
+/// Returns whether `file` has a name that courses use for tester files, and is not known to be a
+/// student's file.
 fn is_tester(lab: &Lab, file: &Path) -> bool {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     (stem.contains("test") || matches!(&*stem, "config" | "server"))
-        && (lab.files[file].is_ours || !lab.has_course)
+        && (lab.files[file].is_from_course || !lab.has_course)
 }
 
 impl RaftInterface {
-    /// Reads the interface of `lab`, or names the part that is missing.
+    /// Finds the Raft interface in `lab`. On failure, returns a description of the missing part.
     pub(super) fn find(lab: &Lab) -> Result<Self, &'static str> {
         let files = lab.files.iter().filter(|(path, file)| is_built(path, &file.text));
-        let files: Vec<_> = files.map(|(path, file)| (&**path, tokens(&file.text))).collect();
-        let is_own = |path: &Path| path.parent() == Some(Path::new(&lab.package));
-        let all = functions_in(&files, |_| true);
-        let own = functions_in(&files, |path| is_own(path) && !is_test(path));
-        let testers = functions_in(&files, |path| is_own(path) && is_tester(lab, path));
-        let is_used = |name: &str| testers.iter().any(|tester| tester.has(&[name, "("]));
+        let files: Vec<_> = files.map(|(path, file)| (&**path, tokenize(&file.text))).collect();
+        let is_in_package = |path: &Path| path.parent() == Some(Path::new(&lab.package));
+        let all_functions = functions_in(&files, |_| true);
+        let package_functions = functions_in(&files, |path| is_in_package(path) && !is_test(path));
+        let tester_functions =
+            functions_in(&files, |path| is_in_package(path) && is_tester(lab, path));
+        let is_used =
+            |name: &str| tester_functions.iter().any(|tester| tester.body_contains(&[name, "("]));
 
-        let makers = own.iter().filter(|function| is_constructor(function));
-        let make = makers.min_by_key(|make| (make.name != "Make", !is_used(make.name)));
-        let make = make.ok_or(NO_CONSTRUCTOR)?;
-        let [end, disk] = [0, 2].map(|place| bare_type(&make.signature.parameters[place]));
-        if !all.iter().any(|function| is_call(function) && function.owner() == Some(end)) {
+        let constructors = package_functions.iter().filter(|function| is_constructor(function));
+        let constructor = constructors
+            .min_by_key(|candidate| (candidate.name != "Make", !is_used(candidate.name)));
+        let constructor = constructor.ok_or(NO_CONSTRUCTOR)?;
+        let [endpoint_type, storage_type] =
+            [0, 2].map(|index| unqualified_type(&constructor.signature.parameters[index]));
+        if !all_functions.iter().any(|function| {
+            is_rpc_call(function) && function.receiver_type() == Some(endpoint_type)
+        }) {
             return Err("a network among its packages, with `Call(method, args, reply) bool`");
         }
-        let copy = all.iter().find(|method| {
-            method.owner() == Some(disk) && method.is_exported() && is_copy(method, &all)
+        let copy_method = all_functions.iter().find(|method| {
+            method.receiver_type() == Some(storage_type)
+                && method.is_exported()
+                && is_storage_copy(method, &all_functions)
         });
-        let copy = copy.ok_or("a persister with methods like `Save` and `Copy`")?;
+        let copy_method = copy_method.ok_or("a persister with methods like `Save` and `Copy`")?;
 
-        // A tester may have a proxy with the same methods.
-        let starts = own.iter().filter(|method| shape(method) == "Start(any)int,int,bool");
-        let votes = |start: &&Function<'_>| {
-            own.iter().any(|other| {
-                other.owner() == start.owner() && other.name.to_lowercase().contains("vote")
+        // Prefer the type that also has a vote handler, because a tester may define a proxy with
+        // the same `Start` method.
+        let start_methods = package_functions
+            .iter()
+            .filter(|method| signature_string(method) == "Start(any)int,int,bool");
+        let has_vote_method = |start: &&Function<'_>| {
+            package_functions.iter().any(|other| {
+                other.receiver_type() == start.receiver_type()
+                    && other.name.to_lowercase().contains("vote")
             })
         };
-        let raft = starts.max_by_key(votes).ok_or("`Start(command) (int, int, bool)`")?.owner();
-        let has = |wanted: &str| {
-            own.iter().any(|method| method.owner() == raft && shape(method).starts_with(wanted))
+        let raft_type = start_methods
+            .max_by_key(has_vote_method)
+            .ok_or("`Start(command) (int, int, bool)`")?
+            .receiver_type();
+        let has_method = |wanted: &str| {
+            package_functions.iter().any(|method| {
+                method.receiver_type() == raft_type && signature_string(method).starts_with(wanted)
+            })
         };
-        if !has("GetState()int,bool") {
+        if !has_method("GetState()int,bool") {
             return Err("`GetState() (int, bool)`");
         }
-        let kill = ["Kill", "Stop"].into_iter().find(|name| has(&format!("{name}()")));
+        let kill_method =
+            ["Kill", "Stop"].into_iter().find(|name| has_method(&format!("{name}()")));
         let asks_to_install = is_used("CondInstallSnapshot");
-        let fits = has("Snapshot(int,[]byte)")
-            && (!asks_to_install || has("CondInstallSnapshot(int,int,[]byte)bool"));
+        let supports_snapshots = has_method("Snapshot(int,[]byte)")
+            && (!asks_to_install || has_method("CondInstallSnapshot(int,int,[]byte)bool"));
         Ok(Self {
-            make: make.name.to_owned(),
-            end: end.to_owned(),
-            disk: disk.to_owned(),
-            copy: copy.name.to_owned(),
-            kill: kill.unwrap_or_default().to_owned(),
-            has_snapshots: is_used("Snapshot") && fits,
+            constructor: constructor.name.to_owned(),
+            endpoint_type: endpoint_type.to_owned(),
+            storage_type: storage_type.to_owned(),
+            copy_method: copy_method.name.to_owned(),
+            kill_method: kill_method.unwrap_or_default().to_owned(),
+            has_snapshots: is_used("Snapshot") && supports_snapshots,
             asks_to_install,
-            // The tester of 2021 reads a snapshot only to copy it.
+            // MIT's tester of 2021 calls `ReadSnapshot` only to copy the snapshot, and does not
+            // restore state from it.
             reads_snapshot: is_used("ReadSnapshot") && (is_used("ingestSnap") || !asks_to_install),
-            remark: (is_used("Snapshot") && !fits).then_some(OTHER_SNAPSHOTS),
+            snapshot_note: (is_used("Snapshot") && !supports_snapshots)
+                .then_some(UNSUPPORTED_SNAPSHOTS_NOTE),
         })
     }
 }
@@ -117,29 +143,33 @@ fn functions_in<'a>(
     is_wanted: impl Fn(&Path) -> bool,
 ) -> Vec<Function<'a>> {
     let wanted = files.iter().filter(|(path, _)| is_wanted(path));
-    wanted.flat_map(|(_, tokens)| functions(tokens)).collect()
+    wanted.flat_map(|(_, tokens)| parse_functions(tokens)).collect()
 }
 
 fn is_constructor(function: &Function<'_>) -> bool {
     let [peers, me, disk, channel] = &*function.signature.parameters else { return false };
     function.receiver.is_none()
         && function.signature.results.len() == 1
-        && peers.of.starts_with("[]*")
-        && me.of == "int"
-        && disk.of.starts_with('*')
-        && channel.of.starts_with("chan")
+        && peers.type_name.starts_with("[]*")
+        && me.type_name == "int"
+        && disk.type_name.starts_with('*')
+        && channel.type_name.starts_with("chan")
 }
 
-/// The type that `parameter` points to, without its package: `ClientEnd`.
-fn bare_type<'a>(parameter: &'a Parameter<'_>) -> &'a str {
-    parameter.of.rsplit(['*', '.']).next().unwrap_or_default()
+/// Returns the name of the type that `parameter` points to, without its package, such as
+/// `ClientEnd`.
+fn unqualified_type<'a>(parameter: &'a Parameter<'_>) -> &'a str {
+    parameter.type_name.rsplit(['*', '.']).next().unwrap_or_default()
 }
 
-/// The name and the types of `function`: `Start(any)int,int,bool`.
-fn shape(function: &Function<'_>) -> String {
-    let types = |all: &[Parameter<'_>]| {
-        let each = all.iter().map(|one| if one.is_any() { "any" } else { &one.of });
-        each.collect::<Vec<_>>().join(",")
+/// Returns the name, parameter types and result types of `function` as one string, such as
+/// `Start(any)int,int,bool`.
+fn signature_string(function: &Function<'_>) -> String {
+    let types = |parameters: &[Parameter<'_>]| {
+        let type_names = parameters
+            .iter()
+            .map(|parameter| if parameter.is_any() { "any" } else { &parameter.type_name });
+        type_names.collect::<Vec<_>>().join(",")
     };
     let signature = &function.signature;
     format!("{}({}){}", function.name, types(&signature.parameters), types(&signature.results))

@@ -1,4 +1,5 @@
-//! Finds the files of a lab, and says which counts: the course's or the submission's.
+//! Reads the files of a lab, and decides for each file whether the course's version or the
+//! submitted version is used.
 
 mod assembly;
 mod layout;
@@ -12,11 +13,11 @@ use confine::walk;
 
 use sha2::{Digest, Sha256};
 
-use super::data::{self, Data};
-use super::home::Home;
-use super::imports::{UNNAMED, beside, import_path, plain};
-use super::lab::{self, Assembly, Executable, File, Generated, Lab, name};
-use super::module::{MODULE, Module, SUMS};
+use super::base_folder::BaseFolder;
+use super::data::{self, DataFiles};
+use super::imports::{DEFAULT_MODULE_NAME, import_path, import_to_folder, resolve_relative};
+use super::lab::{self, Assembly, Executable, GeneratedPackage, Lab, SourceFile, base_name};
+use super::module::{GO_MOD, GO_SUM, GoMod};
 use super::script;
 use crate::cache::short_name;
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -24,249 +25,293 @@ use crate::folders;
 use crate::plan::constraints::is_built;
 use crate::plan::course::Course;
 use crate::plan::package::GoPackage;
-use crate::plan::syntax::{GoFile, line_with};
-use crate::plan::{is_of_library, is_source, is_test};
+use crate::plan::syntax::{GoFile, find_word_line};
+use crate::plan::{is_source, is_std_package, is_test};
 
-/// Most files of a lab, and most bytes of all of them.
+/// Maximum number of source files in a lab.
 const MAX_FILES: usize = 1000;
+/// Maximum total size of a lab's source files, in bytes.
 const MAX_BYTES: usize = 16 << 20;
 
-/// Most bytes of the import path of another module's package.
+/// Maximum length of the import path of a third-party package, in bytes.
 const MAX_IMPORT_BYTES: usize = 500;
 
 impl Lab {
-    /// Reads the lab of `package`.
+    /// Reads `package` and all files that are needed to build it.
     ///
     /// # Errors
-    /// When it cannot be read, or has more files than a lab needs.
+    /// Fails if the files cannot be read, or exceed the limits on count and size.
     pub(super) fn read(package: &GoPackage) -> Result<Self> {
-        Self::read_with(package, Reader::find_home)
+        Self::read_with(package, LabReader::choose_base_folder)
     }
 
-    /// Reads it with the import paths of version 1.1, which stored classes have hashed.
-    pub(super) fn read_as_before(package: &GoPackage) -> Result<Self> {
+    /// Reads `package` with the import paths that version 1.1 used. The hashes in stored classes
+    /// depend on these paths.
+    pub(super) fn read_with_v1_1_paths(package: &GoPackage) -> Result<Self> {
         Self::read_with(package, |_, _| {})
     }
 
     fn read_with<'a>(
         package: &'a GoPackage,
-        find_home: fn(&mut Reader<'a>, &BTreeMap<PathBuf, File>),
+        choose_base_folder: fn(&mut LabReader<'a>, &BTreeMap<PathBuf, SourceFile>),
     ) -> Result<Self> {
-        let mut reader = Reader::new(package)?;
-        let inside = reader.inside.clone();
-        if let Some(generated) = script::generated(package, &inside)? {
-            return Self::generated(reader, generated);
+        let mut reader = LabReader::new(package)?;
+        let tested_folder = reader.tested_folder.clone();
+        if let Some(script_package) = script::generate_tests(package, &tested_folder)? {
+            return Self::from_script_package(reader, script_package);
         }
-        let files = reader.files_of(&inside);
-        find_home(&mut reader, &files);
-        reader.take(&inside, &reader.path_of(&inside), files)?;
-        reader.check_own()?;
+        let files = reader.select_files(&tested_folder);
+        choose_base_folder(&mut reader, &files);
+        reader.add_package(&tested_folder, &reader.import_path_of(&tested_folder), files)?;
+        reader.ensure_submitted_files()?;
         let starts_programs = reader.files.values().any(|file| starts_programs(&file.text));
         if starts_programs {
-            reader.take_named_programs()?;
+            reader.add_mentioned_programs()?;
         }
-        let data = reader.data(false);
-        Ok(Self::of(reader, data, starts_programs))
+        let data = reader.collect_data_files(false);
+        Ok(Self::from_reader(reader, data, starts_programs))
     }
 
-    /// Reads the lab that has the `generated` tests in a package of their own. The submission's Go
-    /// files count as far as programs import them. The tests start in the lab's folder, and get all
-    /// of its data.
+    /// Reads a lab whose tests are in the generated `script_package`. Submitted Go files are
+    /// included only if a program uses them. The tests start in the lab's root folder, and can read
+    /// all data files of the lab.
     ///
     /// # Errors
-    /// When it cannot be read, has more files than a lab needs, or lacks one of the programs.
-    fn generated(mut reader: Reader<'_>, generated: Generated) -> Result<Self> {
-        let package = import_path(&reader.module, script::PACKAGE.as_ref());
-        let ours = |(name, text)| (name, File { text, is_ours: true });
-        reader.take(Path::new(""), &package, generated.files.into_iter().map(ours).collect())?;
-        generated.programs.into_iter().try_for_each(|wanted| reader.take_program(wanted))?;
-        if reader.places.contains_key(Path::new(&reader.path_of(&reader.inside))) {
-            reader.check_own()?;
+    /// Fails if the files cannot be read, exceed the limits on count and size, or lack one of the
+    /// programs.
+    fn from_script_package(
+        mut reader: LabReader<'_>,
+        script_package: GeneratedPackage,
+    ) -> Result<Self> {
+        let package = import_path(&reader.module_path, script::PACKAGE_FOLDER.as_ref());
+        let to_course_file = |(name, text)| (name, SourceFile { text, is_from_course: true });
+        reader.add_package(
+            Path::new(""),
+            &package,
+            script_package.files.into_iter().map(to_course_file).collect(),
+        )?;
+        script_package.programs.into_iter().try_for_each(|program| reader.add_program(program))?;
+        if reader
+            .package_folders
+            .contains_key(Path::new(&reader.import_path_of(&reader.tested_folder)))
+        {
+            reader.ensure_submitted_files()?;
         }
-        let data = reader.data(true);
-        Ok(Self { package, scripted: generated.tests, ..Self::of(reader, data, true) })
+        let data = reader.collect_data_files(true);
+        Ok(Self {
+            package,
+            script_tests: script_package.tests,
+            ..Self::from_reader(reader, data, true)
+        })
     }
 
-    fn of(reader: Reader<'_>, data: Data, starts_programs: bool) -> Self {
+    fn from_reader(reader: LabReader<'_>, data: DataFiles, starts_programs: bool) -> Self {
         let package = reader.package;
-        let (mut notes, on_files) = (reader.notes(), reader.on_files());
-        let left_out = [&*data.left_out, &reader.not_embedded].concat();
-        notes.extend(remark(&left_out, "files are too large for the tests to get them"));
+        let (mut notes, unused_file_notes) = (reader.notes(), reader.unused_file_notes());
+        let left_out = [&*data.left_out, &reader.skipped_embeds].concat();
+        notes.extend(file_list_note(&left_out, "files are too large for the tests to get them"));
         let is_written = |folder: &Path| {
             let course = package.course.as_ref();
-            folder == reader.inside || course.is_some_and(|course| course.is_written(folder))
+            folder == reader.tested_folder || course.is_some_and(|course| course.is_written(folder))
         };
-        let mut changed = reader.changed.iter().map(Path::new).filter(|file| !is_test(file));
-        let is_replaced = changed.any(|file| file.parent().is_some_and(is_written));
+        let mut replaced_sources =
+            reader.replaced_files.iter().map(Path::new).filter(|file| !is_test(file));
+        let has_replaced_source =
+            replaced_sources.any(|file| file.parent().is_some_and(is_written));
         let root = package.root.as_ref().unwrap_or(&package.folder);
         Self {
-            played: None,
-            package: reader.path_of(&reader.inside),
-            graded: reader.path_of(&reader.inside),
+            scenario_interface: None,
+            package: reader.import_path_of(&reader.tested_folder),
+            graded_package: reader.import_path_of(&reader.tested_folder),
             module_folder: package.course.as_ref().map_or(root, |course| &course.folder).clone(),
             root: root.clone(),
-            home: reader.home,
-            local: hash_of_modules(&reader.settings.local),
-            module: reader.module,
-            settings: reader.settings,
-            foreign: reader.foreign,
+            base_folder: reader.base_folder,
+            local_modules_hash: hash_local_modules(&reader.go_mod.local_folders),
+            module_path: reader.module_path,
+            go_mod: reader.go_mod,
+            external_imports: reader.external_imports,
             programs: reader.programs,
-            scripted: Vec::new(),
+            script_tests: Vec::new(),
             starts_programs,
             files: reader.files,
-            places: reader.places,
+            package_folders: reader.package_folders,
             data,
-            embedded: reader.embedded,
+            embedded_files: reader.embedded_files,
             assembly: reader.assembly,
-            is_replaced,
+            has_replaced_source,
             has_course: package.course.is_some(),
             notes,
-            on_files,
+            unused_file_notes,
         }
     }
 }
 
-/// Reads a lab, package by package.
-struct Reader<'a> {
+/// Collects the files of a lab, one package at a time, by following the imports.
+struct LabReader<'a> {
     package: &'a GoPackage,
-    /// The folder of the package in the lab.
-    inside: PathBuf,
-    /// The course's files, by their places in the lab.
-    course: BTreeMap<PathBuf, String>,
-    module: String,
-    home: Home,
-    /// The module's name in the submission's own `go.mod`.
-    renamed: Option<String>,
-    settings: Module,
-    foreign: BTreeSet<String>,
+    /// The folder of the tested package, relative to the lab's root.
+    tested_folder: PathBuf,
+    /// The contents of the course's Go files, by their paths in the lab.
+    course_sources: BTreeMap<PathBuf, String>,
+    module_path: String,
+    base_folder: BaseFolder,
+    /// The module name in the submission's `go.mod`. It may differ from the course's module name.
+    submitted_module: Option<String>,
+    go_mod: GoMod,
+    external_imports: BTreeSet<String>,
     programs: Vec<Executable>,
-    files: BTreeMap<PathBuf, File>,
-    places: BTreeMap<PathBuf, PathBuf>,
-    embedded: BTreeMap<PathBuf, Vec<u8>>,
+    files: BTreeMap<PathBuf, SourceFile>,
+    package_folders: BTreeMap<PathBuf, PathBuf>,
+    embedded_files: BTreeMap<PathBuf, Vec<u8>>,
     assembly: Assembly,
-    /// Files for which there was no room.
-    not_embedded: Vec<String>,
-    bytes: usize,
-    /// Files of the submission in whose place the course's are used.
-    changed: BTreeSet<String>,
-    /// Files of the submission that are not used.
-    left_out: BTreeSet<String>,
+    /// Paths of the files that were too large to be made available to `//go:embed`.
+    skipped_embeds: Vec<String>,
+    source_bytes: usize,
+    /// Paths of the submitted files that are replaced by course files with different contents.
+    replaced_files: BTreeSet<String>,
+    /// Paths of the submitted files that are ignored, such as tests that a student added.
+    ignored_files: BTreeSet<String>,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> LabReader<'a> {
     fn new(package: &'a GoPackage) -> Result<Self> {
-        let ours = package.course.as_ref().map(Course::sources).transpose();
-        let ours = ours.map_err(|why| anyhow!("the course's tests cannot be read: {why}"))?;
-        let inside = package.inside();
+        let course_sources = package.course.as_ref().map(Course::sources).transpose();
+        let course_sources = course_sources
+            .map_err(|error| anyhow!("the course's tests cannot be read: {error}"))?;
+        let tested_folder = package.inside();
         let mut reader = Self {
             package,
-            inside,
-            course: ours.unwrap_or_default(),
-            module: String::new(),
-            home: Home::default(),
-            renamed: None,
-            settings: Module::default(),
-            foreign: BTreeSet::new(),
+            tested_folder,
+            course_sources: course_sources.unwrap_or_default(),
+            module_path: String::new(),
+            base_folder: BaseFolder::default(),
+            submitted_module: None,
+            go_mod: GoMod::default(),
+            external_imports: BTreeSet::new(),
             programs: Vec::new(),
             files: BTreeMap::new(),
-            places: BTreeMap::new(),
-            embedded: BTreeMap::new(),
+            package_folders: BTreeMap::new(),
+            embedded_files: BTreeMap::new(),
             assembly: Assembly::default(),
-            not_embedded: Vec::new(),
-            bytes: 0,
-            changed: BTreeSet::new(),
-            left_out: BTreeSet::new(),
+            skipped_embeds: Vec::new(),
+            source_bytes: 0,
+            replaced_files: BTreeSet::new(),
+            ignored_files: BTreeSet::new(),
         };
         reader.find_module();
         Ok(reader)
     }
 
-    /// Finds out how the lab's packages are imported, and which other modules it may use. With a
-    /// course, a student's `go.mod` says no more than the version, and only if the course has none.
+    /// Determines the lab's module name, and the other modules that the lab may use.
+    ///
+    /// If the course's tests are used, a student's `go.mod` can only set the Go version. It does so
+    /// only if the course has no `go.mod`.
     fn find_module(&mut self) {
-        let course = self.package.course.as_ref().map(|course| &course.folder);
-        let text = |root: &Path, file: &str, links| {
+        let course_folder = self.package.course.as_ref().map(|course_folder| &course_folder.folder);
+        let read_text = |root: &Path, file: &str, links| {
             files::text(&root.join(file), SETTINGS_CAP, links).ok()
         };
-        let trusted = course.or(self.package.root.as_ref());
-        // A course may have a module or a GOPATH for each assignment.
-        let is_module =
-            |it: &&Path| trusted.is_some_and(|root| root.join(it).join(MODULE).is_file());
-        let home = self.inside.ancestors().find(is_module).unwrap_or(Path::new("")).to_owned();
-        let own = self.package.root.as_ref().map(|root| root.join(&home));
-        let own = own.and_then(|root| text(&root, MODULE, Links::Refused));
-        let own = Module::read(&own.unwrap_or_default());
-        self.renamed = own.name();
-        let trusted = trusted.map(|root| root.join(&home));
-        let found = trusted.as_ref().and_then(|it| Some((it, text(it, MODULE, Links::Followed)?)));
-        self.settings = found.map_or(own.language_only(), |(root, said)| {
-            let mut module = Module::read(&said);
-            module.sums = text(root, SUMS, Links::Followed).unwrap_or_default();
-            module.find_local(root, course.map(|_| &*home));
-            module
-        });
-        let gopath = self.inside.ancestors().skip(1).find(|it| it.ends_with("src"));
-        let mut name = self.settings.name();
-        if home != Path::new("") {
-            let names = [name.take(), self.renamed.take()].into_iter().flatten();
-            self.settings.written.extend(names.map(|name| (name, home.clone())));
-        } else if let Some(gopath) = gopath.filter(|_| name.is_none()) {
-            self.settings.written.push((String::new(), gopath.to_owned()));
-        }
-        let name = name.or_else(|| self.module_by_imports());
-        let name = name.or_else(|| self.renamed.clone()).filter(|name| !name.is_empty());
-        self.module = name.unwrap_or_else(|| UNNAMED.to_owned());
-    }
-
-    /// The words before a folder of the lab where the package imports it.
-    fn module_by_imports(&self) -> Option<String> {
-        let own = self.own_files(&self.inside);
-        let ours = self.course.iter().filter(|(file, _)| file.parent() == Some(&self.inside));
-        let texts = ours.map(|(_, text)| text).chain(own.values());
-        let imports = texts.flat_map(|text| GoFile::read(text).imports);
-        let mut paths = imports.map(|import| import.text).filter(|path| !is_of_library(path));
-        let module = |path: String| {
-            let parts: Vec<&str> = path.split('/').collect();
-            let known = (0..parts.len()).find(|&from| {
-                plain(&parts[from..].join("/")).is_some_and(|folder| self.has(&folder))
-            });
-            let module = known.map(|from| parts[..from].join("/"));
-            module.filter(|module| plain(module).is_some())
+        let trusted_root = course_folder.or(self.package.root.as_ref());
+        // Use the nearest folder with a `go.mod`, because a course may have a separate module or
+        // GOPATH for each assignment.
+        let is_module = |folder: &&Path| {
+            trusted_root.is_some_and(|root| root.join(folder).join(GO_MOD).is_file())
         };
-        paths.find_map(module)
+        let module_folder =
+            self.tested_folder.ancestors().find(is_module).unwrap_or(Path::new("")).to_owned();
+        let submitted_root = self.package.root.as_ref().map(|root| root.join(&module_folder));
+        let submitted_text =
+            submitted_root.and_then(|root| read_text(&root, GO_MOD, Links::Refused));
+        let submitted_go_mod = GoMod::parse(&submitted_text.unwrap_or_default());
+        self.submitted_module = submitted_go_mod.name();
+        let trusted_root = trusted_root.map(|root| root.join(&module_folder));
+        let trusted_go_mod = trusted_root
+            .as_ref()
+            .and_then(|folder| Some((folder, read_text(folder, GO_MOD, Links::Followed)?)));
+        self.go_mod =
+            trusted_go_mod.map_or(submitted_go_mod.language_only(), |(root, go_mod_text)| {
+                let mut module = GoMod::parse(&go_mod_text);
+                module.go_sum = read_text(root, GO_SUM, Links::Followed).unwrap_or_default();
+                module.resolve_replacements(root, course_folder.map(|_| &*module_folder));
+                module
+            });
+        let gopath = self.tested_folder.ancestors().skip(1).find(|folder| folder.ends_with("src"));
+        let mut name = self.go_mod.name();
+        if module_folder != Path::new("") {
+            let names = [name.take(), self.submitted_module.take()].into_iter().flatten();
+            self.go_mod.inner_modules.extend(names.map(|name| (name, module_folder.clone())));
+        } else if let Some(gopath) = gopath.filter(|_| name.is_none()) {
+            self.go_mod.inner_modules.push((String::new(), gopath.to_owned()));
+        }
+        let name = name.or_else(|| self.infer_module_name());
+        let name = name.or_else(|| self.submitted_module.clone()).filter(|name| !name.is_empty());
+        self.module_path = name.unwrap_or_else(|| DEFAULT_MODULE_NAME.to_owned());
     }
 
-    /// Takes the `files` of `folder` as the package `path`, and all that they import of the lab.
-    fn take(&mut self, folder: &Path, path: &str, files: BTreeMap<PathBuf, File>) -> Result<()> {
-        let mut open = vec![(folder.to_owned(), path.to_owned(), Some(files))];
-        while let Some((folder, path, files)) = open.pop() {
-            if self.places.insert(path.clone().into(), folder.clone()).is_some() {
+    /// Infers the module name from the imports of the tested package. The name is the part of an
+    /// import path that precedes a folder of the lab.
+    fn infer_module_name(&self) -> Option<String> {
+        let submitted_files = self.submitted_sources(&self.tested_folder);
+        let course_files = self
+            .course_sources
+            .iter()
+            .filter(|(file, _)| file.parent() == Some(&self.tested_folder));
+        let texts = course_files.map(|(_, text)| text).chain(submitted_files.values());
+        let imports = texts.flat_map(|text| GoFile::read(text).imports);
+        let mut paths = imports.map(|import| import.text).filter(|path| !is_std_package(path));
+        let module_prefix = |path: String| {
+            let parts: Vec<&str> = path.split('/').collect();
+            let folder_start = (0..parts.len()).find(|&start| {
+                import_to_folder(&parts[start..].join("/"))
+                    .is_some_and(|folder| self.has_sources(&folder))
+            });
+            let module = folder_start.map(|start| parts[..start].join("/"));
+            module.filter(|module| import_to_folder(module).is_some())
+        };
+        paths.find_map(module_prefix)
+    }
+
+    /// Adds `files` from `folder` as the package with the import path `path`. Also adds all
+    /// packages of the lab that they import, directly or indirectly.
+    fn add_package(
+        &mut self,
+        folder: &Path,
+        path: &str,
+        files: BTreeMap<PathBuf, SourceFile>,
+    ) -> Result<()> {
+        let mut pending = vec![(folder.to_owned(), path.to_owned(), Some(files))];
+        while let Some((folder, path, files)) = pending.pop() {
+            if self.package_folders.insert(path.clone().into(), folder.clone()).is_some() {
                 continue;
             }
-            let mut files = files.unwrap_or_else(|| self.files_of(&folder));
-            self.take_embedded(&folder, &path, &files);
-            // A program that is one file, and a script's tests, only borrow their folder.
-            let has_assembly = path == self.path_of(&folder) && self.take_assembly(&folder, &path);
+            let mut files = files.unwrap_or_else(|| self.select_files(&folder));
+            self.add_embedded_files(&folder, &path, &files);
+            // Add assembly files only to the folder's real package. Programs and generated test
+            // packages use the folder under a different import path.
+            let has_assembly =
+                path == self.import_path_of(&folder) && self.add_assembly(&folder, &path);
             if has_assembly && folder.starts_with("vendor") {
-                // Such a package has megabytes of sources for other systems.
+                // Drop the files for other platforms, because a vendored package with assembly has
+                // megabytes of them.
                 files.retain(|file, _| is_built(file, ""));
             }
-            for (file, mut found) in files {
-                let imports = GoFile::read(&found.text).imports;
-                // From the last one, so that the places of the others stay right.
+            for (file, mut source) in files {
+                let imports = GoFile::read(&source.text).imports;
+                // Rewrite the imports from last to first, so that the byte offsets of the remaining
+                // imports stay valid.
                 for import in imports.iter().rev() {
-                    if let Some(target) = self.resolve(&folder, &import.text) {
-                        let path = self.path_of(&target);
-                        found.text.replace_range(import.at.clone(), &path);
-                        open.push((target, path, None));
-                    } else if self.is_foreign(&import.text) {
-                        self.foreign.insert(import.text.clone());
+                    if let Some(target) = self.resolve_import(&folder, &import.text) {
+                        let path = self.import_path_of(&target);
+                        source.text.replace_range(import.byte_range.clone(), &path);
+                        pending.push((target, path, None));
+                    } else if self.is_external_import(&import.text) {
+                        self.external_imports.insert(import.text.clone());
                     }
                 }
-                self.bytes += found.text.len();
-                self.files.insert(Path::new(&path).join(file), found);
+                self.source_bytes += source.text.len();
+                self.files.insert(Path::new(&path).join(file), source);
                 ensure!(
-                    self.files.len() <= MAX_FILES && self.bytes <= MAX_BYTES,
+                    self.files.len() <= MAX_FILES && self.source_bytes <= MAX_BYTES,
                     "more than {MAX_FILES} files, or {} MiB of sources",
                     MAX_BYTES >> 20
                 );
@@ -275,196 +320,240 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Whether `import` may be a package of another module. It becomes an argument of `go list`, so
-    /// it must be neither an option nor a pattern nor a file.
-    fn is_foreign(&self, import: &str) -> bool {
+    /// Returns whether `import` may be a third-party package. The path becomes an argument of
+    /// `go list`, so it is rejected if `go` could read it as a flag, a pattern or a file.
+    fn is_external_import(&self, import: &str) -> bool {
         let has_host = import.split('/').next().is_some_and(|host| host.contains('.'));
-        let is_other = has_host && !Path::new(import).starts_with(&self.module);
-        plain(import).is_some()
+        let is_other_module = has_host && !Path::new(import).starts_with(&self.module_path);
+        import_to_folder(import).is_some()
             && import.len() <= MAX_IMPORT_BYTES
-            && self.foreign.len() < MAX_FILES
+            && self.external_imports.len() < MAX_FILES
             && import.starts_with(char::is_alphanumeric)
             && !import.contains("...")
-            && (self.settings.requires(import) || (is_other && import.contains('/')))
+            && (self.go_mod.requires(import) || (is_other_module && import.contains('/')))
     }
 
-    /// Takes what a package embeds.
-    fn take_embedded(&mut self, folder: &Path, path: &str, files: &BTreeMap<PathBuf, File>) {
+    /// Adds the data files in `folder` to the embeddable files of the package `path`, if one of its
+    /// `files` uses `//go:embed`.
+    fn add_embedded_files(
+        &mut self,
+        folder: &Path,
+        path: &str,
+        files: &BTreeMap<PathBuf, SourceFile>,
+    ) {
         if !files.values().any(|file| file.text.contains("//go:embed")) {
             return;
         }
-        let is_ours = files.values().any(|file| file.is_ours);
-        let place = match (self.package.course.as_ref().filter(|_| is_ours), &self.package.root) {
-            (Some(course), _) => course.folder.join(folder),
-            (None, Some(root)) if folder != self.inside => root.join(folder),
-            (None, _) => self.package.folder.clone(),
-        };
-        let taken: usize = self.embedded.values().map(Vec::len).sum();
-        let room = data::MAX_BYTES.saturating_sub(taken as u64);
-        let data = Data::read(&place, room).below(path.as_ref());
-        self.embedded.extend(data.files);
-        let left_out = data.left_out.into_iter().filter(|_| folder != self.inside);
-        self.not_embedded.extend(left_out.map(|file| folder.join(file).display().to_string()));
+        let has_course_file = files.values().any(|file| file.is_from_course);
+        let data_folder =
+            match (self.package.course.as_ref().filter(|_| has_course_file), &self.package.root) {
+                (Some(course), _) => course.folder.join(folder),
+                (None, Some(root)) if folder != self.tested_folder => root.join(folder),
+                (None, _) => self.package.folder.clone(),
+            };
+        let used_bytes: usize = self.embedded_files.values().map(Vec::len).sum();
+        let remaining_bytes = data::MAX_BYTES.saturating_sub(used_bytes as u64);
+        let data = DataFiles::read(&data_folder, remaining_bytes).with_prefix(path.as_ref());
+        self.embedded_files.extend(data.files);
+        let left_out = data.left_out.into_iter().filter(|_| folder != self.tested_folder);
+        self.skipped_embeds.extend(left_out.map(|file| folder.join(file).display().to_string()));
     }
 
-    /// Refuses a package of which nothing is the submission's: everybody would get the same result.
-    fn check_own(&self) -> Result<()> {
-        let folder = self.path_of(&self.inside);
-        let mut own = self
-            .files
-            .iter()
-            .filter(|(path, file)| path.parent() == Some(Path::new(&folder)) && !file.is_ours);
-        // Without a submission, only the course's tests are asked for.
-        let is_alone = self.package.course.is_none() || self.package.folder == Path::new("");
-        if is_alone || own.next().is_some() {
+    /// Fails if no file of the tested package comes from the submission, because then every student
+    /// would get the same result.
+    fn ensure_submitted_files(&self) -> Result<()> {
+        let folder = self.import_path_of(&self.tested_folder);
+        let mut submitted_files = self.files.iter().filter(|(path, file)| {
+            path.parent() == Some(Path::new(&folder)) && !file.is_from_course
+        });
+        // Skip the check if there is no course, or if only the course's files are read (the
+        // submission's folder is then empty).
+        let is_exempt = self.package.course.is_none() || self.package.folder == Path::new("");
+        if is_exempt || submitted_files.next().is_some() {
             return Ok(());
         }
-        let ours = self.files.keys().filter(|path| path.parent() == Some(Path::new(&folder)));
-        let ours = ours.filter(|path| !is_test(path)).map(|path| name(path).display().to_string());
-        let ours = ours.collect::<Vec<_>>().join(", ");
+        let course_files =
+            self.files.keys().filter(|path| path.parent() == Some(Path::new(&folder)));
+        let course_files = course_files
+            .filter(|path| !is_test(path))
+            .map(|path| base_name(path).display().to_string());
+        let course_files = course_files.collect::<Vec<_>>().join(", ");
         bail!(
-            "the course's files replace all of the package; of {ours}, take those that students \
-             write out of the folder with the tests"
+            "the course's files replace all of the package; of {course_files}, take those that \
+             students write out of the folder with the tests"
         )
     }
 
-    /// The folder in the lab that a file in `folder` means by `import`; none for what is not the
-    /// lab's.
-    fn resolve(&self, folder: &Path, import: &str) -> Option<PathBuf> {
+    /// Resolves `import`, which appears in a file in `folder`, to a folder in the lab. Returns
+    /// `None` if the imported package is not part of the lab.
+    fn resolve_import(&self, folder: &Path, import: &str) -> Option<PathBuf> {
         if import.starts_with('.') {
-            return beside(folder, import).filter(|target| self.has(target));
+            return resolve_relative(folder, import).filter(|target| self.has_sources(target));
         }
-        let path = plain(import).filter(|_| !is_of_library(import))?;
+        let path = import_to_folder(import).filter(|_| !is_std_package(import))?;
         let vendored = Path::new("vendor").join(&path);
-        if self.settings.requires(import) {
-            // No student decides what is in a module that the course requires.
-            let is_lent = self.package.course.is_none() || self.is_of_course(&vendored);
-            return Some(vendored).filter(|folder| is_lent && self.has(folder));
+        if self.go_mod.requires(import) {
+            // If the course requires the module, use only the course's vendored copy, so that a
+            // student cannot replace the module.
+            let may_use_vendor =
+                self.package.course.is_none() || self.has_course_sources(&vendored);
+            return Some(vendored).filter(|folder| may_use_vendor && self.has_sources(folder));
         }
-        let below = |module: &String| path.strip_prefix(module).ok().map(Path::to_owned);
-        let written = self.settings.written.iter();
-        let written = written.filter_map(|(module, folder)| {
-            Some(folder.join(below(module)?).components().collect())
+        let strip_module = |module: &String| path.strip_prefix(module).ok().map(Path::to_owned);
+        let inner_folders = self.go_mod.inner_modules.iter();
+        let inner_folders = inner_folders.filter_map(|(module, folder)| {
+            Some(folder.join(strip_module(module)?).components().collect())
         });
-        // A student may have called the module by another name.
-        let own = self.renamed.iter().chain([&self.module]).filter_map(below);
-        // Before there were modules, packages were imported by the names of their folders.
-        written.chain(own).chain([vendored, path.clone()]).find(|folder| self.has(folder))
+        // Also try the module name in the submission's `go.mod`, because a student may have renamed
+        // the module.
+        let module_folders =
+            self.submitted_module.iter().chain([&self.module_path]).filter_map(strip_module);
+        // Try the import path itself as a folder last, because code from before Go modules imports
+        // packages by folder name.
+        inner_folders
+            .chain(module_folders)
+            .chain([vendored, path.clone()])
+            .find(|folder| self.has_sources(folder))
     }
 
-    /// Whether the course has Go files in this folder of the lab.
-    fn is_of_course(&self, folder: &Path) -> bool {
-        self.course.keys().any(|file| file.parent() == Some(folder))
+    /// Returns whether the course has Go files in this `folder` of the lab.
+    fn has_course_sources(&self, folder: &Path) -> bool {
+        self.course_sources.keys().any(|file| file.parent() == Some(folder))
     }
 
-    /// Whether there are Go files in this folder of the lab.
-    fn has(&self, folder: &Path) -> bool {
-        self.is_of_course(folder) || !self.own_files(folder).is_empty()
+    /// Returns whether the course or the submission has Go files in this `folder` of the lab.
+    fn has_sources(&self, folder: &Path) -> bool {
+        self.has_course_sources(folder) || !self.submitted_sources(folder).is_empty()
     }
 
-    /// The files of a package that count. In the tested one, the tests are the course's, and so is
-    /// whatever else the course has; the rest is the submission's. So it is in others that students
-    /// write. Any further package is either the course's or the submission's.
-    fn files_of(&mut self, folder: &Path) -> BTreeMap<PathBuf, File> {
-        let is_package = folder == self.inside;
+    /// Selects the files with which the package in `folder` is built.
+    ///
+    /// In the tested package and in other packages that students write, course files take
+    /// precedence, and the submission provides the remaining files. Submitted tests are used only
+    /// if there is no course. Any other package comes entirely from the course, or entirely from
+    /// the submission if the course lacks it.
+    fn select_files(&mut self, folder: &Path) -> BTreeMap<PathBuf, SourceFile> {
+        let is_tested_package = folder == self.tested_folder;
         let course = self.package.course.as_ref();
         let is_written = course.is_some_and(|course| course.is_written(folder));
-        let counts = |file: &Path| is_source(file) && (is_package || !is_test(file));
-        let ours = self.course.iter().filter(|(file, _)| file.parent() == Some(folder));
-        let ours = ours.filter(|(file, _)| counts(file));
-        let ours: BTreeMap<PathBuf, String> =
-            ours.map(|(file, text)| (name(file), text.clone())).collect();
+        let is_relevant = |file: &Path| is_source(file) && (is_tested_package || !is_test(file));
+        let course_files =
+            self.course_sources.iter().filter(|(file, _)| file.parent() == Some(folder));
+        let course_files = course_files.filter(|(file, _)| is_relevant(file));
+        let course_files: BTreeMap<PathBuf, String> =
+            course_files.map(|(file, text)| (base_name(file), text.clone())).collect();
         let mut files = BTreeMap::new();
-        for (file, text) in self.own_files(folder).into_iter().filter(|(file, _)| counts(file)) {
-            let shown = folder.join(&file).display().to_string();
-            let is_left_out = if is_package {
+        for (file, text) in
+            self.submitted_sources(folder).into_iter().filter(|(file, _)| is_relevant(file))
+        {
+            let display_path = folder.join(&file).display().to_string();
+            let is_left_out = if is_tested_package {
                 is_test(&file) && course.is_some()
             } else {
-                !is_written && !ours.is_empty()
+                !is_written && !course_files.is_empty()
             };
-            if let Some(our) = ours.get(&file) {
-                // Git may have changed the ends of lines.
-                self.changed.extend(our.lines().ne(text.lines()).then_some(shown));
+            if let Some(course_text) = course_files.get(&file) {
+                // Compare line by line, because Git may have converted the line endings.
+                self.replaced_files
+                    .extend(course_text.lines().ne(text.lines()).then_some(display_path));
             } else if is_left_out {
-                self.left_out.insert(shown);
+                self.ignored_files.insert(display_path);
             } else {
-                files.insert(file, File { text, is_ours: false });
+                files.insert(file, SourceFile { text, is_from_course: false });
             }
         }
-        files.extend(ours.into_iter().map(|(file, text)| (file, File { text, is_ours: true })));
-        files.retain(|_, file| !is_ignored(&file.text));
+        files.extend(
+            course_files
+                .into_iter()
+                .map(|(file, text)| (file, SourceFile { text, is_from_course: true })),
+        );
+        files.retain(|_, file| !has_ignore_constraint(&file.text));
         files
     }
 
-    /// The submission's Go files in a folder of the lab, by their names.
-    fn own_files(&self, folder: &Path) -> BTreeMap<PathBuf, String> {
-        self.own_files_that(folder, is_source)
+    /// Returns the contents of the submitted Go files in a `folder` of the lab, by file name.
+    fn submitted_sources(&self, folder: &Path) -> BTreeMap<PathBuf, String> {
+        self.submitted_files_matching(folder, is_source)
     }
 
-    /// The submission's files in a folder of the lab that `count`. A link may not lead out of the
-    /// lab.
-    fn own_files_that(&self, folder: &Path, count: fn(&Path) -> bool) -> BTreeMap<PathBuf, String> {
+    /// Returns the contents of the submitted files in a `folder` of the lab for which `is_wanted`
+    /// returns true. Symlinks that lead out of the lab are not followed.
+    fn submitted_files_matching(
+        &self,
+        folder: &Path,
+        is_wanted: fn(&Path) -> bool,
+    ) -> BTreeMap<PathBuf, String> {
         let GoPackage { folder: package, root, .. } = self.package;
-        let (place, within) = match root {
-            _ if folder == self.inside => (package.clone(), package),
+        let (folder_on_disk, allowed_root) = match root {
+            _ if folder == self.tested_folder => (package.clone(), package),
             Some(root) => (root.join(folder), root),
             None => return BTreeMap::new(),
         };
-        if !place.canonicalize().is_ok_and(|place| place.starts_with(within)) {
+        if !folder_on_disk.canonicalize().is_ok_and(|real_path| real_path.starts_with(allowed_root))
+        {
             return BTreeMap::new();
         }
-        let entries = walk::entries(place).take(MAX_FILES);
-        let sources = entries.filter(|entry| count(&entry.relative));
+        let entries = walk::entries(folder_on_disk).take(MAX_FILES);
+        let sources = entries.filter(|entry| is_wanted(&entry.relative));
         let text = |file: &Path| files::text(file, MAX_BYTES as u64, Links::Refused).ok();
         sources.filter_map(|entry| Some((entry.relative, text(&entry.path)?))).collect()
     }
 
-    /// Remarks on the files of the submission that do not count.
-    fn on_files(&self) -> Vec<String> {
-        let changed = remark(&Vec::from_iter(self.changed.clone()), reports::remarks::REPLACED);
-        let left_out = remark(&Vec::from_iter(self.left_out.clone()), reports::remarks::LEFT_OUT);
-        changed.into_iter().chain(left_out).collect()
+    /// Returns notes that list the submitted files which were replaced or ignored.
+    fn unused_file_notes(&self) -> Vec<String> {
+        let replaced_note = file_list_note(
+            &Vec::from_iter(self.replaced_files.clone()),
+            reports::remarks::REPLACED,
+        );
+        let ignored_note =
+            file_list_note(&Vec::from_iter(self.ignored_files.clone()), reports::remarks::LEFT_OUT);
+        replaced_note.into_iter().chain(ignored_note).collect()
     }
 
-    /// Remarks for the report.
+    /// Returns the notes for the report about unused files and about tests that build constraints
+    /// exclude.
     fn notes(&self) -> Vec<String> {
         let is_excluded =
-            |(path, file): &(&PathBuf, &File)| is_test(path) && !is_built(path, &file.text);
+            |(path, file): &(&PathBuf, &SourceFile)| is_test(path) && !is_built(path, &file.text);
         let excluded = self.files.iter().filter(is_excluded);
-        let excluded: Vec<_> =
-            excluded.map(|(path, _)| self.inside.join(name(path)).display().to_string()).collect();
+        let excluded: Vec<_> = excluded
+            .map(|(path, _)| self.tested_folder.join(base_name(path)).display().to_string())
+            .collect();
         let excluded =
-            remark(&excluded, "build constraints exclude these tests, as with `go test`");
-        self.on_files().into_iter().chain(excluded).collect()
+            file_list_note(&excluded, "build constraints exclude these tests, as with `go test`");
+        self.unused_file_notes().into_iter().chain(excluded).collect()
     }
 }
 
-/// A remark on `files`, if there are any.
-fn remark(files: &[String], what: &str) -> Option<String> {
-    (!files.is_empty()).then(|| protocol::cut(&format!("{what}: {}", files.join(", "))))
+/// Returns a note that consists of `heading` and the list of `files`, or `None` if `files` is
+/// empty.
+fn file_list_note(files: &[String], heading: &str) -> Option<String> {
+    (!files.is_empty()).then(|| protocol::cut(&format!("{heading}: {}", files.join(", "))))
 }
 
-/// Whether the file says that it belongs to no package, as a program beside one does.
-fn is_ignored(text: &str) -> bool {
+/// Returns whether the source `text` has the build constraint `ignore`. Standalone programs in a
+/// package's folder use this constraint.
+fn has_ignore_constraint(text: &str) -> bool {
     let head = text.lines().take_while(|line| !line.starts_with("package "));
     head.map(str::trim).any(|line| line == "//go:build ignore" || line == "// +build ignore")
 }
 
-/// Whether a file with this `text` may start a process or load a plugin.
+/// Returns whether the Go source `text` may start a subprocess or load a plugin.
 fn starts_programs(text: &str) -> bool {
     let imports = GoFile::read(text).imports;
     imports.iter().any(|import| matches!(&*import.text, "os/exec" | "plugin"))
-        || ["StartProcess", "ForkExec"].iter().any(|word| line_with(text, word).is_some())
+        || ["StartProcess", "ForkExec"].iter().any(|word| find_word_line(text, word).is_some())
 }
 
-/// A hash of the files of the modules in these `folders`, which `go` reads where they are.
-fn hash_of_modules(folders: &[PathBuf]) -> String {
-    const DEPTH: usize = 16;
+/// Returns a hash of all files in the local module `folders`. These files are not copied, because
+/// `go` reads them in place.
+fn hash_local_modules(folders: &[PathBuf]) -> String {
+    const MAX_DEPTH: usize = 16;
     let mut hash = Sha256::new();
-    for folder in folders.iter().flat_map(|folder| folders::below(folder, DEPTH)) {
+    for folder in folders.iter().flat_map(|folder| folders::below(folder, MAX_DEPTH)) {
         for file in walk::entries(folder).map(|entry| entry.path) {
             let bytes = files::bytes(&file, MAX_BYTES as u64, Links::Followed).unwrap_or_default();
-            lab::add(&mut hash, &name(&file), &bytes);
+            lab::hash_file(&mut hash, &base_name(&file), &bytes);
         }
     }
     short_name(hash)
@@ -478,8 +567,8 @@ mod tests {
 
     use super::*;
 
-    /// A folder with these files.
-    fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
+    /// Creates a temporary folder that contains `files`.
+    fn temp_folder_with(files: &[(&str, &str)]) -> tempfile::TempDir {
         let folder = tempfile::tempdir().expect("a folder");
         for (file, text) in files {
             let path = folder.path().join(file);
@@ -489,8 +578,8 @@ mod tests {
         folder
     }
 
-    /// The lab of the package `raft` in this folder.
-    fn lab(folder: &tempfile::TempDir) -> Lab {
+    /// Reads the lab of the package `raft` in `folder`.
+    fn read_raft_lab(folder: &tempfile::TempDir) -> Lab {
         let root = folder.path().canonicalize().expect("a folder");
         let (folder, root) = (root.join("raft"), Some(root));
         let package = GoPackage::new(folder, root, None);
@@ -503,7 +592,7 @@ mod tests {
 
     #[test]
     fn only_what_the_package_imports_is_taken() {
-        let folder = folder(&[
+        let folder = temp_folder_with(&[
             ("go.mod", "module \"6.5840\"\n\ngo 1.21\n"),
             ("raft/raft.go", "package raft; import (\"sync\"; \"6.5840/net\"; \"a.org/x\")"),
             ("raft/raft_test.go", "package raft\nfunc TestA(t *testing.T) {}"),
@@ -514,45 +603,46 @@ mod tests {
             ("vendor/sync/sync.go", "package sync"),
             ("other/other.go", "package other"),
         ]);
-        let lab = lab(&folder);
-        let taken = [
+        let lab = read_raft_lab(&folder);
+        let expected = [
             "6.5840/grader-vendor/a.org/x/x.go",
             "6.5840/net/net.go",
             "6.5840/raft/raft.go",
             "6.5840/raft/raft_test.go",
         ];
-        assert_eq!(paths(&lab), taken);
-        assert_eq!(lab.tests(), ["TestA"]);
-        assert_eq!(lab.shown(Path::new(taken[1])), Path::new("net/net.go"));
-        assert_eq!(lab.shown(Path::new(taken[2])), Path::new("raft.go"));
+        assert_eq!(paths(&lab), expected);
+        assert_eq!(lab.test_names(), ["TestA"]);
+        assert_eq!(lab.display_path(Path::new(expected[1])), Path::new("net/net.go"));
+        assert_eq!(lab.display_path(Path::new(expected[2])), Path::new("raft.go"));
     }
 
     #[test]
     fn without_a_module_the_imports_say_what_it_is() {
-        for (import, path, written) in [
+        for (import, path, rewritten) in [
             ("6.824/labrpc", "6.824/labrpc/rpc.go", "6.824/labrpc"),
             ("labrpc", "lab/labrpc/rpc.go", "lab/labrpc"),
             ("../labrpc", "lab/labrpc/rpc.go", "lab/labrpc"),
         ] {
             let raft = format!("package raft\nimport \"net/rpc\"\nimport \"{import}\"\n");
-            let folder = folder(&[("raft/raft.go", &raft), ("labrpc/rpc.go", "package labrpc")]);
-            let lab = lab(&folder);
+            let folder =
+                temp_folder_with(&[("raft/raft.go", &raft), ("labrpc/rpc.go", "package labrpc")]);
+            let lab = read_raft_lab(&folder);
             assert!(paths(&lab).contains(&path), "{import}: {:?}", paths(&lab));
             let raft = &lab.files[&Path::new(&lab.package).join("raft.go")].text;
-            assert!(raft.ends_with(&format!("import \"{written}\"\n")), "{raft}");
+            assert!(raft.ends_with(&format!("import \"{rewritten}\"\n")), "{raft}");
         }
     }
 
     #[test]
     fn a_student_may_call_the_courses_packages_by_other_names() {
-        let course = folder(&[
+        let course = temp_folder_with(&[
             ("go.mod", "module 6.5840\n"),
             ("raft/raft_test.go", "package raft"),
             ("labrpc/rpc.go", "package labrpc"),
         ]);
         let read = |files: &[(&str, &str)]| {
-            let own = folder(files);
-            let root = own.path().canonicalize().expect("a folder");
+            let submission = temp_folder_with(files);
+            let root = submission.path().canonicalize().expect("a folder");
             let folder = course.path().to_owned();
             let course = Course { folder, package: "raft".into(), ..Course::default() };
             let (folder, root) = (root.join("raft"), Some(root));
@@ -566,18 +656,19 @@ mod tests {
             let raft = &lab.files[Path::new("6.5840/raft/raft.go")].text;
             assert!(raft.ends_with("import \"6.5840/labrpc\"\n"), "{raft}");
         }
-        // A course that hands out all of the package would grade itself.
-        let why = read(&[("raft/raft_test.go", "package raft")]).expect_err("nothing is left");
-        assert!(why.to_string().contains("replace all of the package"), "{why}");
+        // Reading must fail if the course provides all files of the package, because the course's
+        // own code would be graded.
+        let error = read(&[("raft/raft_test.go", "package raft")]).expect_err("nothing is left");
+        assert!(error.to_string().contains("replace all of the package"), "{error}");
     }
 
     #[test]
     fn no_link_leads_out_of_the_lab() {
-        let elsewhere = folder(&[("net.go", "package net")]);
+        let elsewhere = temp_folder_with(&[("net.go", "package net")]);
         let raft = "package raft; import \"lab/net\"";
-        let folder = folder(&[("go.mod", "module lab"), ("raft/raft.go", raft)]);
+        let folder = temp_folder_with(&[("go.mod", "module lab"), ("raft/raft.go", raft)]);
         symlink(elsewhere.path(), folder.path().join("net")).expect("linked");
         symlink(elsewhere.path().join("net.go"), folder.path().join("raft/a.go")).expect("linked");
-        assert_eq!(paths(&lab(&folder)), ["lab/raft/raft.go"]);
+        assert_eq!(paths(&read_raft_lab(&folder)), ["lab/raft/raft.go"]);
     }
 }

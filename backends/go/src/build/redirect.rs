@@ -1,34 +1,44 @@
-//! Makes a lab call the functions of `judge/std` in place of those of Go's library.
+//! Rewrites calls of some standard library functions, so that a lab calls the replacements in
+//! `judge/std`.
 //!
-//! This works on every clock, unlike a change to the runtime. All lines keep their numbers.
+//! Unlike a patch to the runtime, this works with every clock. Line numbers do not change.
 
-use super::stage::HARNESS;
-use crate::plan::syntax::{GoFile, Kind, Token, tokens};
+use super::stage::HARNESS_PACKAGE;
+use crate::plan::syntax::{GoFile, Token, TokenKind, tokenize};
 
-/// Packages of the library, each with the functions that are redirected.
-const REDIRECTED: [(&str, &[&str]); 2] =
+/// The standard library functions whose calls are redirected, grouped by package.
+const REDIRECTED_FUNCTIONS: [(&str, &[&str]); 2] =
     [("log", &["Fatal", "Fatalf", "Fatalln"]), ("runtime", &["Caller"])];
 
-/// The name under which a file imports ours.
-const OURS: &str = "graderStd";
+/// The alias under which a rewritten file imports the package `judge/std`.
+const REPLACEMENT_ALIAS: &str = "graderStd";
 
-/// The `text` of a Go file, with those calls redirected.
-pub(super) fn redirected(text: &str) -> String {
-    let (tokens, imports) = (tokens(text), GoFile::read(text).imports);
-    let (mut edits, mut uses) = (Vec::new(), Vec::new());
-    for (package, functions) in REDIRECTED {
+/// Returns the Go source `text` with all calls of `REDIRECTED_FUNCTIONS` redirected to `judge/std`.
+pub(super) fn redirect_calls(text: &str) -> String {
+    let (tokens, imports) = (tokenize(text), GoFile::read(text).imports);
+    let (mut edits, mut dummy_uses) = (Vec::new(), Vec::new());
+    for (package, functions) in REDIRECTED_FUNCTIONS {
         for import in imports.iter().filter(|import| import.text == package) {
-            let at = tokens.partition_point(|token| token.start + 1 < import.at.start);
-            let alias = tokens[..at].last().filter(|it| it.kind == Kind::Word && !it.is("import"));
+            let import_index =
+                tokens.partition_point(|token| token.start + 1 < import.byte_range.start);
+            let alias = tokens[..import_index]
+                .last()
+                .filter(|token| token.kind == TokenKind::Word && !token.is("import"));
             let name = alias.map_or(package, |alias| alias.text);
-            for declaration in declarations(&tokens).filter(|it| !may_shadow(it, name)) {
-                for four in declaration.windows(4) {
-                    let [before, word, dot, function] = four else { continue };
+            for declaration in
+                declarations(&tokens).filter(|declaration| !may_shadow(declaration, name))
+            {
+                for window in declaration.windows(4) {
+                    let [before, word, dot, function] = window else { continue };
                     let is_of_package = word.is(name) && dot.is(".") && !before.is(".");
                     if is_of_package && functions.contains(&function.text) {
-                        edits.push((word.start..word.start + name.len(), OURS.to_owned()));
-                        // An import that is no longer used would not compile.
-                        uses.push(format!("\nvar _ = {name}.{}\n", function.text));
+                        edits.push((
+                            word.start..word.start + name.len(),
+                            REPLACEMENT_ALIAS.to_owned(),
+                        ));
+                        // Add a dummy use of the original function, because Go rejects an unused
+                        // import.
+                        dummy_uses.push(format!("\nvar _ = {name}.{}\n", function.text));
                     }
                 }
             }
@@ -36,30 +46,32 @@ pub(super) fn redirected(text: &str) -> String {
     }
     let name = tokens.get(1).filter(|_| tokens[0].is("package") && !edits.is_empty());
     let Some(end) = name.map(|name| name.start + name.text.len()) else { return text.to_owned() };
-    edits.push((end..end, format!("; import {OURS} \"{HARNESS}/std\"")));
+    edits.push((end..end, format!("; import {REPLACEMENT_ALIAS} \"{HARNESS_PACKAGE}/std\"")));
     edits.sort_by_key(|(range, _)| range.start);
     edits.dedup();
     let mut text = text.to_owned();
-    for (range, words) in edits.into_iter().rev() {
-        text.replace_range(range, &words);
+    for (range, replacement) in edits.into_iter().rev() {
+        text.replace_range(range, &replacement);
     }
-    uses.dedup();
-    text + &uses.concat()
+    dummy_uses.dedup();
+    text + &dummy_uses.concat()
 }
 
-/// The tokens of each declaration at the top level of a file.
+/// Splits the `tokens` of a file into its top-level declarations.
 fn declarations<'a>(tokens: &'a [Token<'a>]) -> impl Iterator<Item = &'a [Token<'a>]> {
     let mut depth = 0;
     tokens.split(move |token| {
         depth += i32::from(token.is("{") || token.is("("));
         depth -= i32::from(token.is("}") || token.is(")"));
-        depth == 0 && token.kind == Kind::End
+        depth == 0 && token.kind == TokenKind::StatementEnd
     })
 }
 
-/// Whether `declaration` may have a variable that is called like the package `name`.
+/// Returns whether `declaration` may contain a variable that shadows the package `name`.
 fn may_shadow(declaration: &[Token<'_>], name: &str) -> bool {
-    declaration.windows(3).any(|it| it[1].is(name) && !it[0].is(".") && !it[2].is("."))
+    declaration
+        .windows(3)
+        .any(|window| window[1].is(name) && !window[0].is(".") && !window[2].is("."))
 }
 
 #[cfg(test)]
@@ -76,8 +88,8 @@ mod tests {
                         rf.log.Fatal(); log.Print(graderStd.Caller(0)) }\n\
                         func b(log *log.Logger) { log.Fatal(\"log.Fatal\") }\n\
                         \nvar _ = log.Fatal\n\nvar _ = rt.Caller\n";
-        assert_eq!(redirected(text), expected);
+        assert_eq!(redirect_calls(text), expected);
         let other = "package a\nimport \"lab/log\"\nfunc a() { log.Fatal() }\n";
-        assert_eq!(redirected(other), other);
+        assert_eq!(redirect_calls(other), other);
     }
 }

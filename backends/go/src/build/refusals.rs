@@ -1,34 +1,36 @@
-//! Code that a submission may not have when the course's tests grade it.
+//! Finds code that is forbidden in a submission when the course's tests grade it.
 //!
-//! It shares a process with those tests. What is refused here leads to their memory, or changes
-//! what their words mean. No honest lab needs it. `testing/forgeries` has attempts to forge a
-//! verdict, and none of them passes.
+//! A submission runs in the same process as the tests. The forbidden code could access the memory
+//! of the tests, or change the meaning of identifiers in them. An honest solution does not need
+//! such code. `testing/forgeries` contains attempts to forge a verdict, and none of them passes.
 
 use std::path::{Path, PathBuf};
 
-use super::imports::VENDOR;
-use super::lab::{File, Lab};
-use super::player::PLAYER;
-use super::stage::HARNESS;
+use super::imports::STAGED_VENDOR_FOLDER;
+use super::lab::{Lab, SourceFile};
+use super::player::PLAYER_PACKAGE;
+use super::stage::HARNESS_PACKAGE;
 use crate::plan::is_test;
-use crate::plan::syntax::{GoFile, Name, line_with};
+use crate::plan::syntax::{GoFile, Name, find_word_line};
 use crate::refusal::Refusal;
 
-/// The advice after a refusal. A starter may have come with what is refused.
-pub(super) const REMEDY: &str =
+/// The advice that is shown after a submission is rejected for forbidden code. It mentions
+/// `allow-unsafe`, because the course's starter may contain that code.
+pub(super) const ALLOW_UNSAFE_ADVICE: &str =
     "a course whose lab needs this sets `allow-unsafe = true` below [build] in grader.toml";
 
-/// Packages that lead around the language, or to the grader.
-const PACKAGES: [&str; 7] =
-    ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS, PLAYER];
+/// Packages that a submission may not import, because they bypass Go's memory safety or give access
+/// to the grader.
+const FORBIDDEN_PACKAGES: [&str; 7] =
+    ["C", "golang.org/x/sys/unix", "plugin", "syscall", "unsafe", HARNESS_PACKAGE, PLAYER_PACKAGE];
 
-/// Functions of other packages that do: one treats memory as whatever one likes, one writes all of
-/// it to a file, the others run tests that somebody made up.
-const FUNCTIONS: [&str; 4] = ["MainStart", "NewAt", "RunTests", "WriteHeapDump"];
+/// Library functions that a submission may not use. `NewAt` reinterprets arbitrary memory, and
+/// `WriteHeapDump` writes all memory to a file. `MainStart` and `RunTests` can run fake tests.
+const FORBIDDEN_FUNCTIONS: [&str; 4] = ["MainStart", "NewAt", "RunTests", "WriteHeapDump"];
 
-/// Words of the language that can be given another meaning in a whole package, tests included.
-/// Those that came late are missing here: older labs have a `max` of their own.
-const WORDS: [&str; 37] = [
+/// Predeclared Go identifiers that a submission may not redefine, because a redefinition would also
+/// apply to the tests. Newer built-ins are allowed, because older labs define their own `max`.
+const PROTECTED_IDENTIFIERS: [&str; 37] = [
     "append",
     "bool",
     "byte",
@@ -68,52 +70,59 @@ const WORDS: [&str; 37] = [
     "uintptr",
 ];
 
-/// All that is refused in the files of `lab` that somebody handed in.
-pub(super) fn of(lab: &Lab) -> Vec<Refusal> {
-    of_files(lab, lab.files.iter().filter(|(_, file)| !file.is_ours))
+/// Returns a `Refusal` for each use of forbidden code in the submitted Go files of `lab`.
+pub(super) fn check_submission(lab: &Lab) -> Vec<Refusal> {
+    check_files(lab, lab.files.iter().filter(|(_, file)| !file.is_from_course))
 }
 
-/// The submission's assembly, which can do all that `unsafe` can. Without a course to compare with,
-/// a package in `vendor` counts as handed out.
-pub(super) fn of_assembly(lab: &Lab) -> Vec<Refusal> {
+/// Returns a `Refusal` for each submitted assembly file, because assembly is as powerful as
+/// `unsafe`. Without the course's files to compare with, packages in `vendor` are assumed to come
+/// from the course.
+pub(super) fn check_assembly(lab: &Lab) -> Vec<Refusal> {
     let refusal = |path: &PathBuf| {
-        let is_vendored = path.to_str().is_some_and(|path| unvendored(lab, path).is_some());
-        let why = if lab.assembly.files[path].is_ours {
+        let is_vendored =
+            path.to_str().is_some_and(|path| strip_vendor_prefix(lab, path).is_some());
+        let reason = if lab.assembly.files[path].is_from_course {
             "changes the course's assembly; restore the file that was handed out"
         } else if lab.has_course || !is_vendored {
             "is assembly that the course did not hand out; delete it, and write that in Go"
         } else {
             return None;
         };
-        Some(Refusal { file: lab.shown(path), line: None, why: why.to_owned() })
+        Some(Refusal { file: lab.display_path(path), line: None, why: reason.to_owned() })
     };
-    lab.assembly.own.iter().filter_map(refusal).collect()
+    lab.assembly.submitted_paths.iter().filter_map(refusal).collect()
 }
 
-/// The path by which people import what is staged as `path`, if that lies in `vendor`.
-fn unvendored<'a>(lab: &Lab, path: &'a str) -> Option<&'a str> {
-    path.strip_prefix(&format!("{}/{VENDOR}/", lab.module))
+/// Returns the original import path of a vendored package, given its `path` in the build folder.
+/// Returns `None` if `path` is not vendored.
+fn strip_vendor_prefix<'a>(lab: &Lab, path: &'a str) -> Option<&'a str> {
+    path.strip_prefix(&format!("{}/{STAGED_VENDOR_FOLDER}/", lab.module_path))
 }
 
-fn of_files<'a>(lab: &Lab, theirs: impl Iterator<Item = (&'a PathBuf, &'a File)>) -> Vec<Refusal> {
+fn check_files<'a>(
+    lab: &Lab,
+    files: impl Iterator<Item = (&'a PathBuf, &'a SourceFile)>,
+) -> Vec<Refusal> {
     let mut refusals = Vec::new();
-    for (path, File { text, .. }) in theirs {
-        let mut refuse = |line: usize, why: String| {
-            refusals.push(Refusal { file: lab.shown(path), line: Some(line), why });
+    for (path, SourceFile { text, .. }) in files {
+        let mut refuse = |line: usize, reason: String| {
+            refusals.push(Refusal { file: lab.display_path(path), line: Some(line), why: reason });
         };
         let file = GoFile::read(text);
         for Name { text: package, line, .. } in &file.imports {
-            if package == "plugin" && Lab::is_program(path) {
+            if package == "plugin" && Lab::is_program_file(path) {
                 continue;
             }
-            let package = unvendored(lab, package).unwrap_or(package);
-            // An escaped letter would make it another package than it seems to be.
-            if PACKAGES.contains(&package) || package.contains('\\') {
+            let package = strip_vendor_prefix(lab, package).unwrap_or(package);
+            // Also reject import paths with escape sequences, because they can disguise a forbidden
+            // package.
+            if FORBIDDEN_PACKAGES.contains(&package) || package.contains('\\') {
                 refuse(*line, format!("imports `{package}`, which a submission may not use"));
             }
         }
-        for name in file.functions.iter().chain(&file.others) {
-            if WORDS.contains(&&*name.text) {
+        for name in file.functions.iter().chain(&file.other_declarations) {
+            if PROTECTED_IDENTIFIERS.contains(&&*name.text) {
                 let word = &name.text;
                 refuse(
                     name.line,
@@ -121,39 +130,47 @@ fn of_files<'a>(lab: &Lab, theirs: impl Iterator<Item = (&'a PathBuf, &'a File)>
                 );
             }
         }
-        for word in FUNCTIONS {
-            if let Some(line) = line_with(text, word) {
+        for word in FORBIDDEN_FUNCTIONS {
+            if let Some(line) = find_word_line(text, word) {
                 refuse(line, format!("uses `{word}`, which a submission may not use"));
             }
         }
         for (number, line) in text.lines().enumerate() {
             let patterns = line.split_once("//go:embed").map_or("", |(_, patterns)| patterns);
-            if patterns.split_whitespace().any(|pattern| may_embed_course(lab, path, pattern)) {
-                let why = "embeds what may be the course's sources; name the data files instead";
-                refuse(number + 1, why.to_owned());
+            if patterns
+                .split_whitespace()
+                .any(|pattern| may_embed_course_source(lab, path, pattern))
+            {
+                let reason = "embeds what may be the course's sources; name the data files instead";
+                refuse(number + 1, reason.to_owned());
             }
         }
     }
     refusals
 }
 
-/// The warning for a `lab` that runs with its own tests, if a course's tests would refuse it. Only
-/// the graded package's files that are no part of a tester are surely the student's.
-pub(super) fn warning(lab: &Lab) -> Option<String> {
-    let is_theirs = |(path, file): &(&PathBuf, &File)| {
-        path.parent() == Some(Path::new(&lab.graded))
-            && !GoFile::read(&file.text).imports.iter().any(|it| it.text == "testing")
+/// Returns a warning if `lab`, which runs with its own tests, contains code that is forbidden with
+/// a course's tests.
+///
+/// A Go file is checked only if it is in the graded package and is not part of the tester, because
+/// other files may come from the course.
+pub(super) fn forbidden_code_warning(lab: &Lab) -> Option<String> {
+    let is_student_file = |(path, file): &(&PathBuf, &SourceFile)| {
+        path.parent() == Some(Path::new(&lab.graded_package))
+            && !GoFile::read(&file.text).imports.iter().any(|import| import.text == "testing")
             && !is_test(path)
     };
-    let mut refusals = of_files(lab, lab.files.iter().filter(is_theirs));
-    // `go mod vendor` puts nothing there but modules that `go.mod` requires.
+    let mut refusals = check_files(lab, lab.files.iter().filter(is_student_file));
+    // Assembly outside the modules that `go.mod` requires was added by hand, because
+    // `go mod vendor` copies only required modules.
     let is_added = |path: &&PathBuf| {
-        let import = path.to_str().and_then(|path| unvendored(lab, path));
-        lab.settings.name().is_some() && !import.is_some_and(|it| lab.settings.requires(it))
+        let import = path.to_str().and_then(|path| strip_vendor_prefix(lab, path));
+        lab.go_mod.name().is_some()
+            && !import.is_some_and(|import_path| lab.go_mod.requires(import_path))
     };
-    refusals.extend(lab.assembly.own.iter().filter(is_added).map(|path| {
-        let why = "is assembly of a module that go.mod does not require".to_owned();
-        Refusal { file: lab.shown(path), line: None, why }
+    refusals.extend(lab.assembly.submitted_paths.iter().filter(is_added).map(|path| {
+        let reason = "is assembly of a module that go.mod does not require".to_owned();
+        Refusal { file: lab.display_path(path), line: None, why: reason }
     }));
     let (first, others) = refusals.split_first()?;
     let more =
@@ -164,19 +181,22 @@ pub(super) fn warning(lab: &Lab) -> Option<String> {
     ))
 }
 
-/// Whether `pattern`, of a `//go:embed` in `file`, may match a source of the course or a folder
-/// with one. Hidden tests lie beside the submission's files, and no sandbox can tell them apart.
-fn may_embed_course(lab: &Lab, file: &Path, pattern: &str) -> bool {
+/// Returns whether the `//go:embed` `pattern` in `file` may match a source file of the course, or a
+/// folder that contains such a file.
+///
+/// Hidden tests are compiled in the same folder as the submission's files, so the sandbox cannot
+/// protect them.
+fn may_embed_course_source(lab: &Lab, file: &Path, pattern: &str) -> bool {
     let pattern = pattern.trim_matches(['"', '`']).trim_start_matches("all:");
-    // Only the text before the first wildcard and after the last one is compared.
+    // Compare only the text before the first wildcard and the text after the last wildcard.
     let start = pattern.split(['*', '?', '[']).next().unwrap_or_default();
     let end = pattern.rsplit(['*', '?', ']']).next().unwrap_or_default();
     let may_match =
         |name: &str| pattern.contains('\\') || (name.starts_with(start) && name.ends_with(end));
     let folder = file.parent().unwrap_or(Path::new(""));
-    let ours = lab.files.iter().filter(|(path, file)| file.is_ours || is_test(path));
-    let below = ours.filter_map(|(path, _)| path.strip_prefix(folder).ok());
-    let names = below.flat_map(Path::ancestors).filter_map(Path::to_str);
+    let course_files = lab.files.iter().filter(|(path, file)| file.is_from_course || is_test(path));
+    let relative_paths = course_files.filter_map(|(path, _)| path.strip_prefix(folder).ok());
+    let names = relative_paths.flat_map(Path::ancestors).filter_map(Path::to_str);
     names.filter(|name| !name.is_empty()).any(may_match)
 }
 
@@ -186,10 +206,13 @@ mod tests {
 
     use super::*;
 
-    /// The refusals of a submission with this file.
-    fn refused(text: &str, is_ours: bool) -> Vec<String> {
-        let files = BTreeMap::from([("raft/a.go".into(), File { text: text.to_owned(), is_ours })]);
-        of(&Lab::with(files)).iter().map(Refusal::to_string).collect()
+    /// Returns the rejection messages for a lab that consists of one file with this `text`.
+    fn refusal_messages(text: &str, is_from_course: bool) -> Vec<String> {
+        let files = BTreeMap::from([(
+            "raft/a.go".into(),
+            SourceFile { text: text.to_owned(), is_from_course },
+        )]);
+        check_submission(&Lab::from_files(files)).iter().map(Refusal::to_string).collect()
     }
 
     #[test]
@@ -197,21 +220,25 @@ mod tests {
         let honest = "package raft\nimport (\"os\"; \"reflect\")\n\
                       func max(a, b int) int { return a }\n\
                       func (rf *Raft) len() { true := 1; _ = true } // unsafe, NewAt\n";
-        assert_eq!(refused(honest, false), Vec::<String>::new());
+        assert_eq!(refusal_messages(honest, false), Vec::<String>::new());
     }
 
     #[test]
     fn embedding_the_courses_sources_is_refused() {
         let is_refused = |patterns: &str| {
-            let file = |text: &str, is_ours| File { text: text.to_owned(), is_ours };
-            let own = file(&format!("package raft\n//go:embed {patterns}\nvar a string\n"), false);
+            let file =
+                |text: &str, is_from_course| SourceFile { text: text.to_owned(), is_from_course };
+            let submitted_file =
+                file(&format!("package raft\n//go:embed {patterns}\nvar a string\n"), false);
             let course = ["raft/x_test.go", "raft/check/check.go"];
             let course = course.map(|path| (path.into(), file("package raft\n", true)));
-            let files = course.into_iter().chain([("raft/a.go".into(), own)]);
-            !of(&Lab::with(files.collect())).is_empty()
+            let files = course.into_iter().chain([("raft/a.go".into(), submitted_file)]);
+            !check_submission(&Lab::from_files(files.collect())).is_empty()
         };
-        let named = ["x_test.go", "a.txt `x_test.go`", r#""x_test.g\x6f""#, "all:check"];
-        for patterns in named.into_iter().chain(["*", "*.go", "x_test.g?", "[a-z]*", "*/*"]) {
+        let exact_patterns = ["x_test.go", "a.txt `x_test.go`", r#""x_test.g\x6f""#, "all:check"];
+        for patterns in
+            exact_patterns.into_iter().chain(["*", "*.go", "x_test.g?", "[a-z]*", "*/*"])
+        {
             assert!(is_refused(patterns), "{patterns}");
         }
         for patterns in ["words/few.txt", "*.txt", "testdata/*", "page a.go"] {
@@ -227,7 +254,7 @@ mod tests {
             "a.go:3: gives `len` another meaning; call it something else",
             "a.go:4: uses `NewAt`, which a submission may not use",
         ];
-        assert_eq!(refused(text, false), lines);
-        assert_eq!(refused(text, true), Vec::<String>::new());
+        assert_eq!(refusal_messages(text, false), lines);
+        assert_eq!(refusal_messages(text, true), Vec::<String>::new());
     }
 }

@@ -1,7 +1,8 @@
-//! Go's runtime with a clock and a random source of its own, so that a run follows from its seed.
+//! Patches Go's runtime with a simulated clock and a seeded random number generator, so that the
+//! seed determines a run.
 //!
-//! `runtime/changes.toml` says what is changed in the toolchain's own sources, and why. The changes
-//! were made for one version: where one of them does not fit, nothing is built.
+//! `runtime/changes.toml` lists each patch to the toolchain's sources, with its reason. The patches
+//! are written for specific Go versions. If any patch does not apply, nothing is built.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -16,23 +17,24 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::toolchain::Toolchain;
-use super::versions::{RELEASES, supported};
+use super::versions::{RELEASES, supported_range};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoClock;
 
-/// Whether the changes were made for this machine.
-const FITS_MACHINE: bool =
+/// Whether the runtime patches support this operating system and processor.
+const IS_PLATFORM_SUPPORTED: bool =
     cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));
 
-/// Go's name for this machine.
+/// Go's name (`GOARCH`) for this machine's processor architecture.
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
-/// The changes, and the file of ours that stands in place of one of Go's.
-const CHANGES: &str = go_source!("runtime/changes.toml");
-const CLOCK: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
+/// The list of patches to Go's runtime, in TOML.
+const PATCHES_TOML: &str = go_source!("runtime/changes.toml");
+/// The path of the file in Go's runtime that the simulated clock replaces, and the new contents.
+const CLOCK_FILE: (&str, &str) = ("runtime/time_fake.go", go_source!("runtime/clock.go"));
 
-/// Files that are added.
-const ADDED: [(&str, &str); 18] = [
+/// The files that are added to Go's standard library, as pairs of path and contents.
+const ADDED_FILES: [(&str, &str); 18] = [
     ("os/grader_machine.go", go_source!("runtime/os_machine.go")),
     ("runtime/grader_blocking.go", go_source!("runtime/blocking.go")),
     ("runtime/grader_course.go", go_source!("runtime/course.go")),
@@ -53,70 +55,81 @@ const ADDED: [(&str, &str); 18] = [
     ("syscall/grader_temp.go", go_source!("runtime/syscall_temp.go")),
 ];
 
-/// A further file, with what differs from version to version: since 1.26, and before.
-const CALLS: &str = "runtime/grader_calls.go";
-const CALLS_NOW: &str = go_source!("runtime/calls.go");
+/// Path of an added runtime file whose contents depend on the Go version. One variant is for Go
+/// 1.25, and the other is for Go 1.26 and later.
+const CALLS_PATH: &str = "runtime/grader_calls.go";
+const CALLS_SINCE_1_26: &str = go_source!("runtime/calls.go");
 const CALLS_1_25: &str = go_source!("runtime/calls_1_25.go");
 
-/// The folder with the changed files, and the list that tells Go about them.
-const FOLDER: &str = "runtime";
-const OVERLAY: &str = "overlay.json";
+/// Name of the subfolder to which the patched files are written.
+const PATCHED_FOLDER: &str = "runtime";
+/// Name of the file for `go build -overlay`, which maps original files to patched files.
+const OVERLAY_FILE: &str = "overlay.json";
 
-/// The files of Go's library that are changed, by their paths below `GOROOT/src`.
+/// The patched and added files of Go's standard library, by their paths below `GOROOT/src`.
 #[derive(Debug)]
-pub(super) struct Runtime {
+pub(super) struct PatchedRuntime {
     files: BTreeMap<String, String>,
-    /// A hash of `files`. They are large, and several cache keys depend on them.
+    /// Hash of `files`. It is computed once, because the files are large and several cache keys
+    /// depend on them.
     digest: [u8; 32],
 }
 
-/// The file with the changes.
+/// The parsed contents of `runtime/changes.toml`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Changes {
-    change: Vec<Change>,
+struct PatchList {
+    change: Vec<Patch>,
 }
 
-/// One change.
+/// One text replacement in a source file of Go's standard library.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Change {
-    /// The file, below `GOROOT/src`.
+struct Patch {
+    /// Path of the file to patch, relative to `GOROOT/src`.
     file: String,
-    /// The reason for it.
+    /// The reason for the patch. It is shown if the patch does not apply.
     why: String,
-    /// Words that are there exactly once.
+    /// The text to replace. It must occur exactly once in the file.
     old: String,
-    /// The words in their place.
+    /// The replacement text.
     new: String,
 }
 
-impl Runtime {
-    /// The changed runtime of `toolchain`; none where runs do without, as `clock` says or, if it
-    /// says nothing, the toolchain's version.
+impl PatchedRuntime {
+    /// Returns the patched runtime for `toolchain`, or `None` if runs use the unmodified runtime.
+    /// `clock` selects the runtime. If `clock` is `None`, the runtime is patched if the patches
+    /// support the toolchain.
     ///
     /// # Errors
-    /// When the changes are wanted and do not fit.
-    pub(super) fn of(toolchain: &Toolchain, clock: Option<GoClock>) -> Result<Option<Self>> {
-        let is_made_for = is_made_for(toolchain);
+    /// Fails if the patched runtime is needed, but the patches do not apply to the toolchain.
+    pub(super) fn for_toolchain(
+        toolchain: &Toolchain,
+        clock: Option<GoClock>,
+    ) -> Result<Option<Self>> {
+        let is_patchable = can_patch(toolchain);
         match clock {
             Some(GoClock::Synctest) => Ok(None),
-            None if !is_made_for => Ok(None),
-            Some(GoClock::Seeded) if !is_made_for => {
-                Err(misfit(toolchain, "which it was not made for"))
+            None if !is_patchable => Ok(None),
+            Some(GoClock::Seeded) if !is_patchable => {
+                Err(incompatible_error(toolchain, "which it was not made for"))
             }
-            _ => Self::changed(toolchain, ARCH).map(Some).map_err(|why| misfit(toolchain, why)),
+            _ => Self::patch(toolchain, ARCH)
+                .map(Some)
+                .map_err(|error| incompatible_error(toolchain, error)),
         }
     }
 
-    /// The changed runtime of `toolchain` for the processor that Go calls `arch`.
-    fn changed(toolchain: &Toolchain, arch: &str) -> anyhow::Result<Self> {
+    /// Applies the patches to the sources of `toolchain`, for the processor architecture `arch` (a
+    /// `GOARCH` value).
+    fn patch(toolchain: &Toolchain, arch: &str) -> anyhow::Result<Self> {
         let source = toolchain.root.join("src");
         let read =
             |file: &str| fs::read_to_string(source.join(file)).with_context(|| file.to_owned());
-        let mut files = changed(&CHANGES.replace("ARCH.", &format!("{arch}.")), read)?;
-        let calls = if toolchain.minor() == Some(25) { CALLS_1_25 } else { CALLS_NOW };
-        for (file, text) in ADDED.into_iter().chain([(CALLS, calls)]) {
+        let mut files = apply_patches(&PATCHES_TOML.replace("ARCH.", &format!("{arch}.")), read)?;
+        let calls =
+            if toolchain.minor_version() == Some(25) { CALLS_1_25 } else { CALLS_SINCE_1_26 };
+        for (file, text) in ADDED_FILES.into_iter().chain([(CALLS_PATH, calls)]) {
             files.insert(file.to_owned(), text.to_owned());
         }
         let mut hash = Sha256::new();
@@ -127,9 +140,10 @@ impl Runtime {
         Ok(Self { files, digest: hash.finalize().into() })
     }
 
-    /// Adds to a hash all that it consists of.
+    /// Adds the patched runtime, and the code that instruments labs for it, to `hash`.
     pub(super) fn hash(&self, hash: &mut Sha256) {
-        // Programs that were kept have the calls into it that these files put there.
+        // Include the instrumentation code, because cached executables contain the runtime calls
+        // that this code inserts.
         hash.update(include_str!("loops.rs"));
         hash.update(include_str!("spins.rs"));
         hash.update(include_str!("hooks.rs"));
@@ -137,104 +151,116 @@ impl Runtime {
         hash.update(self.digest);
     }
 
-    /// Writes the changed files to `folder`, which stays.
+    /// Writes the patched files below `folder`. The folder must be retained for later builds.
     pub(super) fn write(&self, folder: &Path) -> io::Result<()> {
         for (file, text) in &self.files {
-            let path = folder.join(FOLDER).join(file);
+            let path = folder.join(PATCHED_FOLDER).join(file);
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             fs::write(path, text)?;
         }
         Ok(())
     }
 
-    /// The arguments of `go` that it needs to build with the files in `folder`. A list of them is
-    /// written to `stage`.
-    pub(super) fn arguments(
+    /// Returns the `go` arguments for a build with the patched files in `folder`. Also writes the
+    /// overlay file that these arguments refer to into `stage`.
+    pub(super) fn build_arguments(
         &self,
         toolchain: &Toolchain,
         folder: &Path,
         stage: &Path,
     ) -> io::Result<[OsString; 3]> {
         let source = toolchain.root.join("src");
-        let replaced: BTreeMap<_, _> = self
+        let replacements: BTreeMap<_, _> = self
             .files
             .keys()
-            .map(|file| (source.join(file), folder.join(FOLDER).join(file)))
+            .map(|file| (source.join(file), folder.join(PATCHED_FOLDER).join(file)))
             .collect();
-        let list = stage.join(OVERLAY);
-        fs::write(&list, json!({ "Replace": replaced }).to_string())?;
-        Ok(["-tags=faketime,osusergo".into(), "-overlay".into(), list.into()])
+        let overlay_file = stage.join(OVERLAY_FILE);
+        fs::write(&overlay_file, json!({ "Replace": replacements }).to_string())?;
+        Ok(["-tags=faketime,osusergo".into(), "-overlay".into(), overlay_file.into()])
     }
 }
 
-/// Whether the changes were made for the version of `toolchain`, and for this machine.
-fn is_made_for(toolchain: &Toolchain) -> bool {
-    RELEASES.iter().any(|release| toolchain.minor() == Some(release.minor())) && FITS_MACHINE
+/// Returns whether the runtime patches support the minor version of `toolchain` and this machine's
+/// platform.
+fn can_patch(toolchain: &Toolchain) -> bool {
+    RELEASES.iter().any(|release| toolchain.minor_version() == Some(release.minor_version()))
+        && IS_PLATFORM_SUPPORTED
 }
 
-/// Whether `toolchain` is a release of a supported version: no release candidate, for example.
+/// Returns whether `toolchain` is a final release of a supported Go version. A release candidate is
+/// not supported.
 fn is_supported(toolchain: &Toolchain) -> bool {
-    RELEASES.iter().any(|it| toolchain.version.starts_with(&format!("go1.{}.", it.minor())))
+    RELEASES
+        .iter()
+        .any(|release| toolchain.version.starts_with(&format!("go1.{}.", release.minor_version())))
 }
 
-/// Whether `toolchain` is known: it is supported, and the changes fit its sources.
-pub(super) fn fits(toolchain: &Toolchain) -> bool {
-    is_supported(toolchain) && FITS_MACHINE && Runtime::changed(toolchain, ARCH).is_ok()
+/// Returns whether `toolchain` is a supported release, and all runtime patches apply to its
+/// sources.
+pub(super) fn is_compatible(toolchain: &Toolchain) -> bool {
+    is_supported(toolchain)
+        && IS_PLATFORM_SUPPORTED
+        && PatchedRuntime::patch(toolchain, ARCH).is_ok()
 }
 
-/// Why runs with `toolchain` do not have the changed runtime, and the remedy.
-pub(super) fn why_unseeded(toolchain: &Toolchain, race: bool) -> String {
+/// Returns a message that explains why runs with `toolchain` are not recorded, and how to fix this.
+/// It applies to runs without the patched runtime.
+pub(super) fn unrecorded_reason(toolchain: &Toolchain, race: bool) -> String {
     if race {
         "runs with --race are not recorded; also run without it".to_owned()
-    } else if is_made_for(toolchain) {
+    } else if can_patch(toolchain) {
         "runs on `clock = \"synctest\"` are not recorded; take that out of [go]".to_owned()
-    } else if FITS_MACHINE {
-        format!("runs with {} are not recorded; {}", toolchain.version, toolchain.remedy())
+    } else if IS_PLATFORM_SUPPORTED {
+        format!("runs with {} are not recorded; {}", toolchain.version, toolchain.install_advice())
     } else {
         "runs are recorded only on Linux, on x86-64 and ARM64".to_owned()
     }
 }
 
-/// A remark for reports if `grader` is not tested with `toolchain`. Runs have the changed runtime
-/// if `is_seeded`.
-pub(super) fn remark_on_untried(toolchain: &Toolchain, is_seeded: bool) -> Option<String> {
+/// Returns a note for reports if `grader` is not tested with the Go version of `toolchain`.
+/// `is_seeded` specifies whether runs use the patched runtime.
+pub(super) fn untested_version_note(toolchain: &Toolchain, is_seeded: bool) -> Option<String> {
     let clock = if is_seeded { "" } else { ", so the clock is synctest and no seed fixes a run" };
     (!is_supported(toolchain)).then(|| {
-        let (version, known, remedy) = (&toolchain.version, supported(), toolchain.remedy());
-        format!("this grader is tested with {known}, not {version}{clock}; {remedy}")
+        let (version, tested_versions, remedy) =
+            (&toolchain.version, supported_range(), toolchain.install_advice());
+        format!("this grader is tested with {tested_versions}, not {version}{clock}; {remedy}")
     })
 }
 
-/// The end of a command whose toolchain has another runtime.
-fn misfit(toolchain: &Toolchain, why: impl Display) -> Stop {
-    let (version, remedy) = (&toolchain.version, toolchain.remedy());
+/// Returns the error for a `toolchain` to which the runtime patches do not apply.
+fn incompatible_error(toolchain: &Toolchain, reason: impl Display) -> Stop {
+    let (version, remedy) = (&toolchain.version, toolchain.install_advice());
     let message = format!(
-        "the clock with seeds does not fit {version}: {why:#}; {remedy}, or set \
+        "the clock with seeds does not fit {version}: {reason:#}; {remedy}, or set \
          `clock = \"synctest\"` in [go]"
     );
     Stop::new(MACHINE, message)
 }
 
-/// The files that `changes` names, changed. `read` returns one as it is.
+/// Applies the patches in the TOML text `patches`, and returns the patched files by path. `read`
+/// returns the original contents of a file.
 ///
 /// # Errors
-/// The part that is missing.
-fn changed(
-    changes: &str,
+/// Fails if a file cannot be read, or if the text that a patch replaces does not occur exactly
+/// once.
+fn apply_patches(
+    patches: &str,
     read: impl Fn(&str) -> anyhow::Result<String>,
 ) -> anyhow::Result<BTreeMap<String, String>> {
-    let Changes { change } = toml::from_str(changes).expect("our own file");
+    let PatchList { change } = toml::from_str(patches).expect("our own file");
     let mut files = BTreeMap::new();
-    for Change { file, why, old, new } in change {
+    for Patch { file, why, old, new } in change {
         let text = match files.remove(&file) {
             Some(text) => text,
             None => read(&file)?,
         };
-        let fits = text.matches(&old).count() == 1;
-        ensure!(fits, "{file} has no place for a change ({why})");
+        let is_unique = text.matches(&old).count() == 1;
+        ensure!(is_unique, "{file} has no place for a change ({why})");
         files.insert(file, text.replace(&old, &new));
     }
-    let (file, text) = CLOCK;
+    let (file, text) = CLOCK_FILE;
     read(file)?;
     files.insert(file.to_owned(), text.to_owned());
     Ok(files)
@@ -249,54 +275,62 @@ mod tests {
 
     use super::*;
 
-    const TWO: &str = "[[change]]\nfile = 'a.go'\nwhy = 'one'\nold = 'x'\nnew = 'y'\n\
+    const TWO_PATCHES: &str = "[[change]]\nfile = 'a.go'\nwhy = 'one'\nold = 'x'\nnew = 'y'\n\
                        [[change]]\nfile = 'a.go'\nwhy = 'two'\nold = 'yz'\nnew = 'w'\n";
 
     fn toolchain(version: &str) -> Toolchain {
-        Toolchain { version: version.to_owned(), root: "/nowhere".into(), is_named: false }
+        Toolchain { version: version.to_owned(), root: "/nowhere".into(), is_configured: false }
     }
 
     #[test]
     fn changes_follow_each_other() {
-        let files = changed(TWO, |_| Ok("xz".to_owned())).expect("they fit");
+        let files = apply_patches(TWO_PATCHES, |_| Ok("xz".to_owned())).expect("they fit");
         assert_eq!(files["a.go"], "w");
-        assert_eq!(files["runtime/time_fake.go"], CLOCK.1);
+        assert_eq!(files["runtime/time_fake.go"], CLOCK_FILE.1);
     }
 
     #[test]
     fn what_is_missing_or_there_twice_is_an_error() {
         for text in ["z", "xzxz", "x"] {
-            let why = changed(TWO, |_| Ok(text.to_owned())).expect_err(text).to_string();
-            assert!(why.starts_with("a.go has no place for a change ("), "{why}");
+            let message =
+                apply_patches(TWO_PATCHES, |_| Ok(text.to_owned())).expect_err(text).to_string();
+            assert!(message.starts_with("a.go has no place for a change ("), "{message}");
         }
-        let gone = changed(TWO, |file| bail!("no {file}"));
-        assert_eq!(gone.expect_err("not there").to_string(), "no a.go");
+        let missing_file = apply_patches(TWO_PATCHES, |file| bail!("no {file}"));
+        assert_eq!(missing_file.expect_err("not there").to_string(), "no a.go");
     }
 
     #[test]
     fn another_version_is_named_with_what_to_do() {
         let seeded = Some(GoClock::Seeded);
         for version in ["go1.25.99", "go1.28.1"] {
-            let stop = Runtime::of(&toolchain(version), seeded).expect_err("does not fit");
+            let stop = PatchedRuntime::for_toolchain(&toolchain(version), seeded)
+                .expect_err("does not fit");
             assert_eq!(stop.code, MACHINE);
-            for words in [version, "`grader go install`", "`clock = \"synctest\"`"] {
-                assert!(stop.message.contains(words), "{}", stop.message);
+            for expected in [version, "`grader go install`", "`clock = \"synctest\"`"] {
+                assert!(stop.message.contains(expected), "{}", stop.message);
             }
         }
     }
 
     #[test]
     fn a_version_that_was_never_tried_is_named() {
-        assert_eq!(remark_on_untried(&toolchain("go1.27.3"), true), None);
-        assert!(remark_on_untried(&toolchain("go1.27rc1"), true).is_some());
-        let remark = remark_on_untried(&toolchain("go1.28.1"), false).expect("a remark");
+        assert_eq!(untested_version_note(&toolchain("go1.27.3"), true), None);
+        assert!(untested_version_note(&toolchain("go1.27rc1"), true).is_some());
+        let remark = untested_version_note(&toolchain("go1.28.1"), false).expect("a remark");
         assert!(remark.contains("go1.28.1, so the clock is synctest"), "{remark}");
     }
 
     #[test]
     fn other_versions_do_without() {
-        assert!(Runtime::of(&toolchain("go1.28.1"), None).expect("is fine").is_none());
+        assert!(
+            PatchedRuntime::for_toolchain(&toolchain("go1.28.1"), None).expect("is fine").is_none()
+        );
         let synctest = Some(GoClock::Synctest);
-        assert!(Runtime::of(&toolchain("go1.25.5"), synctest).expect("is fine").is_none());
+        assert!(
+            PatchedRuntime::for_toolchain(&toolchain("go1.25.5"), synctest)
+                .expect("is fine")
+                .is_none()
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! A known-good lab, with which the machine is [tried](backend::trial).
+//! Builds and runs a known-good sample lab, to [check that the machine works](backend::trial).
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::machine;
 use crate::plan::package::GoPackage;
 use crate::terminal::Activity;
 
-const FILES: [(&str, &str); 2] = [
+const SAMPLE_FILES: [(&str, &str); 2] = [
     ("sample/sample.go", "package sample\n\nfunc send(to chan int) { to <- 1 }\n"),
     (
         "sample/sample_test.go",
@@ -23,8 +23,8 @@ const FILES: [(&str, &str); 2] = [
     ),
 ];
 
-/// A test that starts a program, which takes system calls of its own on the seeded clock.
-const CHILD: (&str, &str) = (
+/// A sample test that starts a subprocess. On the seeded clock, this needs additional system calls.
+const SUBPROCESS_TEST: (&str, &str) = (
     "sample/child_test.go",
     r#"package sample
 
@@ -51,39 +51,44 @@ func TestChild(t *testing.T) {
 );
 
 impl GoBuilder<'_> {
-    /// Tries the machine with the sample. A failure is the machine's fault.
+    /// Checks the machine by building and running a known-good sample lab. A failure is reported as
+    /// the machine's fault.
     pub fn trial(&self) -> Result<()> {
         self.trial_with(Clock::Sim, 1)
     }
 
-    /// Like [`trial`](Self::trial), with `jobs` runs at a time on `clock`.
+    /// Like [`trial`](Self::trial), but starts `jobs` runs in parallel on `clock`.
     pub fn trial_with(&self, clock: Clock, jobs: usize) -> Result<()> {
-        trial::attempt("lab in Go", None, false, || self.try_sample(clock, jobs))
+        trial::attempt("lab in Go", None, false, || self.run_sample(clock, jobs))
     }
 
-    /// Builds the sample and runs its tests. The course's suites and flags are not for these.
-    fn try_sample(&self, clock: Clock, jobs: usize) -> Result<()> {
-        machine::check_folder(&self.programs()?)?;
-        let child = self.runtime.is_some().then_some(CHILD);
-        let root = trial::write(&[&FILES, child.as_slice()].concat())?;
+    /// Builds the sample lab and runs its tests. The course's suites and test flags are not applied
+    /// to the sample.
+    fn run_sample(&self, clock: Clock, jobs: usize) -> Result<()> {
+        machine::check_folder(&self.programs_folder()?)?;
+        let child = self.patched_runtime.is_some().then_some(SUBPROCESS_TEST);
+        let root = trial::write(&[&SAMPLE_FILES, child.as_slice()].concat())?;
         let folder = root.path().join("sample");
         let package = GoPackage::new(folder, None, None);
         let lab =
-            Lab::read(&package).map_err(|why| machine::fault("cannot read the sample", why))?;
-        let catalogue = suites::catalogue(&lab.package, &lab.tests(), &BTreeMap::new())?;
+            Lab::read(&package).map_err(|error| machine::fault("cannot read the sample", error))?;
+        let catalogue =
+            suites::create_catalogue(&lab.package, &lab.test_names(), &BTreeMap::new())?;
         let tests = catalogue.suites.iter().flat_map(|suite| &suite.tests);
         let requests = tests.map(|test| Ok(Request { clock, ..request(&test.id)? }));
         let requests = requests.collect::<Result<Vec<_>>>()?;
-        let what = "trying a known-good lab in Go".to_owned();
-        let mut activity = if self.shows { Activity::new(what) } else { Activity::unseen() };
-        let judge = self.judge(&mut activity)?;
-        // If the judge no longer builds either, its failure names the remedy.
+        let label = "trying a known-good lab in Go".to_owned();
+        let mut activity =
+            if self.shows_progress { Activity::new(label) } else { Activity::unseen() };
+        let judge = self.ensure_judge(&mut activity)?;
+        // If the sample does not build, also rebuild the judge. If that fails too, report the
+        // judge's error, because it includes the remedy.
         let harness = self
-            .assemble(lab, &package.folder, catalogue, &[], &judge)
+            .assemble_harness(lab, &package.folder, catalogue, &[], &judge)
             .or_else(|stop| self.build_judge().and(Err(stop)))?;
         let run = |request: &Request| {
-            let usual = Allowance::for_test(request.clock, suites::LIMIT_S);
-            let allowance = Allowance { processes: true, ..usual };
+            let default_allowance = Allowance::for_test(request.clock, suites::DEFAULT_LIMIT_S);
+            let allowance = Allowance { processes: true, ..default_allowance };
             run_once(&harness.program, request, &allowance, self.interrupt.cancel()).ending
         };
         let job = |_| {
@@ -97,7 +102,9 @@ impl GoBuilder<'_> {
                 match ending {
                     Ending::Passed => Ok(()),
                     Ending::Cancelled => Err(self.interrupt.stop()),
-                    Ending::Failed(why) => Err(machine::fault("its test fails", why.message)),
+                    Ending::Failed(failure) => {
+                        Err(machine::fault("its test fails", failure.message))
+                    }
                 }
             })
         };

@@ -1,5 +1,5 @@
-//! Makes a package of Go tests from a lab's test scripts. It has no line of the submission: each
-//! test hands its part of a script to the interpreter in `shell/`.
+//! Generates a package of Go tests from a lab's test scripts. The package contains no code of the
+//! submission. Each test passes its part of a script to the bash interpreter in `shell/`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, anyhow};
 use protocol::{Catalogue, SuiteInfo};
 
-use super::lab::{Generated, Wanted};
-use super::suites::LIMIT_S;
+use super::lab::{GeneratedPackage, ProgramSpec};
+use super::suites::DEFAULT_LIMIT_S;
 use crate::plan::is_source;
 use crate::plan::package::GoPackage;
-use crate::plan::script::{self, Script, words_of};
+use crate::plan::script::{self, Script, lowercase_words};
 
-/// The interpreter.
-const FILES: &[(&str, &str)] = &[
+/// The Go sources of the bash interpreter, as pairs of file name and text.
+const INTERPRETER_SOURCES: &[(&str, &str)] = &[
     ("bash.go", go_source!("shell/bash.go")),
     ("builtins.go", go_source!("shell/builtins.go")),
     ("expand.go", go_source!("shell/expand.go")),
@@ -24,118 +24,144 @@ const FILES: &[(&str, &str)] = &[
     ("shell.go", go_source!("shell/shell.go")),
 ];
 
-/// The folder of the staged module with the generated package.
-pub(super) const PACKAGE: &str = "grader-script";
+/// Name of the folder for the generated test package, inside the module that is built.
+pub(super) const PACKAGE_FOLDER: &str = "grader-script";
 
-/// The folder in a run's lab in which programs wait for the script's `go build`.
-const BUILT: &str = ".built";
+/// Name of the folder that holds the prebuilt programs during a run. When the script calls
+/// `go build`, the program is linked from this folder to its destination.
+const PREBUILT_FOLDER: &str = ".built";
 
-/// A test of a script.
+/// A Go test that was generated from one test in a script.
 #[derive(Debug)]
-pub(super) struct Scripted {
-    /// The script's file in the lab.
+pub(super) struct ScriptTest {
+    /// Path of the script within the lab.
     pub(super) file: PathBuf,
     function: String,
     suite: String,
     name: String,
-    /// The test's time limit, in which all of its `timeout` can run out.
-    seconds: f64,
+    /// The test's time limit in seconds. It is long enough for all `timeout` commands in the test
+    /// to expire.
+    time_limit_s: f64,
 }
 
-/// The tests for the scripts that grade the folder `inside` of the lab; none if there are none.
-/// With a course, only its scripts count.
+/// Generates Go tests from the scripts that test the package in `tested_folder`. Returns `None` if
+/// there are no such tests. If the course's tests are used, only the course's scripts are read.
 ///
 /// # Errors
-/// When one of them cannot be run.
-pub(super) fn generated(package: &GoPackage, inside: &Path) -> Result<Option<Generated>> {
+/// Fails if one of the scripts cannot be run.
+pub(super) fn generate_tests(
+    package: &GoPackage,
+    tested_folder: &Path,
+) -> Result<Option<GeneratedPackage>> {
     let root = package.course.as_ref().map(|course| &course.folder).or(package.root.as_ref());
-    let scripts = root.map(|root| script::of_package(root, inside)).unwrap_or_default();
-    let mut made = Generated::default();
+    let scripts =
+        root.map(|root| script::find_for_package(root, tested_folder)).unwrap_or_default();
+    let mut generated = GeneratedPackage::default();
     let mut text = "//go:build go1.25\n\npackage shell\n\nimport \"testing\"\n".to_owned();
-    let mut taken = BTreeSet::new();
-    for one @ Script { file, content, .. } in &scripts {
-        let (programs, tests) = content.as_ref().map_err(|(line, why)| {
-            anyhow!("the script {} cannot be run: line {line}: {why}", file.display())
+    let mut used_names = BTreeSet::new();
+    for test_script @ Script { file, content, .. } in &scripts {
+        let (programs, tests) = content.as_ref().map_err(|(line, reason)| {
+            anyhow!("the script {} cannot be run: line {line}: {reason}", file.display())
         })?;
-        let mut built = Vec::new();
+        let mut program_literals = Vec::new();
         for program in programs {
             let (source, is_plugin) = (program.source.clone(), program.is_plugin);
-            let known = made.programs.iter().position(|wanted| wanted.source == source);
-            let output = Path::new(BUILT).join(known.unwrap_or(made.programs.len()).to_string());
-            let (line, place) = (program.line, quoted(&program.output));
-            let folder =
-                quoted(if is_source(&source) { source.with_file_name("") } else { source.clone() });
-            built.push(format!("{{{line}, {}, {place}, {folder}}}", quoted(&output)));
-            made.programs.extend(known.is_none().then_some(Wanted { source, output, is_plugin }));
+            let existing_index = generated.programs.iter().position(|spec| spec.source == source);
+            let output = Path::new(PREBUILT_FOLDER)
+                .join(existing_index.unwrap_or(generated.programs.len()).to_string());
+            let (line, destination) = (program.line, go_string_literal(&program.output));
+            let folder = go_string_literal(if is_source(&source) {
+                source.with_file_name("")
+            } else {
+                source.clone()
+            });
+            program_literals.push(format!(
+                "{{{line}, {}, {destination}, {folder}}}",
+                go_string_literal(&output)
+            ));
+            generated.programs.extend(existing_index.is_none().then_some(ProgramSpec {
+                source,
+                output,
+                is_plugin,
+            }));
         }
-        let suite = Some(one.words().join("-")).filter(|it| !it.is_empty());
+        let suite = Some(test_script.name_words().join("-")).filter(|name| !name.is_empty());
         let suite = suite.unwrap_or_else(|| "script".to_owned());
         for test in tests {
-            let mut words = words_of(&test.names.join(" "));
-            if words.is_empty() || taken.contains(&function(&words)) {
-                words.push((made.tests.len() + 1).to_string());
+            let mut words = lowercase_words(&test.names.join(" "));
+            if words.is_empty() || used_names.contains(&test_function_name(&words)) {
+                words.push((generated.tests.len() + 1).to_string());
             }
-            let (function, name) = (function(&words), words.join("-"));
+            let (function, name) = (test_function_name(&words), words.join("-"));
             let _ = writeln!(
                 text,
                 "\nfunc {function}(t *testing.T) {{\n\tRun(t, {}, []program{{{}}}, {}, {})\n}}",
-                quoted(file),
-                built.join(", "),
-                quoted(&test.text),
-                quoted(&test.tree),
+                go_string_literal(file),
+                program_literals.join(", "),
+                go_string_literal(&test.text),
+                go_string_literal(&test.tree),
             );
-            taken.insert(function.clone());
-            let (file, suite, seconds) = (file.clone(), suite.clone(), LIMIT_S + test.seconds);
-            made.tests.push(Scripted { file, function, suite, name, seconds });
+            used_names.insert(function.clone());
+            let (file, suite, time_limit_s) =
+                (file.clone(), suite.clone(), DEFAULT_LIMIT_S + test.wait_seconds);
+            generated.tests.push(ScriptTest { file, function, suite, name, time_limit_s });
         }
     }
-    made.files.extend(FILES.iter().map(|&(name, text)| (name.into(), text.to_owned())));
-    made.files.insert("script_test.go".into(), text);
-    Ok(Some(made).filter(|made| !made.tests.is_empty()))
+    generated
+        .files
+        .extend(INTERPRETER_SOURCES.iter().map(|&(name, text)| (name.into(), text.to_owned())));
+    generated.files.insert("script_test.go".into(), text);
+    Ok(Some(generated).filter(|generated| !generated.tests.is_empty()))
 }
 
-/// The name of the function for a test with these `words`.
-fn function(words: &[String]) -> String {
-    words.iter().fold("Test".to_owned(), |name, it| name + &it[..1].to_uppercase() + &it[1..])
+/// Returns the name of the Go test function for a test whose name consists of `words`.
+fn test_function_name(words: &[String]) -> String {
+    words.iter().fold("Test".to_owned(), |name, word| name + &word[..1].to_uppercase() + &word[1..])
 }
 
-/// `text` as a string of Go's, in which JSON's escapes mean the same.
-fn quoted(text: impl AsRef<std::ffi::OsStr>) -> String {
+/// Returns `text` as a Go string literal. JSON escaping is used, because Go has the same escape
+/// sequences.
+fn go_string_literal(text: impl AsRef<std::ffi::OsStr>) -> String {
     let text = serde_json::Value::from(text.as_ref().to_string_lossy()).to_string();
     text.replace('\u{feff}', "\\ufeff")
 }
 
-/// Gives the `scripted` tests of `catalogue` their names and limits, and a suite for each script
-/// where the course has not `named` one.
-pub(super) fn arrange(
+/// Sets the IDs and time limits of the `script_tests` in `catalogue`. Puts the tests of each script
+/// into a separate suite, unless they are in one of the course's `custom_suites`.
+pub(super) fn arrange_suites(
     catalogue: &mut Catalogue,
-    scripted: &[Scripted],
-    named: &BTreeMap<String, String>,
+    script_tests: &[ScriptTest],
+    custom_suites: &BTreeMap<String, String>,
 ) {
-    // The judge knows one limit for all tests of a lab.
-    let Some(seconds) = scripted.iter().map(|one| one.seconds.ceil()).reduce(f64::max) else {
+    // Use the longest time limit for every test, because the judge supports only one limit per lab.
+    let Some(max_limit_s) =
+        script_tests.iter().map(|test| test.time_limit_s.ceil()).reduce(f64::max)
+    else {
         return;
     };
-    let plain = std::mem::take(&mut catalogue.suites);
+    let original_suites = std::mem::take(&mut catalogue.suites);
     let suites = &mut catalogue.suites;
-    for Scripted { file, function, suite, name, .. } in scripted {
-        let all = plain.iter().flat_map(|from| from.tests.iter().map(move |test| (from, test)));
-        for (from, test) in all.filter(|(_, test)| test.course_name == *function) {
-            let (id, title) = if named.contains_key(&from.id) {
-                (from.id.clone(), from.title.clone())
+    for ScriptTest { file, function, suite, name, .. } in script_tests {
+        let all_tests = original_suites
+            .iter()
+            .flat_map(|old_suite| old_suite.tests.iter().map(move |test| (old_suite, test)));
+        for (old_suite, test) in all_tests.filter(|(_, test)| test.course_name == *function) {
+            let (id, title) = if custom_suites.contains_key(&old_suite.id) {
+                (old_suite.id.clone(), old_suite.title.clone())
             } else {
                 (suite.clone(), format!("the script {}", file.display()))
             };
             let mut test = test.clone();
             (test.id, test.description) = (format!("{id}/{name}"), name.replace('-', " "));
-            test.limits.time_s = Some(seconds);
-            let at = suites.iter().position(|one| one.id == id).unwrap_or_else(|| {
-                let (tests, budget_s) = (Vec::new(), 0.0);
-                suites.push(SuiteInfo { id, title, tests, budget_s, ..from.clone() });
-                suites.len() - 1
-            });
-            suites[at].budget_s += seconds;
-            suites[at].tests.push(test);
+            test.limits.time_s = Some(max_limit_s);
+            let suite_index =
+                suites.iter().position(|existing| existing.id == id).unwrap_or_else(|| {
+                    let (tests, budget_s) = (Vec::new(), 0.0);
+                    suites.push(SuiteInfo { id, title, tests, budget_s, ..old_suite.clone() });
+                    suites.len() - 1
+                });
+            suites[suite_index].budget_s += max_limit_s;
+            suites[suite_index].tests.push(test);
         }
     }
 }

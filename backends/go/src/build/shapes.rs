@@ -1,19 +1,20 @@
-//! The functions of a Go file with their signatures, by which the lab's parts are recognised.
+//! Parses the functions of a Go file with their signatures. Other modules use the signatures to
+//! recognise the parts of a lab.
 
 use std::ops::Range;
 
-use crate::plan::syntax::{Kind, Token};
+use crate::plan::syntax::{Token, TokenKind};
 
-/// A function or a method with a body.
+/// A parsed Go function or method that has a body.
 #[derive(Debug)]
 pub(super) struct Function<'a> {
     pub(super) receiver: Option<Parameter<'a>>,
     pub(super) name: &'a str,
     pub(super) signature: Signature<'a>,
-    /// The tokens between its braces.
+    /// The tokens between the braces of the function body.
     pub(super) body: &'a [Token<'a>],
-    /// The byte after its opening brace.
-    pub(super) top: usize,
+    /// Byte offset directly after the opening brace of the function body.
+    pub(super) body_start: usize,
 }
 
 /// The parameters and the results of a function.
@@ -21,160 +22,175 @@ pub(super) struct Function<'a> {
 pub(super) struct Signature<'a> {
     pub(super) parameters: Vec<Parameter<'a>>,
     pub(super) results: Vec<Parameter<'a>>,
-    /// The bytes of its only result, where that stands in no brackets.
+    /// Byte range of the result type, if the function has a single result without parentheses.
     pub(super) bare_result: Option<Range<usize>>,
 }
 
-/// A receiver, a parameter or a result.
+/// A receiver, a parameter or a result of a Go function.
 #[derive(Debug)]
 pub(super) struct Parameter<'a> {
     pub(super) name: Option<&'a str>,
-    /// The parameter's type, without spaces: `[]*labrpc.ClientEnd`.
-    pub(super) of: String,
-    /// The byte at which it begins.
+    /// The parameter's type without spaces, such as `[]*labrpc.ClientEnd`.
+    pub(super) type_name: String,
+    /// Byte offset at which the parameter starts in the source file.
     pub(super) start: usize,
 }
 
 impl Parameter<'_> {
-    /// Whether it can hold any value.
+    /// Returns whether the parameter's type is `any` or `interface{}`.
     pub(super) fn is_any(&self) -> bool {
-        matches!(&*self.of, "any" | "interface{}")
+        matches!(&*self.type_name, "any" | "interface{}")
     }
 }
 
 impl Function<'_> {
-    /// The type that it is a method of, where its receiver is a pointer.
-    pub(super) fn owner(&self) -> Option<&str> {
-        self.receiver.as_ref()?.of.strip_prefix('*')
+    /// Returns the name of the receiver's type, or `None` if the function has no pointer receiver.
+    pub(super) fn receiver_type(&self) -> Option<&str> {
+        self.receiver.as_ref()?.type_name.strip_prefix('*')
     }
 
     pub(super) fn is_exported(&self) -> bool {
         self.name.starts_with(char::is_uppercase)
     }
 
-    /// Whether its body has these tokens in a row.
-    pub(super) fn has(&self, words: &[&str]) -> bool {
-        let is_them = |some: &[Token<'_>]| some.iter().zip(words).all(|(it, word)| it.is(word));
-        self.body.windows(words.len()).any(is_them)
+    /// Returns whether the function body contains `words` as consecutive tokens.
+    pub(super) fn body_contains(&self, words: &[&str]) -> bool {
+        let is_match =
+            |window: &[Token<'_>]| window.iter().zip(words).all(|(token, word)| token.is(word));
+        self.body.windows(words.len()).any(is_match)
     }
 
-    /// Whether it has a `return` without a value, outside of the functions in it.
+    /// Returns whether the function has a `return` without a value. Nested function literals are
+    /// ignored.
     pub(super) fn has_bare_return(&self) -> bool {
         let mut rest = self.body;
         while let [first, after @ ..] = rest {
             if first.is("return")
-                && after.first().is_none_or(|it| it.kind == Kind::End || it.is("}"))
+                && after
+                    .first()
+                    .is_none_or(|token| token.kind == TokenKind::StatementEnd || token.is("}"))
             {
                 return true;
             }
-            let inner = first.is("func").then(|| signature(after)).flatten();
-            rest = inner.and_then(|(_, body)| bracketed(body, "{")).map_or(after, |(_, rest)| rest);
+            let inner = first.is("func").then(|| parse_signature(after)).flatten();
+            rest = inner
+                .and_then(|(_, body)| split_brackets(body, "{"))
+                .map_or(after, |(_, rest)| rest);
         }
         false
     }
 }
 
-/// The functions among the `tokens` of a file. Generic ones are left out.
-pub(super) fn functions<'a>(tokens: &'a [Token<'a>]) -> Vec<Function<'a>> {
-    let (mut all, mut depth, mut is_first) = (Vec::new(), 0, true);
-    for (at, token) in tokens.iter().enumerate() {
-        if depth == 0 && is_first && token.is("func") {
-            all.extend(function(&tokens[at + 1..]));
+/// Parses the top-level functions and methods in the `tokens` of a file. Generic functions are
+/// skipped.
+pub(super) fn parse_functions<'a>(tokens: &'a [Token<'a>]) -> Vec<Function<'a>> {
+    let (mut functions, mut depth, mut starts_statement) = (Vec::new(), 0, true);
+    for (index, token) in tokens.iter().enumerate() {
+        if depth == 0 && starts_statement && token.is("func") {
+            functions.extend(parse_function(&tokens[index + 1..]));
         }
-        depth += nesting(token);
-        is_first = token.kind == Kind::End;
+        depth += depth_change(token);
+        starts_statement = token.kind == TokenKind::StatementEnd;
     }
-    all
+    functions
 }
 
-/// The function whose declaration goes on with `tokens` after `func`.
-fn function<'a>(tokens: &'a [Token<'a>]) -> Option<Function<'a>> {
-    let (receiver, rest) = match bracketed(tokens, "(") {
-        Some((inside, rest)) => (Some(parameters(inside).pop()?), rest),
+/// Parses a function declaration from `tokens`, which start after the keyword `func`.
+fn parse_function<'a>(tokens: &'a [Token<'a>]) -> Option<Function<'a>> {
+    let (receiver, rest) = match split_brackets(tokens, "(") {
+        Some((inside, rest)) => (Some(parse_parameters(inside).pop()?), rest),
         None => (None, tokens),
     };
     let (name, rest) = rest.split_first()?;
-    let (signature, rest) = signature(rest)?;
-    let (body, _) = bracketed(rest, "{")?;
-    Some(Function { receiver, name: name.text, signature, body, top: rest[0].start + 1 })
+    let (signature, rest) = parse_signature(rest)?;
+    let (body, _) = split_brackets(rest, "{")?;
+    Some(Function { receiver, name: name.text, signature, body, body_start: rest[0].start + 1 })
 }
 
-/// The signature that `tokens` begin with, and what follows it.
-fn signature<'a>(tokens: &'a [Token<'a>]) -> Option<(Signature<'a>, &'a [Token<'a>])> {
-    let (taken, rest) = bracketed(tokens, "(")?;
-    let parameters = parameters(taken);
-    if let Some((inside, rest)) = bracketed(rest, "(") {
-        let results = self::parameters(inside);
+/// Parses the function signature at the start of `tokens`. Returns the signature and the remaining
+/// tokens.
+fn parse_signature<'a>(tokens: &'a [Token<'a>]) -> Option<(Signature<'a>, &'a [Token<'a>])> {
+    let (parameter_tokens, rest) = split_brackets(tokens, "(")?;
+    let parameters = parse_parameters(parameter_tokens);
+    if let Some((inside, rest)) = split_brackets(rest, "(") {
+        let results = self::parse_parameters(inside);
         return Some((Signature { parameters, results, bare_result: None }, rest));
     }
-    let (mut depth, mut before) = (0, "");
+    let (mut depth, mut previous) = (0, "");
     let (result, rest) = rest.split_at(rest.iter().position(|token| {
-        let is_body = token.is("{") && !matches!(before, "interface" | "struct");
-        let ends = depth == 0 && (is_body || token.kind == Kind::End || nesting(token) < 0);
-        (depth, before) = (depth + nesting(token), token.text);
-        ends
+        let is_body = token.is("{") && !matches!(previous, "interface" | "struct");
+        let is_end = depth == 0
+            && (is_body || token.kind == TokenKind::StatementEnd || depth_change(token) < 0);
+        (depth, previous) = (depth + depth_change(token), token.text);
+        is_end
     })?);
-    let ends = result.first().zip(result.last());
-    let bare_result = ends.map(|(first, last)| first.start..last.start + last.text.len());
-    let results = result.first().map(|first| unnamed(result, first.start)).into_iter().collect();
+    let first_and_last = result.first().zip(result.last());
+    let bare_result = first_and_last.map(|(first, last)| first.start..last.start + last.text.len());
+    let results =
+        result.first().map(|first| unnamed_parameter(result, first.start)).into_iter().collect();
     Some((Signature { parameters, results, bare_result }, rest))
 }
 
-/// The parameters between a pair of brackets.
-fn parameters<'a>(tokens: &[Token<'a>]) -> Vec<Parameter<'a>> {
+/// Parses a list of parameters or results. `tokens` does not include the surrounding parentheses.
+fn parse_parameters<'a>(tokens: &[Token<'a>]) -> Vec<Parameter<'a>> {
     let mut depth = 0;
     let items = tokens.split(|token| {
-        depth += nesting(token);
+        depth += depth_change(token);
         depth == 0 && token.is(",")
     });
     let items: Vec<_> = items.filter(|item| !item.is_empty()).collect();
     if !items.iter().any(|item| has_name(item)) {
-        return items.iter().map(|item| unnamed(item, item[0].start)).collect();
+        return items.iter().map(|item| unnamed_parameter(item, item[0].start)).collect();
     }
-    // In `a, b int` a name has the type of the next.
-    let mut of: &[Token<'_>] = &[];
-    let named = items.iter().rev().map(|item| {
-        of = if item.len() > 1 { &item[1..] } else { of };
-        Parameter { name: Some(item[0].text), ..unnamed(of, item[0].start) }
+    // Iterate backwards, because in `a, b int` a name without a type takes the type of the next
+    // parameter.
+    let mut type_tokens: &[Token<'_>] = &[];
+    let named_parameters = items.iter().rev().map(|item| {
+        type_tokens = if item.len() > 1 { &item[1..] } else { type_tokens };
+        Parameter { name: Some(item[0].text), ..unnamed_parameter(type_tokens, item[0].start) }
     });
-    let mut all: Vec<_> = named.collect();
-    all.reverse();
-    all
+    let mut parameters: Vec<_> = named_parameters.collect();
+    parameters.reverse();
+    parameters
 }
 
-fn unnamed<'a>(of: &[Token<'_>], start: usize) -> Parameter<'a> {
-    Parameter { name: None, of: of.iter().map(|token| token.text).collect(), start }
+fn unnamed_parameter<'a>(type_tokens: &[Token<'_>], start: usize) -> Parameter<'a> {
+    Parameter { name: None, type_name: type_tokens.iter().map(|token| token.text).collect(), start }
 }
 
-/// Whether an item of a list of parameters is a name and a type.
+/// Returns whether an `item` of a parameter list consists of a name and a type, rather than only a
+/// type.
 fn has_name(item: &[Token<'_>]) -> bool {
     let [first, second, rest @ ..] = item else { return false };
     let is_type = matches!(first.text, "chan" | "func" | "interface" | "map" | "struct");
-    // `a.B` and `A[int]` are types, but `a ...B` and `a [2]B` are not.
-    let goes_on = second.is(".") && !rest.first().is_some_and(|third| third.is("."))
-        || second.is("[") && bracketed(&item[1..], "[").is_some_and(|(_, of)| of.is_empty());
-    first.kind == Kind::Word && !is_type && !goes_on
+    // `a.B` and `A[int]` are only types, whereas `a ...B` and `a [2]B` are a name followed by a
+    // type.
+    let continues_type = second.is(".") && !rest.first().is_some_and(|third| third.is("."))
+        || second.is("[")
+            && split_brackets(&item[1..], "[").is_some_and(|(_, rest)| rest.is_empty());
+    first.kind == TokenKind::Word && !is_type && !continues_type
 }
 
-/// The tokens inside the bracket that `tokens` begin with, if that is `open`, and those after it.
-fn bracketed<'a, 'b>(
+/// Splits `tokens`, which must start with the bracket `open`. Returns the tokens inside the
+/// brackets and the tokens after the closing bracket.
+fn split_brackets<'a, 'b>(
     tokens: &'b [Token<'a>],
     open: &str,
 ) -> Option<(&'b [Token<'a>], &'b [Token<'a>])> {
     tokens.first().filter(|first| first.is(open))?;
     let mut depth = 0;
     let end = tokens.iter().position(|token| {
-        depth += nesting(token);
+        depth += depth_change(token);
         depth == 0
     })?;
     Some((&tokens[1..end], &tokens[end + 1..]))
 }
 
-/// 1 for a bracket that opens, -1 for one that closes, else 0.
-fn nesting(token: &Token<'_>) -> i32 {
+/// Returns 1 for an opening bracket, -1 for a closing bracket, and 0 for any other token.
+fn depth_change(token: &Token<'_>) -> i32 {
     match (token.kind, token.text) {
-        (Kind::Mark, "(" | "[" | "{") => 1,
-        (Kind::Mark, ")" | "]" | "}") => -1,
+        (TokenKind::Punctuation, "(" | "[" | "{") => 1,
+        (TokenKind::Punctuation, ")" | "]" | "}") => -1,
         _ => 0,
     }
 }
@@ -182,21 +198,23 @@ fn nesting(token: &Token<'_>) -> i32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::syntax::tokens;
+    use crate::plan::syntax::tokenize;
 
-    /// The functions of `text`, with a colon between each name and its type.
-    fn read(text: &str) -> Vec<String> {
-        let list = |all: &[Parameter<'_>]| {
-            let each = all.iter().map(|it| format!("{}:{}", it.name.unwrap_or_default(), it.of));
-            each.collect::<Vec<_>>().join(" ")
+    /// Parses the functions in `text`, and formats each signature with parameters as `name:type`.
+    fn describe_functions(text: &str) -> Vec<String> {
+        let list = |parameters: &[Parameter<'_>]| {
+            let entries = parameters.iter().map(|parameter| {
+                format!("{}:{}", parameter.name.unwrap_or_default(), parameter.type_name)
+            });
+            entries.collect::<Vec<_>>().join(" ")
         };
-        let tokens = tokens(text);
-        let told = |it: &Function<'_>| {
-            let Signature { parameters, results, .. } = &it.signature;
-            let receiver = list(it.receiver.as_slice());
-            format!("({receiver}) {}({}) ({})", it.name, list(parameters), list(results))
+        let tokens = tokenize(text);
+        let describe = |function: &Function<'_>| {
+            let Signature { parameters, results, .. } = &function.signature;
+            let receiver = list(function.receiver.as_slice());
+            format!("({receiver}) {}({}) ({})", function.name, list(parameters), list(results))
         };
-        functions(&tokens).iter().map(told).collect()
+        parse_functions(&tokens).iter().map(describe).collect()
     }
 
     #[test]
@@ -211,14 +229,14 @@ mod tests {
             ("func A(f func(a, b int)) (n int, _ bool) {}", "() A(f:func(a,bint)) (n:int _:bool)"),
             ("func A() map[a]struct{} { f(func() {}) }", "() A() (:map[a]struct{})"),
         ] {
-            assert_eq!(read(text), [expected]);
+            assert_eq!(describe_functions(text), [expected]);
         }
     }
 
     #[test]
     fn what_is_no_plain_function_is_left_out() {
         let text = "var f = func() {}\ntype T func(int)\nfunc A[T any](a T) {}\nfunc B()\nfunc (";
-        assert_eq!(read(text), [""; 0]);
+        assert_eq!(describe_functions(text), [""; 0]);
     }
 
     #[test]
@@ -229,7 +247,7 @@ mod tests {
             ("var f func()\nreturn\n", true),
         ] {
             let text = format!("func A() int {{ {body} }}");
-            assert_eq!(functions(&tokens(&text))[0].has_bare_return(), is_bare, "{body}");
+            assert_eq!(parse_functions(&tokenize(&text))[0].has_bare_return(), is_bare, "{body}");
         }
     }
 }

@@ -1,103 +1,138 @@
-//! Finds the rounds of loops that change nothing, so that the clock can jump over an idle spin.
+//! Finds loop iterations that have no side effects, so that the simulated clock can skip ahead
+//! during a busy wait.
 //!
-//! Code is *idle* if all it does is read memory, declare variables, take and release locks, find
-//! that no channel is ready, and call unexported functions that are idle. That is read from the
-//! tokens, and whatever is not known to be idle is not. Reading the time is not. `runtime/spin.go`
-//! parks a loop whose rounds are idle.
+//! Code is *idle* if it only reads memory, declares variables, takes and releases locks, polls
+//! channels that are not ready, and calls idle unexported functions. Code that reads the time is
+//! not idle.
+//!
+//! The analysis uses only tokens, and treats all unknown code as not idle. `runtime/spin.go` parks
+//! a loop whose iterations are idle.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::loops::header;
-use crate::plan::syntax::{Kind, Token, tokens};
+use super::loops::parse_header;
+use crate::plan::syntax::{Token, TokenKind, tokenize};
 
-/// Methods of Go's library that are idle without arguments.
-const METHODS: [&str; 5] = ["Load", "Lock", "RLock", "RUnlock", "Unlock"];
-/// The method of a context, which is idle in a case of a `select`.
-const DONE: &str = "Done";
-/// Functions and conversions that are idle.
-const BUILT_IN: [&str; 8] = ["cap", "len", "int", "int32", "int64", "uint", "uint32", "uint64"];
-/// Keywords of statements that are never idle, or that only [`Spins::block`] can judge.
-const KEYWORDS: [&str; 6] = ["for", "func", "go", "goto", "range", "select"];
+/// Standard library methods that a busy loop can call without arguments and still be idle.
+const IDLE_METHODS: [&str; 5] = ["Load", "Lock", "RLock", "RUnlock", "Unlock"];
+/// Name of the method `Context.Done`. A call of it has no side effects if it is in a `select` case.
+const CONTEXT_DONE: &str = "Done";
+/// Built-in Go functions and conversions that have no side effects.
+const IDLE_BUILT_INS: [&str; 8] =
+    ["cap", "len", "int", "int32", "int64", "uint", "uint32", "uint64"];
+/// Go keywords that make a simple statement non-idle. Statements with these keywords either have
+/// side effects, or are analysed separately by [`IdleAnalysis::block_changes`].
+const NON_IDLE_KEYWORDS: [&str; 6] = ["for", "func", "go", "goto", "range", "select"];
 
-/// Limits to the work on sources that were made to be hard: the tokens of a block, and the length
-/// of a chain of calls.
-const LONGEST_BLOCK: usize = 1000;
-const LONGEST_CHAIN: usize = 32;
+/// Maximum number of tokens in a block that is analysed. It limits the work on malicious sources.
+const MAX_BLOCK_TOKENS: usize = 1000;
+/// Maximum length of a call chain that is analysed. It limits the work on malicious sources.
+const MAX_CALL_DEPTH: usize = 32;
 
-/// A function's name. If other packages cannot call it, also the folder of its own, and whether it
-/// is a method.
-type Function<'a> = (Option<(&'a Path, bool)>, &'a str);
+/// Identifies a Go function by its name. For an unexported function, the key also has the package's
+/// folder, and whether the function is a method.
+type FunctionKey<'a> = (Option<(&'a Path, bool)>, &'a str);
 
-/// The functions of a lab that are idle. Types are not known, so a name stands for all functions
-/// that have it.
+/// The set of a lab's functions that are idle, which means that a busy loop can call them without
+/// side effects.
+///
+/// The analysis has no type information, so a name is idle only if all functions with that name are
+/// idle.
 #[derive(Debug, Default)]
-pub(super) struct Spins<'a> {
-    idle: BTreeSet<Function<'a>>,
+pub(super) struct IdleAnalysis<'a> {
+    idle_functions: BTreeSet<FunctionKey<'a>>,
 }
 
-impl<'a> Spins<'a> {
-    /// Reads all `files` of a lab, each a path and a text.
-    pub(super) fn of(files: impl Iterator<Item = (&'a Path, &'a str)>) -> Self {
-        let files: Vec<_> = files.map(|(file, text)| (file, tokens(text))).collect();
+impl<'a> IdleAnalysis<'a> {
+    /// Finds the functions without side effects in `files`, which yields the path and the text of
+    /// each source file of a lab.
+    pub(super) fn from_sources(files: impl Iterator<Item = (&'a Path, &'a str)>) -> Self {
+        let files: Vec<_> = files.map(|(file, text)| (file, tokenize(text))).collect();
         let bodies: Vec<_> = files
             .iter()
-            .flat_map(|(file, all)| functions(file, all).map(|(name, body)| (*file, name, body)))
+            .flat_map(|(file, file_tokens)| {
+                function_bodies(file, file_tokens).map(|(name, body)| (*file, name, body))
+            })
             .collect();
-        // A name that other packages can call may also be that of a method in Go's library.
-        let own = bodies.iter().map(|(_, name, _)| *name);
-        let known = METHODS.into_iter().chain([DONE]).map(|name| (None, name));
-        let mut spins = Self { idle: own.filter(|it| it.0.is_some()).chain(known).collect() };
-        for (file, all) in &files {
-            // Where it is not called, the name may be that of a variable or a field with any
-            // function in it.
+        // Consider only the lab's unexported functions, because an exported name may also refer to
+        // a method in Go's standard library.
+        let lab_functions = bodies.iter().map(|(_, name, _)| *name);
+        let library_methods =
+            IDLE_METHODS.into_iter().chain([CONTEXT_DONE]).map(|name| (None, name));
+        let mut analysis = Self {
+            idle_functions: lab_functions
+                .filter(|key| key.0.is_some())
+                .chain(library_methods)
+                .collect(),
+        };
+        for (file, file_tokens) in &files {
+            // A name that appears without a call is not idle, because it may be a variable or a
+            // field that holds any function.
             let mut end_of_struct = 0;
-            for (at, token) in all.iter().enumerate().filter(|(at, _)| !is_at(all, at + 1, "(")) {
-                if token.is("struct") && at >= end_of_struct && is_at(all, at + 1, "{") {
-                    end_of_struct = at + 2 + split(&all[at + 2..], |it| it.is("}")).0.len();
+            for (index, token) in file_tokens
+                .iter()
+                .enumerate()
+                .filter(|(index, _)| !is_token_at(file_tokens, index + 1, "("))
+            {
+                if token.is("struct")
+                    && index >= end_of_struct
+                    && is_token_at(file_tokens, index + 1, "{")
+                {
+                    end_of_struct = index
+                        + 2
+                        + split_before(&file_tokens[index + 2..], |candidate| candidate.is("}"))
+                            .0
+                            .len();
                 }
-                spins.idle.remove(&function(file, token.text, at < end_of_struct));
+                analysis.idle_functions.remove(&function_key(
+                    file,
+                    token.text,
+                    index < end_of_struct,
+                ));
             }
         }
-        for _ in 0..LONGEST_CHAIN {
-            let count = spins.idle.len();
+        for _ in 0..MAX_CALL_DEPTH {
+            let count = analysis.idle_functions.len();
             for (file, name, body) in &bodies {
-                if spins.block(file, body).is_none_or(|changes| !changes.is_empty()) {
-                    spins.idle.remove(name);
+                if analysis.block_changes(file, body).is_none_or(|changes| !changes.is_empty()) {
+                    analysis.idle_functions.remove(name);
                 }
             }
-            if spins.idle.len() == count {
-                return spins;
+            if analysis.idle_functions.len() == count {
+                return analysis;
             }
         }
         Self::default()
     }
 
-    /// If the loop in `file` whose header begins with `rest` can have idle rounds: the places that
-    /// each other round passes, in bytes.
-    pub(super) fn changes(&self, file: &Path, rest: &[Token<'_>]) -> Option<Vec<usize>> {
-        let (_, body, _) = self.compound(file, &rest[..rest.len().min(LONGEST_BLOCK)])?;
-        self.block(file, body)
+    /// Analyses the loop in `file` whose header is at the start of `rest`. Returns the byte offsets
+    /// of the branches that may have side effects, or `None` if every iteration may have side
+    /// effects.
+    pub(super) fn loop_changes(&self, file: &Path, rest: &[Token<'_>]) -> Option<Vec<usize>> {
+        let (_, body, _) = self.split_compound(file, &rest[..rest.len().min(MAX_BLOCK_TOKENS)])?;
+        self.block_changes(file, body)
     }
 
-    /// The places of the blocks and cases among these statements that may change something; none if
-    /// a statement outside of them may.
-    fn block(&self, file: &Path, mut rest: &[Token<'_>]) -> Option<Vec<usize>> {
-        let mut changes = (rest.len() <= LONGEST_BLOCK).then(Vec::new)?;
+    /// Returns the byte offsets of the nested blocks and cases in the statements `rest` that may
+    /// have side effects. Returns `None` if a statement outside these blocks may have side effects.
+    fn block_changes(&self, file: &Path, mut rest: &[Token<'_>]) -> Option<Vec<usize>> {
+        let mut changes = (rest.len() <= MAX_BLOCK_TOKENS).then(Vec::new)?;
         while let Some(first) = rest.first() {
-            if first.kind == Kind::End || first.is("else") {
+            if first.kind == TokenKind::StatementEnd || first.is("else") {
                 rest = &rest[1..];
             } else if first.is("if") || first.is("{") {
                 let (start, body, after) =
-                    self.compound(file, &rest[usize::from(first.is("if"))..])?;
-                changes.extend(self.block(file, body).unwrap_or_else(|| vec![start]));
+                    self.split_compound(file, &rest[usize::from(first.is("if"))..])?;
+                changes.extend(self.block_changes(file, body).unwrap_or_else(|| vec![start]));
                 rest = after;
             } else if first.is("switch") || first.is("select") {
-                let (_, body, after) = self.compound(file, &rest[1..])?;
-                changes.extend(self.cases(file, body, first.is("select"))?);
+                let (_, body, after) = self.split_compound(file, &rest[1..])?;
+                changes.extend(self.case_changes(file, body, first.is("select"))?);
                 rest = after;
             } else {
-                let (statement, after) = split(rest, |token| token.kind == Kind::End);
+                let (statement, after) =
+                    split_before(rest, |token| token.kind == TokenKind::StatementEnd);
                 self.is_idle(file, statement).then_some(())?;
                 rest = after;
             }
@@ -105,50 +140,54 @@ impl<'a> Spins<'a> {
         Some(changes)
     }
 
-    /// Splits a statement after its keyword, if its header is idle: the place at which its body
-    /// begins, the body, and what follows.
-    fn compound<'t, 'w>(
+    /// Splits a compound statement, where `rest` starts after its keyword. Returns the byte offset
+    /// of the body, the body's tokens, and the tokens after the body. Returns `None` if the header
+    /// may have side effects.
+    fn split_compound<'t, 'w>(
         &self,
         file: &Path,
         rest: &'t [Token<'w>],
     ) -> Option<(usize, &'t [Token<'w>], &'t [Token<'w>])> {
-        let (_, brace) = header(rest)?;
-        let at = rest.iter().position(|token| token.start == brace.start)?;
-        self.is_idle(file, &rest[..at]).then_some(())?;
-        let (body, after) = split(&rest[at + 1..], |token| token.is("}"));
+        let (_, brace) = parse_header(rest)?;
+        let index = rest.iter().position(|token| token.start == brace.start)?;
+        self.is_idle(file, &rest[..index]).then_some(())?;
+        let (body, after) = split_before(&rest[index + 1..], |token| token.is("}"));
         Some((brace.start + 1, body, after.get(1..)?))
     }
 
-    /// Does for the body of a `switch` or a `select` what [`block`](Self::block) does for others.
-    fn cases(&self, file: &Path, body: &[Token<'_>], selects: bool) -> Option<Vec<usize>> {
-        let begins = |token: &Token<'_>| token.is("case") || token.is("default");
-        let (mut changes, mut rest) = (Vec::new(), split(body, begins).1);
+    /// Like [`block_changes`](Self::block_changes), but for the body of a `switch` or a `select`.
+    fn case_changes(&self, file: &Path, body: &[Token<'_>], is_select: bool) -> Option<Vec<usize>> {
+        let starts_clause = |token: &Token<'_>| token.is("case") || token.is("default");
+        let (mut changes, mut rest) = (Vec::new(), split_before(body, starts_clause).1);
         while let Some((first, after)) = rest.split_first() {
             let clause;
-            (clause, rest) = split(after, begins);
-            let is_colon = |at: &usize| clause[*at].is(":") && !is_at(clause, at + 1, "=");
-            let colon = outermost(clause).find(is_colon)?;
+            (clause, rest) = split_before(after, starts_clause);
+            let is_colon =
+                |index: &usize| clause[*index].is(":") && !is_token_at(clause, index + 1, "=");
+            let colon = top_level_indices(clause).find(is_colon)?;
             let (case, start) = (&clause[..colon], clause[colon].start + 1);
-            if selects && first.is("case") {
+            if is_select && first.is("case") {
                 self.is_idle_unless_chosen(file, case).then_some(())?;
                 changes.push(start);
             } else {
                 self.is_idle(file, case).then_some(())?;
-                let inner = self.block(file, &clause[colon + 1..]);
+                let inner = self.block_changes(file, &clause[colon + 1..]);
                 changes.extend(inner.unwrap_or_else(|| vec![start]));
             }
         }
         Some(changes)
     }
 
-    /// Whether what a `select` evaluates of this case is idle.
+    /// Returns whether the expressions of a `select` case have no side effects if the case is not
+    /// chosen.
     fn is_idle_unless_chosen(&self, file: &Path, case: &[Token<'_>]) -> bool {
-        let arrow = outermost(case).find(|&at| case[at].is("<") && is_at(case, at + 1, "-"));
+        let arrow = top_level_indices(case)
+            .find(|&index| case[index].is("<") && is_token_at(case, index + 1, "-"));
         let Some(arrow) = arrow else { return false };
         let (left, right) = (&case[..arrow], &case[arrow + 2..]);
         let right = match right {
-            [context @ .., dot, name, _, _] if dot.is(".") && name.is(DONE) => {
-                if self.idle.contains(&(None, DONE)) { context } else { right }
+            [context @ .., dot, name, _, _] if dot.is(".") && name.is(CONTEXT_DONE) => {
+                if self.idle_functions.contains(&(None, CONTEXT_DONE)) { context } else { right }
             }
             _ => right,
         };
@@ -156,87 +195,103 @@ impl<'a> Spins<'a> {
         (is_assigned || self.is_idle(file, left)) && self.is_idle(file, right)
     }
 
-    /// Whether an expression or a simple statement is idle.
+    /// Returns whether `code`, an expression or a simple statement, has no side effects other than
+    /// locking.
     fn is_idle(&self, file: &Path, code: &[Token<'_>]) -> bool {
-        code.iter().enumerate().all(|(at, token)| {
-            let before = |back: usize, text| at >= back && code[at - back].is(text);
+        code.iter().enumerate().all(|(index, token)| {
+            let is_preceded_by = |back: usize, text| index >= back && code[index - back].is(text);
             match token.text {
                 "=" => {
-                    let compares = ["<", ">"].iter().any(|it| before(1, it) && !before(2, it));
+                    let compares = ["<", ">"].iter().any(|candidate| {
+                        is_preceded_by(1, candidate) && !is_preceded_by(2, candidate)
+                    });
                     compares
-                        || [":", "=", "!"].iter().any(|it| before(1, it))
-                        || is_at(code, at + 1, "=")
+                        || [":", "=", "!"].iter().any(|candidate| is_preceded_by(1, candidate))
+                        || is_token_at(code, index + 1, "=")
                 }
-                "+" => !before(1, "+"),
-                "-" => !before(1, "-") && !before(1, "<"),
-                "(" => self.is_idle_call(file, &code[..at], is_at(code, at + 1, ")")),
-                word => !KEYWORDS.contains(&word),
+                "+" => !is_preceded_by(1, "+"),
+                "-" => !is_preceded_by(1, "-") && !is_preceded_by(1, "<"),
+                "(" => self.is_idle_call(file, &code[..index], is_token_at(code, index + 1, ")")),
+                word => !NON_IDLE_KEYWORDS.contains(&word),
             }
         })
     }
 
-    /// Whether a parenthesis after `callee` is no call, or an idle one.
+    /// Returns whether the parenthesis after the tokens `callee` is not a call, or is a call of a
+    /// function without side effects.
     fn is_idle_call(&self, file: &Path, callee: &[Token<'_>], has_no_arguments: bool) -> bool {
         match callee {
             [] => true,
-            [.., last] if !last.may_end() || last.is("return") => true,
+            [.., last] if !last.can_end_statement() || last.is("return") => true,
             [.., package, dot, name] if package.is("atomic") && dot.is(".") => {
                 name.text.starts_with("Load")
             }
-            [.., name] if METHODS.contains(&name.text) && !has_no_arguments => false,
-            [.., dot, name] if dot.is(".") && BUILT_IN.contains(&name.text) => false,
-            [.., name] if BUILT_IN.contains(&name.text) => true,
+            [.., name] if IDLE_METHODS.contains(&name.text) && !has_no_arguments => false,
+            [.., dot, name] if dot.is(".") && IDLE_BUILT_INS.contains(&name.text) => false,
+            [.., name] if IDLE_BUILT_INS.contains(&name.text) => true,
             [before @ .., name] => {
                 let is_method = before.last().is_some_and(|token| token.is("."));
-                !name.is(DONE) && self.idle.contains(&function(file, name.text, is_method))
+                !name.is(CONTEXT_DONE)
+                    && self.idle_functions.contains(&function_key(file, name.text, is_method))
             }
         }
     }
 }
 
-/// The function that `name` means in `file`.
-fn function<'a>(file: &'a Path, name: &'a str, is_method: bool) -> Function<'a> {
+/// Returns the key of the function or method that `name` refers to in `file`.
+fn function_key<'a>(file: &'a Path, name: &'a str, is_method: bool) -> FunctionKey<'a> {
     let is_exported = name.starts_with(char::is_uppercase);
     ((!is_exported).then(|| (file.parent().unwrap_or(file), is_method)), name)
 }
 
-/// The names and bodies of the functions and methods in the `file` at `path`.
-fn functions<'t, 'a>(
+/// Returns the key and the body of each function and method in `file`, which contains the tokens of
+/// the file at `path`.
+fn function_bodies<'t, 'a>(
     path: &'a Path,
     file: &'t [Token<'a>],
-) -> impl Iterator<Item = (Function<'a>, &'t [Token<'a>])> {
-    let starts = outermost(file).filter(|&at| file[at].is("func"));
-    starts.filter(|&at| at > 0 && file[at - 1].kind == Kind::End).filter_map(|at| {
-        let (declaration, _) = split(&file[at + 1..], |token| token.kind == Kind::End);
-        let name = outermost(declaration).find(|&at| declaration[at].kind == Kind::Word)?;
-        let brace = outermost(declaration).filter(|&at| declaration[at].is("{")).last();
-        // Without a body, the keyword stands for one that is not idle.
-        let body = brace.and_then(|brace| declaration.get(brace + 1..declaration.len() - 1));
-        Some((function(path, declaration[name].text, name > 0), body.unwrap_or(&file[at..=at])))
-    })
+) -> impl Iterator<Item = (FunctionKey<'a>, &'t [Token<'a>])> {
+    let starts = top_level_indices(file).filter(|&index| file[index].is("func"));
+    starts.filter(|&index| index > 0 && file[index - 1].kind == TokenKind::StatementEnd).filter_map(
+        |index| {
+            let (declaration, _) =
+                split_before(&file[index + 1..], |token| token.kind == TokenKind::StatementEnd);
+            let name = top_level_indices(declaration)
+                .find(|&index| declaration[index].kind == TokenKind::Word)?;
+            let brace =
+                top_level_indices(declaration).filter(|&index| declaration[index].is("{")).last();
+            // If a function has no body, use its `func` token as the body, so that the function is
+            // treated as having side effects.
+            let body = brace.and_then(|brace| declaration.get(brace + 1..declaration.len() - 1));
+            Some((
+                function_key(path, declaration[name].text, name > 0),
+                body.unwrap_or(&file[index..=index]),
+            ))
+        },
+    )
 }
 
-fn is_at(code: &[Token<'_>], at: usize, text: &str) -> bool {
-    code.get(at).is_some_and(|token| token.is(text))
+fn is_token_at(code: &[Token<'_>], index: usize, text: &str) -> bool {
+    code.get(index).is_some_and(|token| token.is(text))
 }
 
-/// The indices of the tokens that follow no open bracket.
-fn outermost(code: &[Token<'_>]) -> impl Iterator<Item = usize> {
+/// Returns the indices of the tokens in `code` that are not inside brackets.
+fn top_level_indices(code: &[Token<'_>]) -> impl Iterator<Item = usize> {
     let mut depth = 0_isize;
-    (0..code.len()).filter(move |&at| {
+    (0..code.len()).filter(move |&index| {
         let is_outside = depth == 0;
-        depth += isize::from(["(", "[", "{"].iter().any(|mark| code[at].is(mark)));
-        depth -= isize::from([")", "]", "}"].iter().any(|mark| code[at].is(mark)));
+        depth += isize::from(["(", "[", "{"].iter().any(|bracket| code[index].is(bracket)));
+        depth -= isize::from([")", "]", "}"].iter().any(|bracket| code[index].is(bracket)));
         is_outside
     })
 }
 
-/// Splits `code` before the first outermost token that `ends` it, or at its end.
-fn split<'t, 'a>(
+/// Splits `code` before the first token outside brackets for which `is_end` returns true. If there
+/// is no such token, the second part is empty.
+fn split_before<'t, 'a>(
     code: &'t [Token<'a>],
-    ends: impl Fn(&Token<'a>) -> bool,
+    is_end: impl Fn(&Token<'a>) -> bool,
 ) -> (&'t [Token<'a>], &'t [Token<'a>]) {
-    code.split_at(outermost(code).find(|&at| ends(&code[at])).unwrap_or(code.len()))
+    code.split_at(top_level_indices(code).find(|&index| is_end(&code[index])).unwrap_or(code.len()))
 }
 
 #[cfg(test)]
@@ -260,13 +315,14 @@ mod tests {
         func (n *node) RLock() { n.readers++ }
     ";
 
-    /// The first loop in `code` with `#` where it may change something; none if it always may.
-    fn marked(code: &str) -> Option<String> {
+    /// Returns the first loop in `code` with `#` inserted at each branch that may have side
+    /// effects. Returns `None` if every iteration may have side effects.
+    fn mark_changes(code: &str) -> Option<String> {
         let (file, functions) = (Path::new("a/a.go"), format!("package a\n{FUNCTIONS}"));
-        let spins = Spins::of([(file, &*functions)].into_iter());
+        let analysis = IdleAnalysis::from_sources([(file, &*functions)].into_iter());
         let mut marked = code.to_owned();
-        for at in spins.changes(file, &tokens(code)[1..])?.into_iter().rev() {
-            marked.insert(at, '#');
+        for offset in analysis.loop_changes(file, &tokenize(code)[1..])?.into_iter().rev() {
+            marked.insert(offset, '#');
         }
         Some(marked)
     }
@@ -283,7 +339,7 @@ mod tests {
             "for { select { case x, ok := <-a:# case b <- 1:# case <-c.Done():# default: } }",
             "for { select { case <-a:# return; default: if x {# for {} } } }",
         ] {
-            assert_eq!(marked(&expected.replace('#', "")).as_deref(), Some(expected));
+            assert_eq!(mark_changes(&expected.replace('#', "")).as_deref(), Some(expected));
         }
     }
 
@@ -318,10 +374,10 @@ mod tests {
             "n.len()",
             "unknown()",
         ] {
-            assert_eq!(marked(&format!("for {{ {code} }}")), None, "{code}");
+            assert_eq!(mark_changes(&format!("for {{ {code} }}")), None, "{code}");
         }
         for code in ["for ; ; i++ {}", "for range all {}", "for n.count() {}"] {
-            assert_eq!(marked(code), None, "{code}");
+            assert_eq!(mark_changes(code), None, "{code}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The sources as `go` gets them: those of the lab, and what makes a test binary of them that the
-//! judge can use.
+//! Writes the sources of a lab to a temporary build folder (the stage). Adds the instrumentation
+//! and the generated files that the judge needs in the test binary.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,46 +8,52 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use super::GoBuilder;
-use super::data::is_compiled;
+use super::data::has_source_extension;
 use super::hooks::Hooks;
 use super::lab::Lab;
-use super::module::{HARNESS_LINK, MODULE, SUMS};
-use super::spins::Spins;
+use super::module::{GO_MOD, GO_SUM, HARNESS_LINK};
+use super::spins::IdleAnalysis;
 use super::{histories, loops, redirect};
 use crate::plan::constraints::is_built;
 use crate::plan::syntax::GoFile;
 
-/// The Go package of ours that all packages of a submission import.
-pub(super) const HARNESS: &str = "graderharness";
+/// Import path of the grader's harness package, which all packages of a submission import.
+pub(super) const HARNESS_PACKAGE: &str = "graderharness";
 
-/// The folder with the module.
-pub(super) const SOURCES: &str = "src";
+/// Name of the subfolder of a build folder that contains the Go module.
+pub(super) const SOURCES_FOLDER: &str = "src";
 
-/// The file in a package of a submission that makes Go initialize ours before it.
-const FIRST: &str = "grader_first.go";
+/// Name of the file that is added to each package to import the harness package. The import makes
+/// Go initialize the harness first.
+const HARNESS_IMPORT_FILE: &str = "grader_first.go";
 
-/// The file with which the tested package begins its tests, and what its own `TestMain` is called
-/// then.
-const ENTRY: &str = "grader_entry_test.go";
-const MAIN: &str = "TestMain";
-const OWN_MAIN: &str = "graderOwnMain";
+/// Name of the generated file that defines `TestMain` for the tested package.
+const ENTRY_FILE: &str = "grader_entry_test.go";
+const TEST_MAIN: &str = "TestMain";
+/// The new name of a `TestMain` that the tested package defines. The generated `TestMain` calls it.
+const RENAMED_TEST_MAIN: &str = "graderOwnMain";
 
-/// Writes `lab` to `stage` as a module that finds our package in the folder of the `judge`.
-pub(super) fn write(
+/// Writes the instrumented sources of `lab` to `stage` as a Go module. The module imports the
+/// harness package from the folder `judge`.
+pub(super) fn write_lab(
     lab: &Lab,
     builder: &GoBuilder<'_>,
     stage: &Path,
     judge: &Path,
 ) -> io::Result<()> {
     let write = |path: &Path, bytes: &[u8]| {
-        let path = stage.join(SOURCES).join(lab.staged(path));
+        let path = stage.join(SOURCES_FOLDER).join(lab.staged_path(path));
         fs::create_dir_all(path.parent().unwrap_or(stage))?;
         fs::write(path, bytes)
     };
-    for (path, bytes) in &lab.embedded {
-        // Data must not add code to a package below its own, nor make another module of it.
-        let is_in = |package: &PathBuf| path.parent().is_some_and(|it| package.starts_with(it));
-        if !((is_compiled(path) || path.ends_with(MODULE)) && lab.places.keys().any(is_in)) {
+    for (path, bytes) in &lab.embedded_files {
+        // Skip embedded files that would add code to a package of the lab, or that would turn a
+        // package's folder into a separate module.
+        let is_affected =
+            |package: &PathBuf| path.parent().is_some_and(|folder| package.starts_with(folder));
+        if !((has_source_extension(path) || path.ends_with(GO_MOD))
+            && lab.package_folders.keys().any(is_affected))
+        {
             write(path, bytes)?;
         }
     }
@@ -56,87 +62,105 @@ pub(super) fn write(
     }
     let mut entry = None;
     let texts = lab.files.iter().map(|(path, file)| (&**path, &*file.text));
-    let (tested, calls) = (Path::new(&lab.graded), &builder.base.settings.calls);
-    let added = builder
-        .runtime
-        .as_ref()
-        .map(|_| (Spins::of(texts.clone()), Hooks::of(texts, tested, calls)));
+    let (tested_folder, calls) = (Path::new(&lab.graded_package), &builder.base.settings.calls);
+    let instrumentation = builder.patched_runtime.as_ref().map(|_| {
+        (
+            IdleAnalysis::from_sources(texts.clone()),
+            Hooks::from_sources(texts, tested_folder, calls),
+        )
+    });
     for (path, file) in &lab.files {
         let mut text = file.text.clone();
-        if lab.has_test(path) {
-            let read = GoFile::read(&text);
-            if let Some(own) = read.functions.iter().find(|function| function.text == MAIN) {
-                text.replace_range(own.at.clone(), OWN_MAIN);
-                entry = is_built(path, &file.text).then(|| own_entry(&read.package)).or(entry);
+        if lab.is_package_test_file(path) {
+            let parsed = GoFile::read(&text);
+            if let Some(test_main) =
+                parsed.functions.iter().find(|function| function.text == TEST_MAIN)
+            {
+                text.replace_range(test_main.byte_range.clone(), RENAMED_TEST_MAIN);
+                entry = is_built(path, &file.text)
+                    .then(|| wrapping_entry_source(&parsed.package))
+                    .or(entry);
             }
         }
-        if let Some((spins, hooks)) = &added {
-            text = hooks.hooked(path, &loops::counted(path, &text, spins));
-            text = histories::watched(path, text);
+        if let Some((spins, hooks)) = &instrumentation {
+            text = hooks.insert_hooks(path, &loops::instrument(path, &text, spins));
+            text = histories::instrument_checks(path, text);
         }
-        write(path, redirect::redirected(&text).as_bytes())?;
+        write(path, redirect::redirect_calls(&text).as_bytes())?;
     }
-    let entry = entry.unwrap_or_else(|| plain_entry(&name_of(lab)));
-    write(&Path::new(&lab.package).join(ENTRY), entry.as_bytes())?;
-    write_module(lab, builder, stage, judge, !lab.foreign.is_empty())
+    let entry = entry.unwrap_or_else(|| default_entry_source(&tested_package_name(lab)));
+    write(&Path::new(&lab.package).join(ENTRY_FILE), entry.as_bytes())?;
+    write_module(lab, builder, stage, judge, !lab.external_imports.is_empty())
 }
 
-/// Writes the `go.mod` and the `go.sum` of `lab` to `stage`, with or without its `dependencies`.
+/// Writes the `go.mod` and the `go.sum` of `lab` to `stage`, and creates symlinks to the local
+/// modules. Other modules are omitted from `go.mod` unless `with_dependencies` is true.
 pub(super) fn write_module(
     lab: &Lab,
     builder: &GoBuilder<'_>,
     stage: &Path,
     judge: &Path,
-    dependencies: bool,
+    with_dependencies: bool,
 ) -> io::Result<()> {
-    let (version, harness) = (&builder.toolchain.numbers(), judge.join(SOURCES).join(HARNESS));
-    let sources = stage.join(SOURCES);
+    let (version, harness) =
+        (&builder.toolchain.version_numbers(), judge.join(SOURCES_FOLDER).join(HARNESS_PACKAGE));
+    let sources = stage.join(SOURCES_FOLDER);
     fs::create_dir_all(&sources)?;
-    for (folder, link) in lab.settings.links().chain([(&*harness, HARNESS_LINK.to_owned())]) {
+    for (folder, link) in lab.go_mod.local_links().chain([(&*harness, HARNESS_LINK.to_owned())]) {
         symlink(folder, sources.join(link))?;
     }
-    fs::write(sources.join(MODULE), lab.settings.text(&lab.module, version, dependencies))?;
-    fs::write(sources.join(SUMS), &lab.settings.sums)
+    fs::write(
+        sources.join(GO_MOD),
+        lab.go_mod.generate(&lab.module_path, version, with_dependencies),
+    )?;
+    fs::write(sources.join(GO_SUM), &lab.go_mod.go_sum)
 }
 
-/// Makes each package in `stage` import ours, so that Go initializes ours first. The course's do so
-/// too, or a student's own run would have another executable than the graded one.
-/// Programs that the tests start know no secret, and start faster without it.
-pub(super) fn put_harness_first(lab: &Lab, stage: &Path) -> io::Result<()> {
-    let mut files: Vec<_> = lab.files.iter().filter(|(path, _)| !lab.has_test(path)).collect();
-    // The last file of a folder names its package. One that is not built may be of another.
+/// Makes each package in `stage` import the harness package, so that Go initializes the harness
+/// first.
+///
+/// This includes the course's packages, so that a student's local build gives the same executable
+/// as the graded build. Programs that the tests start do not need the import, because they know no
+/// secret. They start faster without it.
+pub(super) fn add_harness_imports(lab: &Lab, stage: &Path) -> io::Result<()> {
+    let mut files: Vec<_> =
+        lab.files.iter().filter(|(path, _)| !lab.is_package_test_file(path)).collect();
+    // Sort the compiled files last, because the last file of each folder provides the package name.
+    // A file that build constraints exclude may belong to another package.
     files.sort_by_key(|(path, file)| is_built(path, &file.text));
-    let files: BTreeMap<_, _> =
-        files.into_iter().map(|(path, it)| (path.with_file_name(FIRST), it)).collect();
+    let files: BTreeMap<_, _> = files
+        .into_iter()
+        .map(|(path, file)| (path.with_file_name(HARNESS_IMPORT_FILE), file))
+        .collect();
     for (path, file) in files {
         let package = GoFile::read(&file.text).package;
-        let text = format!("package {package}\n\nimport _ \"{HARNESS}\"\n");
-        fs::write(stage.join(SOURCES).join(lab.staged(&path)), text)?;
+        let text = format!("package {package}\n\nimport _ \"{HARNESS_PACKAGE}\"\n");
+        fs::write(stage.join(SOURCES_FOLDER).join(lab.staged_path(&path)), text)?;
     }
     Ok(())
 }
 
-/// The name of the tested package, which is not always that of its folder.
-pub(super) fn name_of(lab: &Lab) -> String {
+/// Returns the declared name of the tested package, which may differ from the name of its folder.
+pub(super) fn tested_package_name(lab: &Lab) -> String {
     let mut files =
         lab.files.iter().filter(|(path, _)| path.parent() == Some(Path::new(&lab.package)));
     let name = files.next().map(|(_, file)| GoFile::read(&file.text).package).unwrap_or_default();
     name.strip_suffix("_test").map_or(name.clone(), str::to_owned)
 }
 
-/// The text of the entry where the package has no `TestMain`.
-fn plain_entry(package: &str) -> String {
-    entry(package, "m.Run()")
+/// Returns the source of the entry file for a package that defines no `TestMain`.
+fn default_entry_source(package: &str) -> String {
+    entry_source(package, "m.Run()")
 }
 
-/// The text of the entry in the package with this `TestMain`.
-fn own_entry(package: &str) -> String {
-    entry(package, &format!("{OWN_MAIN}(m)"))
+/// Returns the source of the entry file for a package that defines its own `TestMain`.
+fn wrapping_entry_source(package: &str) -> String {
+    entry_source(package, &format!("{RENAMED_TEST_MAIN}(m)"))
 }
 
-fn entry(package: &str, run: &str) -> String {
+fn entry_source(package: &str, run: &str) -> String {
     format!(
-        "package {package}\n\nimport (\n\t\"testing\"\n\n\t\"{HARNESS}\"\n)\n\nfunc {MAIN}(m \
-         *testing.M) {{\n\t{HARNESS}.Prepare(m)\n\t{run}\n}}\n"
+        "package {package}\n\nimport (\n\t\"testing\"\n\n\t\"{HARNESS_PACKAGE}\"\n)\n\nfunc \
+         {TEST_MAIN}(m *testing.M) {{\n\t{HARNESS_PACKAGE}.Prepare(m)\n\t{run}\n}}\n"
     )
 }

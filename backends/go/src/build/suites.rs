@@ -1,5 +1,5 @@
-//! The suites of a Go package: its tests, grouped by what their names end with, or as a course
-//! says.
+//! Groups the tests of a Go package into suites, by the suffixes of their names or by the course's
+//! custom patterns.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,55 +8,62 @@ use regex_lite::Regex;
 
 use crate::exit::{Result, Stop};
 
-/// Seconds that a test may take, on the clock in use, where nobody sets a limit.
-pub(super) const LIMIT_S: f64 = 120.0;
+/// Default time limit of a test in seconds, measured on the clock that the run uses.
+pub(super) const DEFAULT_LIMIT_S: f64 = 120.0;
 
-/// The end of the names of a suite's tests: `4A`, `Part2`, `P2Unit`.
-const ENDING: &str = r"(\d[A-Z]|Part\d+|P\d+[A-Z][a-z]+)$";
+/// Regular expression for the suffix of a test name that identifies its suite, such as `4A`,
+/// `Part2` or `P2Unit`.
+const SUITE_SUFFIX_PATTERN: &str = r"(\d[A-Z]|Part\d+|P\d+[A-Z][a-z]+)$";
 
-/// Where a word begins within a name: in `NoRPCBytes`, before R and B.
-const WORD: &str = "([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])";
+/// Regular expression for word boundaries in a camel-case name. In `NoRPCBytes`, the boundaries are
+/// before `R` and `B`.
+const WORD_BOUNDARY_PATTERN: &str = "([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])";
 
-/// The suites for these `functions` of the package with the import path `package`. `named` are the
-/// course's own: for the id of each, a regular expression for the names of its tests.
+/// Creates the catalogue for the test `functions` of the package with the import path `package`.
+/// `custom_suites` maps the course's suite IDs to regular expressions for test names.
 ///
 /// # Errors
-/// When one of `named` is no regular expression, or no test matches it.
-pub(super) fn catalogue(
+/// Fails if a pattern in `custom_suites` is invalid or matches no test.
+pub(super) fn create_catalogue(
     package: &str,
     functions: &[String],
-    named: &BTreeMap<String, String>,
+    custom_suites: &BTreeMap<String, String>,
 ) -> Result<Catalogue> {
-    let named = patterns(functions, named)?;
-    let (ending, word) = (Regex::new(ENDING).expect("valid"), Regex::new(WORD).expect("valid"));
-    let (mut suites, mut taken) = (Vec::<SuiteInfo>::new(), BTreeSet::new());
+    let custom_patterns = compile_patterns(functions, custom_suites)?;
+    let (suite_suffix, word_boundary) = (
+        Regex::new(SUITE_SUFFIX_PATTERN).expect("valid"),
+        Regex::new(WORD_BOUNDARY_PATTERN).expect("valid"),
+    );
+    let (mut suites, mut used_ids) = (Vec::<SuiteInfo>::new(), BTreeSet::new());
     for function in functions {
-        let end = ending.find(function).map_or("", |found| found.as_str());
-        let own = named.iter().find(|(_, pattern)| pattern.is_match(function));
-        let (suite, title) = match own {
+        let suffix = suite_suffix.find(function).map_or("", |found| found.as_str());
+        let custom_suite = custom_patterns.iter().find(|(_, pattern)| pattern.is_match(function));
+        let (suite, title) = match custom_suite {
             Some((id, pattern)) => ((*id).clone(), format!("tests {pattern}")),
-            None if end.is_empty() => ("go".to_owned(), "the package's tests".to_owned()),
-            None => (end.to_lowercase(), format!("tests {end}")),
+            None if suffix.is_empty() => ("go".to_owned(), "the package's tests".to_owned()),
+            None => (suffix.to_lowercase(), format!("tests {suffix}")),
         };
-        let short = function.strip_prefix("Test").unwrap_or(function);
-        let short = short.strip_suffix(end).unwrap_or(short).trim_matches('_');
-        let short = word.replace_all(short, "$1$3-$2$4").to_lowercase();
-        let mut id = format!("{suite}/{}", if short.is_empty() { "test" } else { &short });
-        if !taken.insert(id.clone()) {
+        let short_name = function.strip_prefix("Test").unwrap_or(function);
+        let short_name = short_name.strip_suffix(suffix).unwrap_or(short_name).trim_matches('_');
+        let short_name = word_boundary.replace_all(short_name, "$1$3-$2$4").to_lowercase();
+        let mut id =
+            format!("{suite}/{}", if short_name.is_empty() { "test" } else { &short_name });
+        if !used_ids.insert(id.clone()) {
             id = format!("{suite}/{function}");
         }
-        let at = suites.iter().position(|one| one.id == suite).unwrap_or_else(|| {
-            suites.push(empty(suite, title, package));
-            suites.len() - 1
-        });
-        suites[at].budget_s += LIMIT_S;
-        suites[at].tests.push(TestInfo {
+        let suite_index =
+            suites.iter().position(|existing| existing.id == suite).unwrap_or_else(|| {
+                suites.push(empty_suite(suite, title, package));
+                suites.len() - 1
+            });
+        suites[suite_index].budget_s += DEFAULT_LIMIT_S;
+        suites[suite_index].tests.push(TestInfo {
             description: id.split_once('/').map_or("", |(_, test)| test).replace('-', " "),
             id,
             course_name: function.clone(),
             steps: Vec::new(),
             points: 1,
-            limits: Limits { time_s: Some(LIMIT_S), ..Limits::default() },
+            limits: Limits { time_s: Some(DEFAULT_LIMIT_S), ..Limits::default() },
         });
     }
     let submission = package.to_owned();
@@ -71,25 +78,30 @@ pub(super) fn catalogue(
     })
 }
 
-/// The course's own suites, each of which has a test.
-pub(super) fn patterns<'a>(
+/// Compiles the regular expression of each custom suite. Fails if a pattern is invalid or matches
+/// none of the test `functions`.
+pub(super) fn compile_patterns<'a>(
     functions: &[String],
-    named: &'a BTreeMap<String, String>,
+    custom_suites: &'a BTreeMap<String, String>,
 ) -> Result<Vec<(&'a String, Regex)>> {
-    let read = |(id, pattern): (&'a String, &String)| {
-        let wrong = |why: String| {
-            Stop::usage(format!("suites in [go] of grader.toml: `{id}` = {pattern:?} {why}"))
+    let compile = |(id, pattern): (&'a String, &String)| {
+        let usage_error = |reason: String| {
+            Stop::usage(format!("suites in [go] of grader.toml: `{id}` = {pattern:?} {reason}"))
         };
         let regex = Regex::new(pattern)
-            .map_err(|error| wrong(format!("is not a regular expression: {error}")))?;
+            .map_err(|error| usage_error(format!("is not a regular expression: {error}")))?;
         let has_test = functions.iter().any(|function| regex.is_match(function));
-        if has_test { Ok((id, regex)) } else { Err(wrong("matches the name of no test".into())) }
+        if has_test {
+            Ok((id, regex))
+        } else {
+            Err(usage_error("matches the name of no test".into()))
+        }
     };
-    named.iter().map(read).collect()
+    custom_suites.iter().map(compile).collect()
 }
 
-/// A suite without tests.
-fn empty(id: String, title: String, package: &str) -> SuiteInfo {
+/// Creates a suite that has no tests yet.
+fn empty_suite(id: String, title: String, package: &str) -> SuiteInfo {
     SuiteInfo {
         id,
         title,
@@ -111,11 +123,12 @@ fn empty(id: String, title: String, package: &str) -> SuiteInfo {
 mod tests {
     use super::*;
 
-    /// The ids of these tests, or what is wrong with the suites.
-    fn ids(functions: &[&str], named: &[(&str, &str)]) -> Result<Vec<String>, String> {
+    /// Returns the IDs of the test `functions`, or the error message if `custom_suites` is invalid.
+    fn test_ids(functions: &[&str], custom_suites: &[(&str, &str)]) -> Result<Vec<String>, String> {
         let functions: Vec<String> = functions.iter().map(|&name| name.to_owned()).collect();
-        let named = named.iter().map(|&(id, pattern)| (id.to_owned(), pattern.to_owned()));
-        let catalogue = catalogue("lab/raft", &functions, &named.collect());
+        let custom_suites =
+            custom_suites.iter().map(|&(id, pattern)| (id.to_owned(), pattern.to_owned()));
+        let catalogue = create_catalogue("lab/raft", &functions, &custom_suites.collect());
         let catalogue = catalogue.map_err(|stop| stop.message)?;
         let tests = catalogue.suites.into_iter().flat_map(|suite| suite.tests);
         Ok(tests.map(|test| test.id).collect())
@@ -134,23 +147,28 @@ mod tests {
             ("Test_transfer", "go/transfer"),
             ("Test2A", "2a/test"),
         ] {
-            assert_eq!(ids(&[function], &[]), Ok(vec![id.to_owned()]), "{function}");
+            assert_eq!(test_ids(&[function], &[]), Ok(vec![id.to_owned()]), "{function}");
         }
     }
 
     #[test]
     fn no_two_tests_have_one_id() {
-        let found = ids(&["TestAgree2B", "Test_agree2B"], &[]).expect("valid");
+        let found = test_ids(&["TestAgree2B", "Test_agree2B"], &[]).expect("valid");
         assert_eq!(found, ["2b/agree", "2b/Test_agree2B"]);
     }
 
     #[test]
     fn a_course_names_its_own_suites() {
-        let named = [("all", "Election|Agree"), ("unit", "^TestUnit")];
-        let found = ids(&["TestElection2A", "TestUnitVote", "TestOther"], &named).expect("valid");
+        let custom_suites = [("all", "Election|Agree"), ("unit", "^TestUnit")];
+        let found = test_ids(&["TestElection2A", "TestUnitVote", "TestOther"], &custom_suites)
+            .expect("valid");
         assert_eq!(found, ["all/election", "unit/unit-vote", "go/other"]);
-        let why = |pattern| ids(&["TestA"], &[("x", pattern)]).expect_err("wrong");
-        assert!(why("B$").ends_with("`x` = \"B$\" matches the name of no test"), "{}", why("B$"));
-        assert!(why("(").contains("is not a regular expression"), "{}", why("("));
+        let error_for = |pattern| test_ids(&["TestA"], &[("x", pattern)]).expect_err("wrong");
+        assert!(
+            error_for("B$").ends_with("`x` = \"B$\" matches the name of no test"),
+            "{}",
+            error_for("B$")
+        );
+        assert!(error_for("(").contains("is not a regular expression"), "{}", error_for("("));
     }
 }

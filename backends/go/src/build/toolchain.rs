@@ -1,4 +1,4 @@
-//! Finds Go.
+//! Finds the Go toolchain, and determines its version.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,133 +11,154 @@ use super::{install, runtime};
 use crate::exit::{MACHINE, Result, Stop};
 use crate::settings::GoSettings;
 
-/// Names a toolchain; it wins over the settings file.
-const VARIABLE: &str = "GRADER_GO";
+/// The environment variable that selects a Go toolchain. It overrides the settings file.
+const TOOLCHAIN_VARIABLE: &str = "GRADER_GO";
 
-/// The first version whose library has a virtual clock.
-const LEAST_MINOR: u32 = 25;
+/// Minimum minor version of Go for labs. It is the first version with a virtual clock in the
+/// standard library.
+const MIN_MINOR_VERSION: u32 = 25;
 
 /// A Go toolchain.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Toolchain {
-    /// The toolchain's version: `go1.25.5`.
+    /// The toolchain's version, such as `go1.25.5`.
     pub(super) version: String,
     /// The toolchain's folder (`GOROOT`).
     pub(super) root: PathBuf,
-    /// Whether `GRADER_GO` or the settings name it.
-    pub(super) is_named: bool,
+    /// Whether `GRADER_GO` or the settings file selected this toolchain.
+    pub(super) is_configured: bool,
 }
 
 impl Toolchain {
-    /// The one that is [`named`], or else the one in `PATH`. In place of one there that is
-    /// missing or not known, it is the one that `grader go install` has brought. A Go is known if
-    /// it is a supported release and our changes to the runtime fit its sources.
+    /// Finds the toolchain for labs, in this order:
+    ///
+    /// 1. The toolchain that [`configured_go`] returns.
+    /// 2. The toolchain in `PATH`, if it is a supported release and the runtime patches apply to
+    ///    it.
+    /// 3. The toolchain that `grader go install` has installed.
+    /// 4. Any other toolchain in `PATH`.
     ///
     /// # Errors
-    /// When there is none, or it is too old.
+    /// Fails if there is no toolchain, or if the toolchain is too old.
     pub(super) fn find(setting: Option<&Path>) -> Result<Self> {
-        if let Some(program) = named(setting) {
-            return Self::ask(&program, true);
+        if let Some(program) = configured_go(setting) {
+            return Self::query(&program, true);
         }
-        let in_path = Self::ask("go".as_ref(), false);
-        let installed = install::installed().filter(|_| !in_path.as_ref().is_ok_and(runtime::fits));
-        installed.map_or(in_path, |go| Self::ask(&go, false))
+        let in_path = Self::query("go".as_ref(), false);
+        let installed =
+            install::installed_go().filter(|_| !in_path.as_ref().is_ok_and(runtime::is_compatible));
+        installed.map_or(in_path, |go| Self::query(&go, false))
     }
 
-    /// Asks the command `program` which toolchain it is.
-    fn ask(program: &Path, is_named: bool) -> Result<Self> {
-        let advice = format!("labs in Go need Go 1.{LEAST_MINOR} or later: {}", remedy(is_named));
-        let answer = Self::answer(program).map_err(|stop| stop.with_remedy(&advice))?;
-        let toolchain = Self::read(&answer)
-            .map_err(|why| Stop::new(MACHINE, format!("{} {why:#}; {advice}", program.display())));
-        Ok(Self { is_named, ..toolchain? })
+    /// Runs the `go` command `program` to get its version and folder. Fails if the version is too
+    /// old for labs.
+    fn query(program: &Path, is_configured: bool) -> Result<Self> {
+        let advice = format!(
+            "labs in Go need Go 1.{MIN_MINOR_VERSION} or later: {}",
+            install_advice(is_configured)
+        );
+        let output = Self::run_go_env(program).map_err(|stop| stop.with_remedy(&advice))?;
+        let toolchain = Self::parse_and_validate(&output).map_err(|reason| {
+            Stop::new(MACHINE, format!("{} {reason:#}; {advice}", program.display()))
+        });
+        Ok(Self { is_configured, ..toolchain? })
     }
 
-    /// Like [`ask`](Self::ask), but a version that is too old for labs will do.
-    pub(super) fn of_any_version(program: &Path) -> Result<Self> {
-        Ok(Self::split(&Self::answer(program)?))
+    /// Like [`query`](Self::query), but also accepts a version that is too old for labs.
+    pub(super) fn query_any_version(program: &Path) -> Result<Self> {
+        Ok(Self::from_go_env(&Self::run_go_env(program)?))
     }
 
-    /// The answer of `go env`: version and folder, a line each.
-    fn answer(program: &Path) -> Result<String> {
-        // From the root, since a `go.mod` around the current folder could ask for another version.
-        // The user's `GOROOT` may be that of another toolchain.
-        let answer = Command::new(program)
+    /// Runs `go env`, and returns its output. The first line is the version, and the second line is
+    /// the `GOROOT` folder.
+    fn run_go_env(program: &Path) -> Result<String> {
+        // Run in `/`, because a `go.mod` above the current folder could select another Go version.
+        // Remove `GOROOT`, because it may refer to another toolchain.
+        let output = Command::new(program)
             .env_remove("GOROOT")
             .args(["env", "GOVERSION", "GOROOT"])
             .env("GOTOOLCHAIN", "local")
             .current_dir("/")
             .output();
-        let missing =
-            |why: String| Stop::new(MACHINE, format!("cannot run {}: {why}", program.display()));
-        let answer = answer.map_err(|error| missing(error.to_string()))?;
-        if !answer.status.success() {
-            let said = String::from_utf8_lossy(&answer.stderr);
-            return Err(missing(cut(&harmless::line(said.trim()))));
+        let run_error = |reason: String| {
+            Stop::new(MACHINE, format!("cannot run {}: {reason}", program.display()))
+        };
+        let output = output.map_err(|error| run_error(error.to_string()))?;
+        if !output.status.success() {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            return Err(run_error(cut(&harmless::line(stderr.trim()))));
         }
-        Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 
-    fn split(answer: &str) -> Self {
-        let (version, root) = answer.trim().split_once('\n').unwrap_or_default();
-        Self { version: version.to_owned(), root: root.into(), is_named: false }
+    fn from_go_env(output: &str) -> Self {
+        let (version, root) = output.trim().split_once('\n').unwrap_or_default();
+        Self { version: version.to_owned(), root: root.into(), is_configured: false }
     }
 
-    /// Reads that answer, which must name a version for labs.
-    fn read(answer: &str) -> anyhow::Result<Self> {
-        let toolchain = Self::split(answer);
-        match toolchain.minor() {
-            Some(LEAST_MINOR..) => Ok(toolchain),
+    /// Parses the `output` of `go env`. Fails if the version is missing or too old for labs.
+    fn parse_and_validate(output: &str) -> anyhow::Result<Self> {
+        let toolchain = Self::from_go_env(output);
+        match toolchain.minor_version() {
+            Some(MIN_MINOR_VERSION..) => Ok(toolchain),
             Some(_) => bail!("is {}, which is too old", toolchain.version),
             None => bail!("does not say which version it is"),
         }
     }
 
-    /// The 25 of `go1.25.5`.
-    pub(super) fn minor(&self) -> Option<u32> {
-        minor(&self.version)
+    /// Returns the toolchain's minor version, such as 25 for `go1.25.5`.
+    pub(super) fn minor_version(&self) -> Option<u32> {
+        parse_minor_version(&self.version)
     }
 
-    /// The command `go`.
+    /// Returns the path of the toolchain's `go` command.
     pub(super) fn program(&self) -> PathBuf {
         self.root.join("bin/go")
     }
 
-    /// The 1, 25 and 5 of `go1.25.5`.
-    pub(super) fn numbers(&self) -> Vec<u32> {
-        numbers(self.version.split_once("go").map_or("", |(_, numbers)| numbers))
+    /// Returns the numbers of the toolchain's version, such as `[1, 25, 5]` for `go1.25.5`.
+    pub(super) fn version_numbers(&self) -> Vec<u32> {
+        parse_version(self.version.split_once("go").map_or("", |(_, numbers)| numbers))
     }
 
-    /// The step that gets a known Go used in place of this one.
-    pub(super) fn remedy(&self) -> &'static str {
-        remedy(self.is_named || runtime::fits(self))
+    /// Returns advice on how to make `grader` use a supported Go instead of this toolchain.
+    pub(super) fn install_advice(&self) -> &'static str {
+        install_advice(self.is_configured || runtime::is_compatible(self))
     }
 
-    /// A remark for a failed build whose `go.mod` asks for the version `wanted`, if that is newer.
-    pub(super) fn remark_on_newer(&self, wanted: &[u32]) -> Option<String> {
-        let minor = *wanted.get(1).filter(|_| *wanted > *self.numbers())?;
-        let newer = RELEASES.iter().rfind(|it| it.minor() <= minor);
-        let newer = newer.filter(|it| numbers(it.version) > self.numbers());
-        let remedy = newer.map_or_else(String::new, |it| {
-            format!("; `export {VARIABLE}=$(grader go install {})` uses a newer one", it.version)
+    /// Returns a note for a failed build if `wanted`, the version in `go.mod`, is newer than this
+    /// toolchain. Otherwise returns `None`.
+    pub(super) fn newer_version_note(&self, wanted: &[u32]) -> Option<String> {
+        let minor = *wanted.get(1).filter(|_| *wanted > *self.version_numbers())?;
+        let newer_release = RELEASES.iter().rfind(|release| release.minor_version() <= minor);
+        let newer_release =
+            newer_release.filter(|release| parse_version(release.version) > self.version_numbers());
+        let remedy = newer_release.map_or_else(String::new, |release| {
+            format!(
+                "; `export {TOOLCHAIN_VARIABLE}=$(grader go install {})` uses a newer one",
+                release.version
+            )
         });
-        let (wanted, version) = (dotted(wanted), &self.version);
+        let (wanted, version) = (format_version(wanted), &self.version);
         Some(format!("go.mod asks for Go {wanted}, but this is built with {version}{remedy}"))
     }
 }
 
-/// The command `go` that `GRADER_GO` names, or else the `setting`: by its path, or by its folder.
-pub(super) fn named(setting: Option<&Path>) -> Option<PathBuf> {
-    let variable = std::env::var_os(VARIABLE).filter(|value| !value.is_empty());
-    let named = variable.map(PathBuf::from).or_else(|| setting.map(Path::to_owned))?;
-    let program = if named.is_dir() { named.join("bin/go") } else { named };
-    // It is started in another folder. A bare name is looked up in `PATH`.
+/// Returns the `go` command that `GRADER_GO` specifies, or else the command that `setting`
+/// specifies. Both may be the path of the command or its `GOROOT` folder.
+pub(super) fn configured_go(setting: Option<&Path>) -> Option<PathBuf> {
+    let variable = std::env::var_os(TOOLCHAIN_VARIABLE).filter(|value| !value.is_empty());
+    let configured = variable.map(PathBuf::from).or_else(|| setting.map(Path::to_owned))?;
+    let program = if configured.is_dir() { configured.join("bin/go") } else { configured };
+    // Make a relative path absolute, because the command is started in another folder. A bare name
+    // stays unchanged, and is looked up in `PATH`.
     let is_path = program.components().count() > 1;
     Some(std::path::absolute(&program).ok().filter(|_| is_path).unwrap_or(program))
 }
 
-/// The step that gets a known Go used. One that `is_preferred` wins over an installed one.
-fn remedy(is_preferred: bool) -> &'static str {
+/// Returns advice on how to make `grader` use a supported Go. `is_preferred` means that the current
+/// toolchain takes precedence over an installed toolchain, so the advice must set `GRADER_GO`.
+fn install_advice(is_preferred: bool) -> &'static str {
     if is_preferred {
         "`export GRADER_GO=$(grader go install)` gets a known Go used"
     } else {
@@ -145,28 +166,36 @@ fn remedy(is_preferred: bool) -> &'static str {
     }
 }
 
-/// The 1, 25 and 5 of `1.25.5`, and the 1 and 26 of `1.26rc1`.
-pub(super) fn numbers(version: &str) -> Vec<u32> {
+/// Parses the numbers of a version string. Returns `[1, 25, 5]` for `1.25.5`, and `[1, 26]` for
+/// `1.26rc1`.
+pub(super) fn parse_version(version: &str) -> Vec<u32> {
     let mut parts = version.split(|letter: char| letter != '.' && !letter.is_ascii_digit());
-    parts.next().unwrap_or_default().split('.').take(3).map_while(|it| it.parse().ok()).collect()
+    parts
+        .next()
+        .unwrap_or_default()
+        .split('.')
+        .take(3)
+        .map_while(|part| part.parse().ok())
+        .collect()
 }
 
-/// The version with these `numbers`.
-pub(super) fn dotted(numbers: &[u32]) -> String {
+/// Formats version `numbers` with dots between them, such as `1.25.5`.
+pub(super) fn format_version(numbers: &[u32]) -> String {
     numbers.iter().map(u32::to_string).collect::<Vec<_>>().join(".")
 }
 
-/// The version that labs in Go are built with, and where it is.
+/// Returns a description of the toolchain that builds labs in Go, with its version and folder.
 ///
 /// # Errors
-/// When there is none, or it is too old.
+/// Fails if there is no toolchain, or if the toolchain is too old.
 pub fn found(settings: &GoSettings) -> Result<String> {
     let Toolchain { version, root, .. } = Toolchain::find(settings.toolchain.as_deref())?;
     Ok(format!("{version} in {}", root.display()))
 }
 
-/// The 25 of `go1.25.5` and of `devel go1.25-1a2b3c`.
-fn minor(version: &str) -> Option<u32> {
+/// Parses the minor number of a Go version. Returns 25 for both `go1.25.5` and
+/// `devel go1.25-1a2b3c`.
+fn parse_minor_version(version: &str) -> Option<u32> {
     let (_, after) = version.split_once("go1.")?;
     after.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
 }
@@ -181,14 +210,14 @@ mod tests {
             let toolchain = Toolchain {
                 version: version.to_owned(),
                 root: "/opt/my go".into(),
-                is_named: false,
+                is_configured: false,
             };
-            let answer = format!("{version}\n/opt/my go\n");
-            assert_eq!(Toolchain::read(&answer).expect(version), toolchain);
+            let output = format!("{version}\n/opt/my go\n");
+            assert_eq!(Toolchain::parse_and_validate(&output).expect(version), toolchain);
         }
-        let old = Toolchain::read("go1.24.9\n/usr/lib/go\n");
+        let old = Toolchain::parse_and_validate("go1.24.9\n/usr/lib/go\n");
         assert_eq!(old.expect_err("old").to_string(), "is go1.24.9, which is too old");
-        assert!(Toolchain::read("").is_err());
+        assert!(Toolchain::parse_and_validate("").is_err());
     }
 
     #[test]

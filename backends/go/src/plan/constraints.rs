@@ -1,93 +1,100 @@
-//! Build constraints: the names and the comments by which `go` leaves a file out.
+//! Evaluates Go's build constraints, which are the file name suffixes and comments that exclude a
+//! file from a build.
 
 use std::iter::Peekable;
 use std::path::Path;
 
-/// The systems and the architectures that may end a file's name.
+/// The operating system names (`GOOS` values) that Go recognises as a file name suffix.
 const SYSTEMS: &str = "aix android darwin dragonfly freebsd hurd illumos ios js linux nacl netbsd \
                        openbsd plan9 solaris wasip1 windows zos";
+/// The architecture names (`GOARCH` values) that Go recognises as a file name suffix.
 const ARCHITECTURES: &str = "386 amd64 arm arm64 loong64 mips mips64 mips64le mipsle ppc64 ppc64le \
                              riscv64 s390x wasm";
 
-/// Go's name for this machine.
-const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+/// Go's name (`GOARCH`) for this machine's processor architecture.
+const HOST_ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
-/// Most bytes of a constraint that is read. The parser recurses.
-const MAX_BYTES: usize = 1000;
+/// Maximum length of a build constraint that is evaluated, in bytes. The limit exists because the
+/// parser is recursive.
+const MAX_CONSTRAINT_BYTES: usize = 1000;
 
-/// Whether `go test` without options compiles `file`, which has this `text`.
+/// Returns whether `go test` without flags compiles `file`, whose contents are `text`.
 pub(crate) fn is_built(file: &Path, text: &str) -> bool {
     is_built_if(file, text, is_set)
 }
 
-/// Like [`is_built`], where cgo is turned on.
+/// Like [`is_built`], but with cgo enabled.
 pub(crate) fn is_built_with_cgo(file: &Path, text: &str) -> bool {
     is_built_if(file, text, |tag| tag == "cgo" || is_set(tag))
 }
 
-/// Says whether a build tag is set.
-type Tags = fn(&str) -> bool;
+/// A function that returns whether a build tag is set.
+type TagPredicate = fn(&str) -> bool;
 
-fn is_built_if(file: &Path, text: &str, is_set: Tags) -> bool {
+fn is_built_if(file: &Path, text: &str, is_set: TagPredicate) -> bool {
     let head = || text.lines().map(str::trim).take_while(|line| !line.starts_with("package "));
-    let holds = match head().find_map(|line| line.strip_prefix("//go:build ")) {
-        Some(constraint) if constraint.len() > MAX_BYTES => true,
+    let is_satisfied = match head().find_map(|line| line.strip_prefix("//go:build ")) {
+        Some(constraint) if constraint.len() > MAX_CONSTRAINT_BYTES => true,
         Some(constraint) => {
             let mut expression = constraint.chars().filter(|letter| *letter != ' ').peekable();
-            any_of(&mut expression, is_set)
+            evaluate_or(&mut expression, is_set)
         }
-        // In the older form, a blank means "or" and a comma "and".
+        // In the old `// +build` syntax, a space means "or" and a comma means "and".
         None => head().filter_map(|line| line.strip_prefix("// +build ")).all(|line| {
-            let holds = |tag: &str| is_set(tag.trim_start_matches('!')) != tag.starts_with('!');
-            line.split_whitespace().any(|all| all.split(',').all(holds))
+            let is_tag_satisfied =
+                |tag: &str| is_set(tag.trim_start_matches('!')) != tag.starts_with('!');
+            line.split_whitespace().any(|term| term.split(',').all(is_tag_satisfied))
         }),
     };
-    holds && name_fits(&file.file_stem().unwrap_or_default().to_string_lossy())
+    is_satisfied && suffixes_match_host(&file.file_stem().unwrap_or_default().to_string_lossy())
 }
 
-/// Whether a name such as `disk_windows_amd64_test` is for this machine.
-fn name_fits(stem: &str) -> bool {
+/// Returns whether the system and architecture suffixes of a file `stem`, such as
+/// `disk_windows_amd64_test`, match this machine. A stem without such suffixes always matches.
+fn suffixes_match_host(stem: &str) -> bool {
     let mut parts: Vec<_> = stem.strip_suffix("_test").unwrap_or(stem).split('_').skip(1).collect();
-    [ARCHITECTURES, SYSTEMS]
-        .iter()
-        .all(|known| parts.pop_if(|part| known.split(' ').any(|it| it == *part)).is_none_or(is_set))
+    [ARCHITECTURES, SYSTEMS].iter().all(|names| {
+        parts.pop_if(|part| names.split(' ').any(|name| name == *part)).is_none_or(is_set)
+    })
 }
 
-/// Whether the build tag `tag` is set. `race` and `cgo` never are, even with `--race`, so tests
-/// that need one of them are left out.
+/// Returns whether the build tag `tag` is set. `race` and `cgo` are never set, even with `--race`,
+/// so tests that need these tags are skipped.
 fn is_set(tag: &str) -> bool {
-    ["gc", "linux", "unix", ARCHITECTURE].contains(&tag) || tag.starts_with("go1.")
+    ["gc", "linux", "unix", HOST_ARCHITECTURE].contains(&tag) || tag.starts_with("go1.")
 }
 
-/// Evaluates `a || b`.
-fn any_of(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
-    let mut holds = all_of(rest, is_set);
+/// Evaluates a build constraint of the form `a || b`.
+fn evaluate_or(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: TagPredicate) -> bool {
+    let mut is_satisfied = evaluate_and(rest, is_set);
     while rest.next_if_eq(&'|').and_then(|_| rest.next()).is_some() {
-        holds |= all_of(rest, is_set);
+        is_satisfied |= evaluate_and(rest, is_set);
     }
-    holds
+    is_satisfied
 }
 
-/// Evaluates `a && b`.
-fn all_of(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
-    let mut holds = operand(rest, is_set);
+/// Evaluates a build constraint of the form `a && b`.
+fn evaluate_and(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: TagPredicate) -> bool {
+    let mut is_satisfied = evaluate_operand(rest, is_set);
     while rest.next_if_eq(&'&').and_then(|_| rest.next()).is_some() {
-        holds &= operand(rest, is_set);
+        is_satisfied &= evaluate_operand(rest, is_set);
     }
-    holds
+    is_satisfied
 }
 
-/// Evaluates `!a`, `(a)` or a tag.
-fn operand(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: Tags) -> bool {
+/// Evaluates a build constraint of the form `!a`, `(a)` or a single tag.
+fn evaluate_operand(rest: &mut Peekable<impl Iterator<Item = char>>, is_set: TagPredicate) -> bool {
     if rest.next_if_eq(&'!').is_some() {
-        return !operand(rest, is_set);
+        return !evaluate_operand(rest, is_set);
     }
     if rest.next_if_eq(&'(').is_some() {
-        let holds = any_of(rest, is_set);
+        let is_satisfied = evaluate_or(rest, is_set);
         rest.next();
-        return holds;
+        return is_satisfied;
     }
-    is_set(&std::iter::from_fn(|| rest.next_if(|it| !"|&)".contains(*it))).collect::<String>())
+    is_set(
+        &std::iter::from_fn(|| rest.next_if(|letter| !"|&)".contains(*letter))).collect::<String>(),
+    )
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! Finds the package that a course grades in what somebody handed in: in its place in the lab, or
-//! alone, wherever it lies.
+//! Finds the graded package in an upload. The package may be at its expected path within the lab,
+//! or alone in any folder.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use confine::walk;
 
 use super::course::Course;
-use super::survey::Survey;
+use super::survey::TestSurvey;
 use super::syntax::GoFile;
 use super::{has_tests, is_source, is_test};
 use crate::files::{self, Links, SETTINGS_CAP};
@@ -16,154 +16,183 @@ use crate::folders::below;
 use crate::plan::package::GoPackage;
 use handin::{Found, NoPackage};
 
-/// The package in a folder that was named lies at most so many folders down.
+/// Maximum folder depth at which to search for the graded package.
 pub const DEPTH: usize = 6;
 
-/// Folders with packages of others.
-const OTHERS: [&str; 2] = ["testdata", "vendor"];
+/// Names of folders that are not searched, because their packages are not the student's work.
+const SKIPPED_FOLDERS: [&str; 2] = ["testdata", "vendor"];
 
-/// A folder with Go files.
+/// A folder with Go source files, which may be the graded package.
 struct Candidate {
     folder: PathBuf,
-    /// Name of the package in it.
+    /// The package name that the Go files in the folder declare.
     package: String,
 }
 
-/// The packages in `folder` and below that are the one that `course` tests: those in its place, or
-/// else those of its name. Links are followed as long as they stay in `root`.
-/// If there is none, one entry says why.
+/// Finds the submissions for `course` in `folder` and its subfolders.
+///
+/// Packages at the expected path are preferred. If there are none, packages with the expected name
+/// are used. Symlinks are followed only if they stay inside `root`. If no package is found, the
+/// result has one entry with the reason.
 pub fn all(folder: &Path, root: &Path, course: &Course, depth: usize) -> Vec<Found<GoPackage>> {
     let is_outside =
         |folder: &Path| folder.canonicalize().map_or(true, |real| !real.starts_with(root));
-    let none = |why: String| vec![Found { path: folder.to_owned(), package: Err(NoPackage(why)) }];
+    let not_found =
+        |reason: String| vec![Found { path: folder.to_owned(), package: Err(NoPackage(reason)) }];
     if is_outside(folder) {
-        return none("is a symbolic link out of the folder of the submissions".into());
+        return not_found("is a symbolic link out of the folder of the submissions".into());
     }
-    let is_theirs = |below: &PathBuf| {
-        let mut parts = below.strip_prefix(folder).unwrap_or(below).iter();
-        !parts.any(|part| OTHERS.iter().any(|name| part == *name))
+    let is_searched = |subfolder: &PathBuf| {
+        let mut parts = subfolder.strip_prefix(folder).unwrap_or(subfolder).iter();
+        !parts.any(|part| SKIPPED_FOLDERS.iter().any(|name| part == *name))
     };
     let labs = course.each();
     let deepest = labs.iter().map(|lab| lab.package.iter().skip(1).count()).max().unwrap_or(0);
-    let below = below(folder, depth + deepest).into_iter().filter(is_theirs);
-    let mut candidates: Vec<Candidate> = below.filter_map(|folder| candidate(&folder)).collect();
-    candidates.retain(|one| !is_outside(&one.folder));
+    let subfolders = below(folder, depth + deepest).into_iter().filter(is_searched);
+    let mut candidates: Vec<Candidate> =
+        subfolders.filter_map(|folder| read_candidate(&folder)).collect();
+    candidates.retain(|candidate| !is_outside(&candidate.folder));
     let mut packages: Vec<_> =
-        labs.iter().flat_map(|lab| in_place(&candidates, folder, lab)).collect();
+        labs.iter().flat_map(|lab| find_by_path(&candidates, folder, lab)).collect();
     if packages.is_empty() {
-        packages.extend(labs.iter().flat_map(|lab| by_name(&candidates, folder, lab)));
+        packages.extend(labs.iter().flat_map(|lab| find_by_name(&candidates, folder, lab)));
     }
     if labs.len() > 1 {
-        packages = together(packages, folder, course);
+        packages = group_into_submissions(packages, folder, course);
     }
     if packages.is_empty() {
         let folder = folder.display();
-        let names = labs.iter().map(package_of).collect::<Vec<_>>().join("` or `");
-        return none(format!("no submission in {folder}: there is no Go package `{names}`"));
+        let names = labs.iter().map(tested_package_name).collect::<Vec<_>>().join("` or `");
+        return not_found(format!("no submission in {folder}: there is no Go package `{names}`"));
     }
-    let found = |package: GoPackage| {
-        let left_out = left_out(&package, folder, course);
-        Found { path: package.folder.clone(), package: Ok(GoPackage { left_out, ..package }) }
+    let to_found = |package: GoPackage| {
+        let notes = ungraded_test_notes(&package, folder, course);
+        Found {
+            path: package.folder.clone(),
+            package: Ok(GoPackage { left_out: notes, ..package }),
+        }
     };
-    packages.into_iter().map(found).collect()
+    packages.into_iter().map(to_found).collect()
 }
 
-/// Remarks on the tests in `folder` that are neither those of `package` nor the course's.
-fn left_out(package: &GoPackage, folder: &Path, course: &Course) -> Vec<String> {
-    let mut survey = Survey::of(&folder.canonicalize().unwrap_or_default());
+/// Returns notes about the tests in `folder` that are not graded. Tests in `package` and copies of
+/// the course's tests are not listed.
+fn ungraded_test_notes(package: &GoPackage, folder: &Path, course: &Course) -> Vec<String> {
+    let mut survey = TestSurvey::search(&folder.canonicalize().unwrap_or_default());
     let labs = || package.labs.iter().chain([package]);
-    // The remarks of the course cover the student's copies of its files.
-    let ours = |path: &Path| {
-        let inside = labs().filter_map(|lab| path.strip_prefix(lab.root.as_ref()?).ok());
-        inside.map(|inside| course.folder.join(inside)).collect::<Vec<_>>()
+    // Map paths to the course's folder to recognise the student's copies of course files. The
+    // course's own notes already cover these copies.
+    let course_paths = |path: &Path| {
+        let relative_paths = labs().filter_map(|lab| path.strip_prefix(lab.root.as_ref()?).ok());
+        relative_paths.map(|relative| course.folder.join(relative)).collect::<Vec<_>>()
     };
-    let is_graded = |it: &Path| {
-        package.labs.iter().any(|lab| lab.folder == it)
-            || (package.labs.is_empty() && package.folder == it)
+    let is_graded = |folder: &Path| {
+        package.labs.iter().any(|lab| lab.folder == folder)
+            || (package.labs.is_empty() && package.folder == folder)
     };
-    survey.packages.retain(|it| !is_graded(it) && !ours(it).iter().any(|it| has_tests(it)));
-    let why = "only the course's tests count, and it has none for them";
+    survey.packages.retain(|tested| {
+        !is_graded(tested) && !course_paths(tested).iter().any(|course_path| has_tests(course_path))
+    });
+    let reason = "only the course's tests count, and it has none for them";
     for script in std::mem::take(&mut survey.scripts) {
-        if !ours(&script).iter().any(|it| it.exists()) {
-            survey.leave_out(&script, "only the course's scripts count");
+        if !course_paths(&script).iter().any(|course_path| course_path.exists()) {
+            survey.mark_skipped(&script, "only the course's scripts count");
         }
     }
-    survey.remarks(why)
+    survey.into_notes(reason)
 }
 
-/// The packages among `candidates` in `folder` that lie where that of `course` belongs.
-fn in_place(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
-    let is_named = !course.package.as_os_str().is_empty();
-    let found = candidates.iter().filter(|one| is_named && course.is_place(&one.folder, folder));
-    packages(found, folder, course)
+/// Returns the `candidates` below `folder` that are at the path where `course` expects its package.
+fn find_by_path(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
+    let has_path = !course.package.as_os_str().is_empty();
+    let matching = candidates
+        .iter()
+        .filter(|candidate| has_path && course.is_place(&candidate.folder, folder));
+    to_packages(matching, folder, course)
 }
 
-/// The packages among `candidates` in `folder` that are called like that of `course`.
-fn by_name(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
-    let name = package_of(course);
-    packages(candidates.iter().filter(|one| one.package == name), folder, course)
+/// Returns the `candidates` below `folder` that have the same package name as the package that
+/// `course` tests.
+fn find_by_name(candidates: &[Candidate], folder: &Path, course: &Course) -> Vec<GoPackage> {
+    let name = tested_package_name(course);
+    to_packages(candidates.iter().filter(|candidate| candidate.package == name), folder, course)
 }
 
-fn packages<'a>(
-    found: impl Iterator<Item = &'a Candidate>,
+fn to_packages<'a>(
+    candidates: impl Iterator<Item = &'a Candidate>,
     folder: &Path,
     course: &Course,
 ) -> Vec<GoPackage> {
     let mut packages: Vec<GoPackage> = Vec::new();
-    for Candidate { folder: place, .. } in found {
-        // What lies in a package that was found is a part of it.
-        if !packages.iter().any(|package| place.starts_with(&package.folder)) {
-            let place = place.canonicalize().unwrap_or_else(|_| place.clone());
-            let root = course.root_of(&place, &folder.canonicalize().unwrap_or_default());
-            packages.push(GoPackage::new(place, root, Some(course.clone())));
+    for Candidate { folder: package_folder, .. } in candidates {
+        // Skip a candidate that is inside a package which was already found, because it is part of
+        // that package.
+        if !packages.iter().any(|package| package_folder.starts_with(&package.folder)) {
+            let package_folder =
+                package_folder.canonicalize().unwrap_or_else(|_| package_folder.clone());
+            let root = course.root_of(&package_folder, &folder.canonicalize().unwrap_or_default());
+            packages.push(GoPackage::new(package_folder, root, Some(course.clone())));
         }
     }
     packages
 }
 
-/// The submissions for the whole `course` that the `labs` in `folder` make: one, unless a lab is
-/// there twice. Then each copy of the course is one, except a copy within another.
-fn together(mut labs: Vec<GoPackage>, folder: &Path, course: &Course) -> Vec<GoPackage> {
+/// Groups the `labs` that were found in `folder` into submissions for a `course` with several labs.
+///
+/// All labs form one submission, unless a lab occurs twice. In that case, each copy of the course
+/// is a separate submission. A copy that is nested inside another copy is dropped.
+fn group_into_submissions(
+    mut labs: Vec<GoPackage>,
+    folder: &Path,
+    course: &Course,
+) -> Vec<GoPackage> {
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
     let root = |lab: &GoPackage| lab.root.clone().unwrap_or_else(|| folder.clone());
-    let all = labs.clone();
-    let twins = |lab: &GoPackage| {
-        let is_twin = |it: &&GoPackage| it.inside() == lab.inside() && it.folder != lab.folder;
-        all.iter().filter(is_twin).map(root).collect::<Vec<_>>()
+    let all_labs = labs.clone();
+    let duplicate_roots = |lab: &GoPackage| {
+        let is_duplicate =
+            |other: &&GoPackage| other.inside() == lab.inside() && other.folder != lab.folder;
+        all_labs.iter().filter(is_duplicate).map(root).collect::<Vec<_>>()
     };
-    labs.retain(|lab| !twins(lab).iter().any(|it| *it != root(lab) && root(lab).starts_with(it)));
+    labs.retain(|lab| {
+        !duplicate_roots(lab)
+            .iter()
+            .any(|other_root| *other_root != root(lab) && root(lab).starts_with(other_root))
+    });
     let roots: BTreeSet<PathBuf> = labs.iter().map(root).collect();
-    let different: BTreeSet<PathBuf> = labs.iter().map(GoPackage::inside).collect();
-    let whole = |place: PathBuf, labs| GoPackage {
+    let distinct_labs: BTreeSet<PathBuf> = labs.iter().map(GoPackage::inside).collect();
+    let submission_at = |lab_root: PathBuf, labs| GoPackage {
         labs,
-        ..GoPackage::new(place.clone(), Some(place), Some(course.clone()))
+        ..GoPackage::new(lab_root.clone(), Some(lab_root), Some(course.clone()))
     };
-    if roots.len() > 1 && different.len() == labs.len() {
-        return vec![whole(folder.clone(), labs)];
+    if roots.len() > 1 && distinct_labs.len() == labs.len() {
+        return vec![submission_at(folder.clone(), labs)];
     }
-    let of = |place: &PathBuf| labs.iter().filter(|lab| root(lab) == *place).cloned().collect();
-    roots.iter().map(|place| whole(place.clone(), of(place))).collect()
+    let labs_in =
+        |lab_root: &PathBuf| labs.iter().filter(|lab| root(lab) == *lab_root).cloned().collect();
+    roots.iter().map(|lab_root| submission_at(lab_root.clone(), labs_in(lab_root))).collect()
 }
 
-/// Whether there are Go files in `folder` itself that are no tests.
+/// Returns whether `folder` directly contains Go files other than tests.
 pub fn is_package(folder: &Path) -> bool {
-    candidate(folder).is_some()
+    read_candidate(folder).is_some()
 }
 
-/// The folder, if there are Go files in it that are no tests.
-fn candidate(folder: &Path) -> Option<Candidate> {
+/// Returns `folder` with its package name, or `None` if it contains no Go files other than tests.
+fn read_candidate(folder: &Path) -> Option<Candidate> {
     let names = walk::entries(folder).map(|entry| entry.relative);
     let file = names.filter(|name| is_source(name) && !is_test(name)).min()?;
     let text = files::text(&folder.join(file), SETTINGS_CAP, Links::Refused).unwrap_or_default();
     Some(Candidate { folder: folder.to_owned(), package: GoFile::read(&text).package })
 }
 
-/// The name of the package that `course` tests.
-fn package_of(course: &Course) -> String {
+/// Returns the name of the package that `course` tests.
+fn tested_package_name(course: &Course) -> String {
     let files = course.files().unwrap_or_default();
     let test = files.iter().find(|file| file.parent() == Some(&course.package) && is_test(file));
     let text = test.and_then(|file| fs::read_to_string(course.folder.join(file)).ok());
-    // A package that a script tests is known by its folder.
+    // If the package has no Go test file because a script tests it, use the folder name as the
+    // package name.
     let folder = || course.package.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let package = text.map_or_else(folder, |text| GoFile::read(&text).package);
     package.strip_suffix("_test").map_or(package.clone(), str::to_owned)
@@ -182,8 +211,9 @@ mod tests {
         }
     }
 
-    /// The packages that are found in a folder with these files, and where their labs are.
-    fn found(files: &[&str]) -> Vec<(String, Option<String>)> {
+    /// Searches an upload that consists of `files`. Returns the folder of each package that is
+    /// found, and the root folder of its lab.
+    fn find_packages(files: &[&str]) -> Vec<(String, Option<String>)> {
         let folder = tempfile::tempdir().expect("a folder");
         let root = folder.path().canonicalize().expect("a folder");
         write(&root, &["course/raft/test_test.go"], "package raft");
@@ -191,26 +221,38 @@ mod tests {
         write(&root.join("ann"), &["notes.txt", "tool/main.go"], "package main");
         let course =
             Course::read(&root.join("course"), &GoSettings::default(), None).expect("a course");
-        let short = |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
+        let relative_name =
+            |path: &Path| path.strip_prefix(&root).expect("below").display().to_string();
         let found = all(&root.join("ann"), &root, &course, DEPTH);
         found
             .iter()
-            .filter_map(|one| one.package.as_ref().ok())
-            .map(|one| (short(&one.folder), one.root.as_deref().map(short)))
+            .filter_map(|entry| entry.package.as_ref().ok())
+            .map(|package| {
+                (relative_name(&package.folder), package.root.as_deref().map(relative_name))
+            })
             .collect()
     }
 
     #[test]
     fn a_package_is_found_wherever_it_lies() {
-        let one =
+        let single_result =
             |folder: &str, root: Option<&str>| vec![(folder.to_owned(), root.map(str::to_owned))];
-        assert_eq!(found(&["raft/a.go"]), one("ann/raft", Some("ann")));
-        assert_eq!(found(&["lab/src/raft/a.go"]), one("ann/lab/src/raft", Some("ann/lab/src")));
-        assert_eq!(found(&["a.go"]), one("ann", None));
-        assert_eq!(found(&["mine/a.go"]), one("ann/mine", Some("ann")));
-        assert_eq!(found(&["raft/a.go", "raft/old/a.go"]), one("ann/raft", Some("ann")));
-        assert_eq!(found(&["raft/a.go", "vendor/x/raft/a.go"]), one("ann/raft", Some("ann")));
-        assert_eq!(found(&["__MACOSX/raft/._a.go"]), []);
-        assert_eq!(found(&["a/raft/a.go", "b/raft/a.go"]).len(), 2);
+        assert_eq!(find_packages(&["raft/a.go"]), single_result("ann/raft", Some("ann")));
+        assert_eq!(
+            find_packages(&["lab/src/raft/a.go"]),
+            single_result("ann/lab/src/raft", Some("ann/lab/src"))
+        );
+        assert_eq!(find_packages(&["a.go"]), single_result("ann", None));
+        assert_eq!(find_packages(&["mine/a.go"]), single_result("ann/mine", Some("ann")));
+        assert_eq!(
+            find_packages(&["raft/a.go", "raft/old/a.go"]),
+            single_result("ann/raft", Some("ann"))
+        );
+        assert_eq!(
+            find_packages(&["raft/a.go", "vendor/x/raft/a.go"]),
+            single_result("ann/raft", Some("ann"))
+        );
+        assert_eq!(find_packages(&["__MACOSX/raft/._a.go"]), []);
+        assert_eq!(find_packages(&["a/raft/a.go", "b/raft/a.go"]).len(), 2);
     }
 }

@@ -1,16 +1,16 @@
-//! Labs in Go, as people hand them in and out.
+//! Finds and inspects labs in Go, both in submissions and in a course's folder.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `constraints` | says which files `go test` compiles |
-//! | `course` | the course's own files |
-//! | `handed_in` | finds the package in what somebody handed in |
-//! | `missing` | finds the packages that students complete |
-//! | `package` | a submission: one package, or all labs of a course |
+//! | `constraints` | evaluates build constraints, to find the files that `go test` compiles |
+//! | `course` | reads the course's files |
+//! | `handed_in` | finds the graded package in an upload |
+//! | `missing` | finds the packages that students must complete |
+//! | `package` | describes a submission: one package, or all labs of a course |
 //! | `script` | finds test scripts, and splits them into tests |
-//! | `skeleton` | finds the files of a hand-out that students write |
-//! | `survey` | finds all tests below a folder, and names those that are left out |
-//! | `syntax` | reads the names in a Go file |
+//! | `skeleton` | finds the files of a starter that students write |
+//! | `survey` | finds all tests below a folder, and reports the tests that are not graded |
+//! | `syntax` | tokenizes a Go file, and parses its imports and declarations |
 
 pub(crate) mod constraints;
 pub mod course;
@@ -29,63 +29,73 @@ use confine::walk;
 
 use crate::folders;
 
-/// How the names of Go's test files end.
+/// File name suffix of Go test files.
 pub const TEST: &str = "_test.go";
 
-/// Whether `go` would read the file: not what macOS and editors put beside it.
+/// Returns whether `file` is a Go source file. Like `go`, this ignores names that start with `.` or
+/// `_`, which macOS and editors create.
 pub fn is_source(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().as_encoded_bytes();
-    file.extension().is_some_and(|kind| kind == "go") && !name.starts_with(b".") && name[0] != b'_'
+    file.extension().is_some_and(|extension| extension == "go")
+        && !name.starts_with(b".")
+        && name[0] != b'_'
 }
 
-/// Whether this folder of a lab is, or lies in, one in which `go` looks for none of its packages.
-pub(crate) fn is_foreign(folder: &Path) -> bool {
+/// Returns whether `go` skips this `folder` of a lab when it searches for packages. This applies to
+/// everything in `testdata`, `vendor` and folders whose names start with `.` or `_`.
+pub(crate) fn is_skipped_by_go(folder: &Path) -> bool {
     let is_hidden = |part: &[u8]| part.starts_with(b"_") || part.starts_with(b".");
-    folder.iter().any(|it| it == "testdata" || it == "vendor" || is_hidden(it.as_encoded_bytes()))
+    folder
+        .iter()
+        .any(|part| part == "testdata" || part == "vendor" || is_hidden(part.as_encoded_bytes()))
 }
 
-/// The folders of the lab in `root` whose packages have tests, in Go or as scripts. Other modules
-/// in it are passed over, as by `go test ./...`.
+/// Returns the folders of the lab in `root` whose packages have Go tests or test scripts. Nested
+/// modules are skipped, as with `go test ./...`.
 pub(crate) fn tested_folders(root: &Path) -> BTreeSet<PathBuf> {
     const MAX_DEPTH: usize = 8;
-    let is_other = |folder: &Path| {
-        let mut inner = folder.ancestors().filter(|above| *above != Path::new(""));
-        root.join("go.mod").is_file() && inner.any(|it| root.join(it).join("go.mod").is_file())
+    let is_in_nested_module = |folder: &Path| {
+        let mut ancestors = folder.ancestors().filter(|ancestor| *ancestor != Path::new(""));
+        root.join("go.mod").is_file()
+            && ancestors.any(|ancestor| root.join(ancestor).join("go.mod").is_file())
     };
-    let folders = folders::below(root, MAX_DEPTH).into_iter().filter(|it| has_tests(it));
+    let folders = folders::below(root, MAX_DEPTH).into_iter().filter(|folder| has_tests(folder));
     let folders = folders.filter_map(|folder| Some(folder.strip_prefix(root).ok()?.to_owned()));
-    let folders = folders.chain(script::all(root).into_iter().map(|script| script.package));
-    let folders = folders.filter(|folder| !is_foreign(folder) && !is_other(folder));
+    let folders = folders.chain(script::find_all(root).into_iter().map(|script| script.package));
+    let folders =
+        folders.filter(|folder| !is_skipped_by_go(folder) && !is_in_nested_module(folder));
     folders.collect()
 }
 
-/// The entries of `folder` that are not hidden, in order.
-fn files_in(folder: &Path) -> Vec<PathBuf> {
-    let shown = walk::entries(folder).filter(|entry| !entry.is_hidden());
-    let mut files: Vec<_> = shown.map(|entry| entry.path).collect();
-    // So `test-mr.sh` comes before `test-mr-app.sh`.
+/// Returns the sorted paths of the entries in `folder`, without hidden entries.
+fn sorted_entries(folder: &Path) -> Vec<PathBuf> {
+    let visible = walk::entries(folder).filter(|entry| !entry.is_hidden());
+    let mut files: Vec<_> = visible.map(|entry| entry.path).collect();
+    // Sort by the name without its extension first, so that `test-mr.sh` comes before
+    // `test-mr-app.sh`.
     files.sort_by_key(|file| (file.with_extension(""), file.clone()));
     files
 }
 
-/// Whether there are files with tests in Go in `folder` itself.
+/// Returns whether `folder` directly contains a Go test file.
 fn has_tests(folder: &Path) -> bool {
-    files_in(folder).iter().any(|file| is_source(file) && is_test(file))
+    sorted_entries(folder).iter().any(|file| is_source(file) && is_test(file))
 }
 
-/// Whether the file has tests, by its name.
+/// Returns whether the name of `file` ends with `_test.go`.
 pub(crate) fn is_test(file: &Path) -> bool {
     file.to_string_lossy().ends_with(TEST)
 }
 
-/// Whether a package belongs to Go's own library, which has no labs.
-pub(crate) fn is_of_library(path: &str) -> bool {
+/// Returns whether the import `path` belongs to Go's standard library, and therefore cannot refer
+/// to a lab's package.
+pub(crate) fn is_std_package(path: &str) -> bool {
     let first = path.split('/').next();
-    LIBRARY.split_whitespace().any(|known| first == Some(known))
+    STD_PACKAGE_ROOTS.split_whitespace().any(|root| first == Some(root))
 }
 
-/// Where the import paths of Go's own library begin.
-const LIBRARY: &str = "\
+/// The first components of all import paths in Go's standard library, separated by spaces.
+const STD_PACKAGE_ROOTS: &str = "\
     C archive bufio bytes cmp compress container context crypto database debug embed encoding \
     errors expvar flag fmt go hash html image index internal io iter log maps math mime net os \
     path plugin reflect regexp runtime slices sort strconv strings structs sync syscall testing \

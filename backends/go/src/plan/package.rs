@@ -1,39 +1,41 @@
-//! A submission in Go: one package, or all labs of a course.
+//! Describes a submission in Go, which is either one package or all labs of a course.
 
 use std::path::{Path, PathBuf};
 
 use super::course::Course;
-use super::survey::Survey;
+use super::survey::TestSurvey;
 use super::syntax::GoFile;
-use super::{files_in, has_tests, is_of_library, is_source, script, tested_folders};
+use super::{has_tests, is_source, is_std_package, script, sorted_entries, tested_folders};
 use crate::files::{self, Links, SETTINGS_CAP};
 
-/// A folder with more labs outside of its own module is taken for no course, such as a home folder.
-const MAX_FURTHER: usize = 64;
+/// Maximum number of labs outside a folder's main module. A folder with more such labs is probably
+/// not a course (for example, a home directory), so these labs are not graded.
+const MAX_EXTRA_LABS: usize = 64;
 
-/// A package of a lab in Go.
+/// A submitted Go package, or a group of packages for a course with several labs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GoPackage {
-    /// The package's folder, absolute.
+    /// Absolute path of the package's folder.
     pub folder: PathBuf,
-    /// The folder of its lab, where the packages are that it imports; none where it was handed in
-    /// alone.
+    /// The root folder of the lab, which contains the packages that this package imports. It is
+    /// `None` if the package was submitted alone.
     pub root: Option<PathBuf>,
-    /// The course's own files; none where its own tests count.
+    /// The course's files, or `None` if the submission's own tests are used.
     pub course: Option<Course>,
-    /// See `--race`.
+    /// Whether to build with Go's race detector (`--race`).
     pub race: bool,
-    /// The packages of its labs, where it is a whole course; `folder` is the one above them then.
+    /// The package of each lab, if the submission has several labs. `folder` is then the folder
+    /// that contains these labs.
     pub labs: Vec<GoPackage>,
-    /// Whether it lies outside of the module or the `src` of the course's top folder. Such a lab
-    /// changes no id of another.
+    /// Whether this lab is outside the course's main module or `src` folder. Such a lab does not
+    /// affect the test IDs of the labs in the main module.
     pub is_further: bool,
-    /// Remarks on the tests in what was named that are not graded.
+    /// Notes about the tests in the searched folder that are not graded.
     pub left_out: Vec<String>,
 }
 
 impl GoPackage {
-    /// One package, without the race detector.
+    /// Creates a submission that consists of one package, with the race detector disabled.
     pub fn new(folder: PathBuf, root: Option<PathBuf>, course: Option<Course>) -> Self {
         Self {
             folder,
@@ -46,53 +48,70 @@ impl GoPackage {
         }
     }
 
-    /// The labs that `folder` stands for, with their own tests: its package if that has tests, and
-    /// otherwise all labs below it. None where it has no Go, or stands for something else.
+    /// Finds the labs in `folder`, to be graded with their own tests.
+    ///
+    /// If `folder` itself has tests, it is the only lab. Otherwise all labs below it are used.
+    /// Returns `None` if `folder` contains no Go code, or is another kind of submission.
     pub fn find(folder: &Path) -> Option<Self> {
-        let top = folder.canonicalize().ok().filter(|it| !it.join("Cargo.toml").exists())?;
+        let top = folder.canonicalize().ok().filter(|path| !path.join("Cargo.toml").exists())?;
         let root = if top.join("go.mod").is_file() { top.clone() } else { top.join("src") };
-        let lab = |inside: PathBuf| {
-            Self::new(root.join(inside).components().collect(), Some(root.clone()), None)
+        let lab = |relative: PathBuf| {
+            Self::new(root.join(relative).components().collect(), Some(root.clone()), None)
         };
         let mut labs: Vec<Self> = tested_folders(&root).into_iter().map(lab).collect();
-        let (mut survey, own) = (Survey::of(&top), Self::alone(top.clone()));
-        let has_go = files_in(&top).iter().any(|file| file.extension() == Some("go".as_ref()));
-        let is_tested = || has_tests(&top) || (has_go && own.has_scripts());
+        let (mut survey, top_package) =
+            (TestSurvey::search(&top), Self::with_detected_root(top.clone()));
+        let has_go =
+            sorted_entries(&top).iter().any(|file| file.extension() == Some("go".as_ref()));
+        let is_tested = || has_tests(&top) || (has_go && top_package.has_scripts());
         if labs.iter().any(|lab| lab.folder == top) || (labs.is_empty() && is_tested()) {
-            Self::grade(std::slice::from_ref(&own), &mut survey);
-            let why = "a folder with tests of its own stands for these alone; name another with -S";
-            return Some(Self { left_out: survey.remarks(why), ..own });
+            Self::mark_graded(std::slice::from_ref(&top_package), &mut survey);
+            let reason =
+                "a folder with tests of its own stands for these alone; name another with -S";
+            return Some(Self { left_out: survey.into_notes(reason), ..top_package });
         }
-        Self::grade(&labs, &mut survey);
-        let further = Self::further(&labs, &top, &mut survey);
-        if further.len() <= MAX_FURTHER && !(survey.has_other_kind && labs.is_empty()) {
-            Self::grade(&further, &mut survey);
-            labs.extend(further);
+        Self::mark_graded(&labs, &mut survey);
+        let extra_labs = Self::find_extra_labs(&labs, &top, &mut survey);
+        if extra_labs.len() <= MAX_EXTRA_LABS && !(survey.has_other_language && labs.is_empty()) {
+            Self::mark_graded(&extra_labs, &mut survey);
+            labs.extend(extra_labs);
         }
         let left_out =
-            survey.remarks("the folder is more than one course; name a part of it with -S");
+            survey.into_notes("the folder is more than one course; name a part of it with -S");
         let found = match labs.len() {
-            0 => has_go.then_some(own)?,
+            0 => has_go.then_some(top_package)?,
             1 => labs.remove(0),
             _ => Self { labs, ..Self::new(top, Some(root), None) },
         };
         Some(Self { left_out, ..found })
     }
 
-    /// The labs that the `survey` of `top` has found besides the `main` ones.
-    fn further(main: &[Self], top: &Path, survey: &mut Survey) -> Vec<Self> {
+    /// Returns the labs that the `survey` of the folder `top` found outside the main module, whose
+    /// labs are `main_labs`.
+    fn find_extra_labs(main_labs: &[Self], top: &Path, survey: &mut TestSurvey) -> Vec<Self> {
         let mut folders = survey.packages.clone();
         for file in &survey.scripts {
-            let root = root_of(file.parent().unwrap_or(file));
-            let script = script::all(&root).into_iter().find(|it| root.join(&it.file) == *file);
-            folders.extend(script.map(|it| root.join(it.package)).filter(|it| it.starts_with(top)));
+            let root = find_lab_root(file.parent().unwrap_or(file));
+            let script = script::find_all(&root)
+                .into_iter()
+                .find(|candidate| root.join(&candidate.file) == *file);
+            folders.extend(
+                script
+                    .map(|script| root.join(script.package))
+                    .filter(|package| package.starts_with(top)),
+            );
         }
         let mut labs = Vec::new();
-        for folder in folders.iter().filter(|it| main.iter().all(|lab| lab.folder != **it)) {
-            let lab = Self { is_further: true, ..Self::alone(folder.components().collect()) };
-            let places = [lab.inside(), folder.strip_prefix(top).unwrap_or(folder).into()];
-            if main.iter().any(|main| places.contains(&main.inside())) {
-                survey.leave_out(folder, "a graded lab has the same path; name a copy with -S");
+        for folder in
+            folders.iter().filter(|folder| main_labs.iter().all(|lab| lab.folder != **folder))
+        {
+            let lab = Self {
+                is_further: true,
+                ..Self::with_detected_root(folder.components().collect())
+            };
+            let relative_paths = [lab.inside(), folder.strip_prefix(top).unwrap_or(folder).into()];
+            if main_labs.iter().any(|main_lab| relative_paths.contains(&main_lab.inside())) {
+                survey.mark_skipped(folder, "a graded lab has the same path; name a copy with -S");
             } else {
                 labs.push(lab);
             }
@@ -100,36 +119,40 @@ impl GoPackage {
         labs
     }
 
-    /// The package in `folder`, with the lab around it.
-    fn alone(folder: PathBuf) -> Self {
-        let root = root_of(&folder);
+    /// Creates the package for `folder`, and detects the root folder of its lab.
+    fn with_detected_root(folder: PathBuf) -> Self {
+        let root = find_lab_root(&folder);
         Self::new(folder, Some(root), None)
     }
 
     fn has_scripts(&self) -> bool {
-        self.root.as_ref().is_some_and(|root| !script::of_package(root, &self.inside()).is_empty())
+        self.root
+            .as_ref()
+            .is_some_and(|root| !script::find_for_package(root, &self.inside()).is_empty())
     }
 
-    /// Tells `survey` that these `labs` are graded.
-    fn grade(labs: &[Self], survey: &mut Survey) {
+    /// Marks the tests of `labs` as graded in `survey`.
+    fn mark_graded(labs: &[Self], survey: &mut TestSurvey) {
         for lab in labs {
-            survey.grade(lab.root.as_ref().unwrap_or(&lab.folder), &lab.inside());
+            survey.mark_graded(lab.root.as_ref().unwrap_or(&lab.folder), &lab.inside());
         }
     }
 
-    /// The remarks on all tests that are not graded, the course's and its own.
-    pub(crate) fn remarks(&self) -> Vec<String> {
-        let ours = self.course.iter().flat_map(|course| &course.left_out);
-        ours.chain(&self.left_out).cloned().collect()
+    /// Returns the notes about all tests that are not graded, in the course's folder and in the
+    /// submission.
+    pub(crate) fn ungraded_test_notes(&self) -> Vec<String> {
+        let course_notes = self.course.iter().flat_map(|course| &course.left_out);
+        course_notes.chain(&self.left_out).cloned().collect()
     }
 
-    /// The folder of one of its `labs`, as ids and messages name it.
-    pub(crate) fn place_of(&self, lab: &Self) -> PathBuf {
+    /// Returns the relative folder of `lab`, which is one of this submission's `labs`. Test IDs and
+    /// messages use this path.
+    pub(crate) fn lab_path(&self, lab: &Self) -> PathBuf {
         let mut tops = self.root.iter().chain([&self.folder]).filter(|_| lab.is_further);
         tops.find_map(|top| lab.folder.strip_prefix(top).ok()).map_or(lab.inside(), PathBuf::from)
     }
 
-    /// The package's folder in its lab.
+    /// Returns the package's folder, relative to the root of its lab.
     pub fn inside(&self) -> PathBuf {
         match (&self.course, &self.root) {
             (Some(course), _) => course.package.clone(),
@@ -139,18 +162,28 @@ impl GoPackage {
     }
 }
 
-/// The folder of the lab around the package in `folder`: that of its module, or the `src` of a
-/// GOPATH from which it imports something, or else the one above it.
-fn root_of(folder: &Path) -> PathBuf {
+/// Returns the root folder of the lab that contains the package in `folder`. This is the first of
+/// these that exists:
+///
+/// 1. The folder of the enclosing module.
+/// 2. The `src` folder of a GOPATH, if the package imports something from it.
+/// 3. The parent folder.
+fn find_lab_root(folder: &Path) -> PathBuf {
     let imports_from = |root: &&Path| {
-        let sources = files_in(folder).into_iter().filter(|file| is_source(file));
+        let sources = sorted_entries(folder).into_iter().filter(|file| is_source(file));
         let texts =
             sources.filter_map(|file| files::text(&file, SETTINGS_CAP, Links::Refused).ok());
-        let mut imports = texts.flat_map(|text| GoFile::read(&text).imports).map(|it| it.text);
-        imports
-            .any(|it| !it.starts_with(['.', '/']) && !is_of_library(&it) && root.join(it).is_dir())
+        let mut imports =
+            texts.flat_map(|text| GoFile::read(&text).imports).map(|import| import.text);
+        imports.any(|import_path| {
+            !import_path.starts_with(['.', '/'])
+                && !is_std_package(&import_path)
+                && root.join(import_path).is_dir()
+        })
     };
-    let module = folder.ancestors().find(|up| up.join("go.mod").is_file());
-    let gopath = || folder.ancestors().skip(1).find(|up| up.ends_with("src")).filter(imports_from);
+    let module = folder.ancestors().find(|ancestor| ancestor.join("go.mod").is_file());
+    let gopath = || {
+        folder.ancestors().skip(1).find(|ancestor| ancestor.ends_with("src")).filter(imports_from)
+    };
     module.or_else(gopath).or(folder.parent()).unwrap_or(folder).to_owned()
 }

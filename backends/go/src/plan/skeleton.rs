@@ -1,5 +1,8 @@
-//! Finds the files of an untouched hand-out that students write, to tell the course which to take
-//! out. It guesses from their comments, so it leads to a warning or a question, never to a grade.
+//! Finds the files in an unchanged starter that students must write, so that the course can be told
+//! to remove them.
+//!
+//! The detection is a guess based on comments. It can therefore cause a warning or a question, but
+//! never determines a grade.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -7,46 +10,51 @@ use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
-use super::syntax::{self, GoFile, Kind};
-use super::{is_foreign, is_test};
+use super::syntax::{self, GoFile, TokenKind};
+use super::{is_skipped_by_go, is_test};
 
-/// Words with which a skeleton asks for code.
-static ASKS: LazyLock<Regex> = LazyLock::new(|| {
-    words(concat!(
+/// Matches the phrases with which a starter asks students to write code.
+static ASKS_FOR_CODE: LazyLock<Regex> = LazyLock::new(|| {
+    compile_regex(concat!(
         r"(?i)your [\w ]{0,30}(code|data|definitions|implementation)[\w ]{0,20} here",
         r"|you('ll| will| may)? (have|need) to (add|implement|modify|write)|implement (me|this)",
     ))
 });
 
-/// Words that do so only in a tested package, since finished code has them, too.
-static MAY_ASK: LazyLock<Regex> =
-    LazyLock::new(|| words(r"\bTODO\b|(?i:not (yet )?implemented|unimplemented)"));
+/// Matches phrases such as `TODO` that may ask for code. They are used only for a tested package,
+/// because finished code can contain them too.
+static MAY_ASK_FOR_CODE: LazyLock<Regex> =
+    LazyLock::new(|| compile_regex(r"\bTODO\b|(?i:not (yet )?implemented|unimplemented)"));
 
-/// Words with which a file says that it is the course's.
-static FORBIDS: LazyLock<Regex> =
-    LazyLock::new(|| words(r"(?i)use the original|(do not|don't) (change|edit|modify) this file"));
+/// Matches the phrases with which a course file tells students not to edit it.
+static FORBIDS_EDITING: LazyLock<Regex> = LazyLock::new(|| {
+    compile_regex(r"(?i)use the original|(do not|don't) (change|edit|modify) this file")
+});
 
-fn words(pattern: &str) -> Regex {
+fn compile_regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("valid")
 }
 
-/// Whether students may edit `file`, which has this `text`. A tester or a library is the course's.
+/// Returns whether students may edit `file`, whose contents are `text`. Tester files, vendored
+/// files and files that forbid changes are not editable.
 pub(super) fn is_editable(file: &Path, text: &str) -> bool {
     let is_tester =
         is_test(file) || GoFile::read(text).imports.iter().any(|import| import.text == "testing");
-    !is_foreign(file) && !is_tester && !FORBIDS.is_match(text)
+    !is_skipped_by_go(file) && !is_tester && !FORBIDS_EDITING.is_match(text)
 }
 
-/// Whether `text`, a file of a tested package, asks students to write code in it.
+/// Returns whether `text`, the source of a file in a tested package, asks students to write code.
 pub(super) fn asks_for_code(text: &str) -> bool {
-    ASKS.is_match(text) || MAY_ASK.is_match(text)
+    ASKS_FOR_CODE.is_match(text) || MAY_ASK_FOR_CODE.is_match(text)
 }
 
-/// The tokens of the source `text`, to compare two copies of a file. A switch such as
-/// `Debug = true` is turned off, because turning it on is not work.
-pub(super) fn code(text: &str) -> Vec<&str> {
+/// Returns the tokens of the source `text`, for comparing two copies of a file. A switch such as
+/// `Debug = true` is normalized to off, because enabling it is not a solution to the lab.
+pub(super) fn normalized_tokens(text: &str) -> Vec<&str> {
     let mut code = Vec::new();
-    for token in syntax::tokens(text).into_iter().filter(|token| token.kind != Kind::End) {
+    for token in
+        syntax::tokenize(text).into_iter().filter(|token| token.kind != TokenKind::StatementEnd)
+    {
         let text = match (&code[..], token.text) {
             ([.., "="], "true") => "false",
             ([.., "Debug", "="], "1") => "0",
@@ -57,24 +65,32 @@ pub(super) fn code(text: &str) -> Vec<&str> {
     code
 }
 
-/// Says which of `sources`, Go files by path, to take out. The `tested` packages are complete.
-pub(super) fn remedy(sources: &BTreeMap<PathBuf, String>, tested: &BTreeSet<&Path>) -> String {
+/// Returns advice on which of the course's Go files in `sources` to remove. `tested` contains the
+/// tested packages, which the course's folder provides completely.
+pub(super) fn removal_advice(
+    sources: &BTreeMap<PathBuf, String>,
+    tested: &BTreeSet<&Path>,
+) -> String {
     let is_tested = |file: &Path| file.parent().is_some_and(|folder| tested.contains(folder));
-    let open = sources.iter().filter(|(file, text)| is_editable(file, text));
-    let (written, mut others): (Vec<_>, Vec<_>) = open.partition(|(file, text)| {
-        ASKS.is_match(text) || (is_tested(file) && MAY_ASK.is_match(text))
+    let editable = sources.iter().filter(|(file, text)| is_editable(file, text));
+    let (starter_files, mut others): (Vec<_>, Vec<_>) = editable.partition(|(file, text)| {
+        ASKS_FOR_CODE.is_match(text) || (is_tested(file) && MAY_ASK_FOR_CODE.is_match(text))
     });
-    let is_beside = |file: &Path| written.iter().any(|(it, _)| it.parent() == file.parent());
-    others.retain(|(file, _)| is_tested(file) && (written.is_empty() || is_beside(file)));
-    let [written, others] = [written, others].map(|files| {
+    let is_beside_starter = |file: &Path| {
+        starter_files.iter().any(|(starter_file, _)| starter_file.parent() == file.parent())
+    };
+    others.retain(|(file, _)| {
+        is_tested(file) && (starter_files.is_empty() || is_beside_starter(file))
+    });
+    let [starter_files, others] = [starter_files, others].map(|files| {
         files.iter().map(|(file, _)| file.to_string_lossy()).collect::<Vec<_>>().join(", ")
     });
-    let files = match (&*written, &*others) {
+    let files = match (&*starter_files, &*others) {
         ("", "") => String::new(),
         ("", others) => format!(", which are among {others}"),
-        (written, "") => format!(". These ask for code: {written}"),
-        (written, others) => {
-            format!(". These ask for code: {written}. Students may also change {others}")
+        (starter_files, "") => format!(". These ask for code: {starter_files}"),
+        (starter_files, others) => {
+            format!(". These ask for code: {starter_files}. Students may also change {others}")
         }
     };
     format!("take out the files that students write{files}")

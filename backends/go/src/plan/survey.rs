@@ -1,138 +1,150 @@
-//! Finds all that looks like a test below a folder, and says of each thing that is not graded why.
+//! Finds all Go tests and test scripts below a folder, and reports why any of them are not graded.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
-use super::script::{self, words_of};
-use super::{files_in, has_tests, is_foreign};
+use super::script::{self, lowercase_words};
+use super::{has_tests, is_skipped_by_go, sorted_entries};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::folders::{MAX_FOLDERS, folders};
 
-/// Most paths in a remark.
-const MAX_LISTED: usize = 20;
+/// Maximum number of paths to list in one note.
+const MAX_LISTED_PATHS: usize = 20;
 
-/// The packages with tests and the test scripts in a folder and below it.
+/// The packages with tests and the test scripts that were found in a folder and its subfolders.
 #[derive(Debug, Default)]
-pub(super) struct Survey {
-    /// The folder, absolute, as are all other paths.
-    top: PathBuf,
-    /// The folders with tests in Go, until they are graded or left out.
+pub(super) struct TestSurvey {
+    /// Absolute path of the searched folder. The paths in `packages` and `scripts` are absolute
+    /// too.
+    root: PathBuf,
+    /// The folders with Go tests that are not yet marked as graded or skipped.
     pub(super) packages: BTreeSet<PathBuf>,
-    /// The test scripts, likewise.
+    /// The test scripts that are not yet marked as graded or skipped.
     pub(super) scripts: BTreeSet<PathBuf>,
-    /// Whether there is a submission in Rust or in another language.
-    pub(super) has_other_kind: bool,
-    /// The paths that are left out, by the reason.
-    left_out: BTreeMap<String, BTreeSet<PathBuf>>,
+    /// Whether the folder also contains a submission in Rust or in another language.
+    pub(super) has_other_language: bool,
+    /// The paths of the skipped tests, grouped by the reason for skipping them.
+    skipped: BTreeMap<String, BTreeSet<PathBuf>>,
 }
 
-impl Survey {
-    /// Searches `top`, which has no symbolic link in its path.
-    pub(super) fn of(top: &Path) -> Self {
-        let mut survey = Self { top: top.to_owned(), ..Self::default() };
-        let (mut open, mut searched) = (VecDeque::from([top.to_owned()]), 0);
-        while let Some(folder) = open.pop_front() {
-            let inside = folder.strip_prefix(top).unwrap_or(&folder);
-            searched += 1;
-            if searched > MAX_FOLDERS {
-                survey.leave_out(&folder, &format!("only {MAX_FOLDERS} folders are searched"));
+impl TestSurvey {
+    /// Searches the folder `top` for tests. The path `top` must not contain symlinks.
+    pub(super) fn search(top: &Path) -> Self {
+        let mut survey = Self { root: top.to_owned(), ..Self::default() };
+        let (mut pending, mut searched_count) = (VecDeque::from([top.to_owned()]), 0);
+        while let Some(folder) = pending.pop_front() {
+            let relative = folder.strip_prefix(top).unwrap_or(&folder);
+            searched_count += 1;
+            if searched_count > MAX_FOLDERS {
+                survey.mark_skipped(&folder, &format!("only {MAX_FOLDERS} folders are searched"));
             } else if !folder.is_symlink() {
-                open.extend(folders(&folder).unwrap_or_default());
-                survey.look_at(inside);
+                pending.extend(folders(&folder).unwrap_or_default());
+                survey.scan_folder(relative);
             } else if !folder.canonicalize().is_ok_and(|real| real.starts_with(top)) {
-                survey.leave_out(&folder, "no link out of the folder is followed");
+                survey.mark_skipped(&folder, "no link out of the folder is followed");
             }
         }
         survey
     }
 
-    /// Adds what lies in the folder `inside` itself.
-    fn look_at(&mut self, inside: &Path) {
-        let folder: PathBuf = self.top.join(inside).components().collect();
-        if let Some(foreign) = inside.ancestors().filter(|it| is_foreign(it)).last() {
+    /// Adds the tests that are directly in the folder `relative`, which is relative to the searched
+    /// folder.
+    fn scan_folder(&mut self, relative: &Path) {
+        let folder: PathBuf = self.root.join(relative).components().collect();
+        if let Some(skipped_folder) =
+            relative.ancestors().filter(|ancestor| is_skipped_by_go(ancestor)).last()
+        {
             if has_tests(&folder) {
-                self.leave_out(&self.top.join(foreign), "`go test ./...` passes over such folders");
+                self.mark_skipped(
+                    &self.root.join(skipped_folder),
+                    "`go test ./...` passes over such folders",
+                );
             }
             return;
         }
-        self.has_other_kind |=
-            ["Cargo.toml", "node.toml"].iter().any(|it| folder.join(it).exists());
-        self.scripts.extend(files_in(&folder).into_iter().filter(|it| is_script(it)));
+        self.has_other_language |=
+            ["Cargo.toml", "node.toml"].iter().any(|name| folder.join(name).exists());
+        self.scripts
+            .extend(sorted_entries(&folder).into_iter().filter(|file| is_test_script(file)));
         self.packages.extend(has_tests(&folder).then_some(folder));
     }
 
-    /// Notes that the package in the folder `inside` of the lab in `root` is graded.
-    pub(super) fn grade(&mut self, root: &Path, inside: &Path) {
-        self.packages.remove(&root.join(inside));
+    /// Marks a package and its test scripts as graded. `relative` is the package's folder within
+    /// the lab in `root`.
+    pub(super) fn mark_graded(&mut self, root: &Path, relative: &Path) {
+        self.packages.remove(&root.join(relative));
         if !self.scripts.is_empty() {
-            for script in script::of_package(root, inside) {
+            for script in script::find_for_package(root, relative) {
                 self.scripts.remove(&root.join(script.file));
             }
         }
     }
 
-    /// Notes that a package or a script is not graded, because of `why`.
-    pub(super) fn leave_out(&mut self, path: &Path, why: &str) {
+    /// Marks the package or script at `path` as not graded, for the given `reason`.
+    pub(super) fn mark_skipped(&mut self, path: &Path, reason: &str) {
         self.packages.remove(path);
         self.scripts.remove(path);
-        let inside = path.strip_prefix(&self.top).ok().filter(|it| *it != "");
-        self.left_out.entry(why.to_owned()).or_default().insert(inside.unwrap_or(path).into());
+        let relative = path.strip_prefix(&self.root).ok().filter(|suffix| *suffix != "");
+        self.skipped.entry(reason.to_owned()).or_default().insert(relative.unwrap_or(path).into());
     }
 
-    /// A remark for each reason. The packages that are still there are left out because of `why`.
-    pub(super) fn remarks(mut self, why: &str) -> Vec<String> {
-        self.packages.clone().iter().for_each(|package| self.leave_out(package, why));
+    /// Returns one note for each reason why tests are not graded. Packages that are not yet marked
+    /// are listed under `default_reason`.
+    pub(super) fn into_notes(mut self, default_reason: &str) -> Vec<String> {
+        self.packages.clone().iter().for_each(|package| self.mark_skipped(package, default_reason));
         for file in self.scripts.clone() {
-            let text = text(&file);
+            let text = read_text(&file);
             let folder = file.parent().unwrap_or(&file);
-            let mut words =
-                text.lines().filter(|it| !it.starts_with('#')).flat_map(|it| it.split([' ', '/']));
-            let is_other = |word: &str| {
+            let mut words = text
+                .lines()
+                .filter(|line| !line.starts_with('#'))
+                .flat_map(|line| line.split([' ', '/']));
+            let is_other_script = |word: &str| {
                 folder.join(word) != file
-                    && is_script(&folder.join(word))
+                    && is_test_script(&folder.join(word))
                     && folder.join(word).is_file()
             };
-            let why = if script::gives_verdicts(&text) && has_tests(folder) {
+            let reason = if script::prints_verdicts(&text) && has_tests(folder) {
                 "a test script needs a folder without tests in Go"
-            } else if script::gives_verdicts(&text) {
+            } else if script::prints_verdicts(&text) {
                 "these scripts test no package that is graded here"
             } else if text.contains("go test")
                 || text.contains(r#""go", "test""#)
-                || words.any(is_other)
+                || words.any(is_other_script)
             {
                 "scripts that start other tests are not run"
             } else {
                 "a test script must be in bash, use `go build` and print `--- NAME test: PASS`"
             };
-            self.leave_out(&file, why);
+            self.mark_skipped(&file, reason);
         }
-        let remark = |(why, paths): (String, BTreeSet<PathBuf>)| {
-            let mut names: Vec<_> = paths.iter().map(|it| it.display().to_string()).collect();
-            if names.len() > MAX_LISTED {
-                let more = names.split_off(MAX_LISTED).len();
+        let remark = |(reason, paths): (String, BTreeSet<PathBuf>)| {
+            let mut names: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
+            if names.len() > MAX_LISTED_PATHS {
+                let more = names.split_off(MAX_LISTED_PATHS).len();
                 names.push(format!("and {more} more"));
             }
-            format!("left out, because {why}: {}", names.join(", "))
+            format!("left out, because {reason}: {}", names.join(", "))
         };
-        self.left_out.into_iter().map(remark).collect()
+        self.skipped.into_iter().map(remark).collect()
     }
 }
 
-/// Whether `file` is a script that is called like a test, or that gives verdicts.
-fn is_script(file: &Path) -> bool {
-    let name = words_of(&file.file_stem().unwrap_or_default().to_string_lossy());
-    let is_named = name.iter().any(|word| {
+/// Returns whether `file` is a script that has a test-like name or prints test verdicts.
+fn is_test_script(file: &Path) -> bool {
+    let name = lowercase_words(&file.file_stem().unwrap_or_default().to_string_lossy());
+    let has_test_name = name.iter().any(|word| {
         ["test", "tests"].iter().any(|test| word.ends_with(test)) && !word.ends_with("latest")
     });
-    match file.extension().map(|kind| kind.to_str()) {
-        Some(Some("sh")) => is_named || script::gives_verdicts(&text(file)),
-        Some(Some("bash" | "py")) => is_named,
-        None => is_named && text(file).starts_with("#!"),
+    match file.extension().map(|extension| extension.to_str()) {
+        Some(Some("sh")) => has_test_name || script::prints_verdicts(&read_text(file)),
+        Some(Some("bash" | "py")) => has_test_name,
+        None => has_test_name && read_text(file).starts_with("#!"),
         Some(_) => false,
     }
 }
 
-fn text(file: &Path) -> String {
+fn read_text(file: &Path) -> String {
     let bytes = files::bytes(file, SETTINGS_CAP, Links::Refused).unwrap_or_default();
     String::from_utf8_lossy(&bytes).into_owned()
 }

@@ -1,115 +1,123 @@
-//! Facts about a Go file that are read before anything compiles it: its package, its imports, and
-//! the names that it declares for the whole package.
+//! Parses a Go file without compiling it. Extracts the package name, the imports and the top-level
+//! declarations.
 
 use std::ops::Range;
 
-/// A word that stands for something in the whole package, or is imported.
+/// A top-level name or an import path in a Go file, with its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
-    /// The word, or the path that is imported.
+    /// The declared name, or the import path.
     pub text: String,
-    /// The line of the place, from 1.
+    /// Line number in the file, starting at 1.
     pub(crate) line: usize,
-    /// Where it stands in the file, in bytes; an import without its quotation marks.
-    pub(crate) at: Range<usize>,
+    /// Byte range in the file. The range of an import path excludes the quotation marks.
+    pub(crate) byte_range: Range<usize>,
 }
 
-/// A Go file, as far as it matters here.
+/// The package name, imports and top-level declarations of a Go file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct GoFile {
-    /// Name of its package.
+    /// The package name that the file declares.
     pub(crate) package: String,
-    /// Paths that it imports, as they are written.
+    /// The import paths, as they are written in the file.
     pub imports: Vec<Name>,
-    /// Functions that are no methods.
+    /// The top-level functions, without methods.
     pub(crate) functions: Vec<Name>,
-    /// Functions that `go test` would run: tests, fuzz tests, and examples with an output.
+    /// Names of the functions that `go test` runs: tests, fuzz tests, and examples with an expected
+    /// output.
     pub(crate) tests: Vec<String>,
-    /// Constants, variables and types.
-    pub(crate) others: Vec<Name>,
+    /// The top-level constants, variables and types.
+    pub(crate) other_declarations: Vec<Name>,
 }
 
 impl GoFile {
-    /// Whether it imports what connections are made with.
+    /// Returns whether the file imports `net` or one of its subpackages.
     pub fn uses_network(&self) -> bool {
         self.imports.iter().any(|import| import.text.split('/').next() == Some("net"))
     }
 
-    /// Reads `text`. What is not Go is read as far as it looks like it.
+    /// Parses the Go source `text`. Invalid code is parsed on a best-effort basis, and never causes
+    /// an error.
     pub fn read(text: &str) -> Self {
-        let tokens = tokens(text);
-        let mut reader = Reader { text, rest: &tokens, file: Self::default() };
-        while !reader.rest.is_empty() {
-            reader.declaration();
+        let tokens = tokenize(text);
+        let mut parser = DeclarationParser { text, rest: &tokens, file: Self::default() };
+        while !parser.rest.is_empty() {
+            parser.parse_declaration();
         }
-        reader.file
+        parser.file
     }
 }
 
-/// The first line of `text` with this word, outside of comments and texts.
-pub(crate) fn line_with(text: &str, word: &str) -> Option<usize> {
-    tokens(text).iter().find(|token| token.is(word)).map(|token| token.line)
+/// Returns the number of the first line in `text` that contains the token `word`. Comments and
+/// string literals are ignored.
+pub(crate) fn find_word_line(text: &str, word: &str) -> Option<usize> {
+    tokenize(text).iter().find(|token| token.is(word)).map(|token| token.line)
 }
 
-/// The string literals of `text` as they are written, except the paths that it imports.
-pub(crate) fn texts(text: &str) -> Vec<&str> {
-    let from = GoFile::read(text).imports.last().map_or(0, |import| import.at.end);
-    let texts = tokens(text).into_iter().filter(|it| it.kind == Kind::Text && it.start > from);
-    texts.map(|token| token.text.trim_matches(['"', '`'])).collect()
+/// Returns the string literals in `text`, except import paths. Quotation marks are removed, and
+/// escape sequences are not decoded.
+pub(crate) fn string_literals(text: &str) -> Vec<&str> {
+    let imports_end = GoFile::read(text).imports.last().map_or(0, |import| import.byte_range.end);
+    let literals = tokenize(text)
+        .into_iter()
+        .filter(|token| token.kind == TokenKind::StringLiteral && token.start > imports_end);
+    literals.map(|token| token.text.trim_matches(['"', '`'])).collect()
 }
 
-/// The names and the string literals in `text`, outside of comments.
-pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
-    let words = tokens(text).into_iter();
-    words.filter(|token| matches!(token.kind, Kind::Word | Kind::Text)).map(|token| token.text)
+/// Returns the identifiers, keywords and string literals in `text`. Comments are skipped.
+pub(crate) fn words_and_literals(text: &str) -> impl Iterator<Item = &str> {
+    let words = tokenize(text).into_iter();
+    words
+        .filter(|token| matches!(token.kind, TokenKind::Word | TokenKind::StringLiteral))
+        .map(|token| token.text)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// A name or a keyword.
+pub(crate) enum TokenKind {
+    /// An identifier or a keyword.
     Word,
-    /// A text in quotation marks or backquotes.
-    Text,
-    /// A number, or a single letter in quotation marks.
-    Value,
-    /// A bracket, an operator.
-    Mark,
-    /// The end of a statement, which a new line may stand for.
-    End,
+    /// A string literal in double quotes or backquotes.
+    StringLiteral,
+    /// A number or a rune literal.
+    Number,
+    /// One character of punctuation, such as a bracket or an operator.
+    Punctuation,
+    /// The end of a statement, which is a semicolon or a line break that acts as a semicolon.
+    StatementEnd,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Token<'a> {
-    pub(crate) kind: Kind,
+    pub(crate) kind: TokenKind,
     pub(crate) text: &'a str,
     line: usize,
     pub(crate) start: usize,
 }
 
 impl Token<'_> {
-    /// Whether it is this word or mark.
+    /// Returns whether this token is the identifier, keyword or punctuation `text`.
     pub(crate) fn is(&self, text: &str) -> bool {
-        matches!(self.kind, Kind::Word | Kind::Mark) && self.text == text
+        matches!(self.kind, TokenKind::Word | TokenKind::Punctuation) && self.text == text
     }
 
-    fn name(&self) -> Name {
-        let at = self.start..self.start + self.text.len();
-        Name { text: self.text.to_owned(), line: self.line, at }
+    fn to_name(self) -> Name {
+        let byte_range = self.start..self.start + self.text.len();
+        Name { text: self.text.to_owned(), line: self.line, byte_range }
     }
 
-    /// Whether a new line after it ends the statement.
-    pub(crate) fn may_end(&self) -> bool {
+    /// Returns whether a line break after this token ends the statement.
+    pub(crate) fn can_end_statement(&self) -> bool {
         match self.kind {
-            Kind::Word => !GOES_ON.contains(&self.text),
-            Kind::Text | Kind::Value => true,
-            Kind::Mark => matches!(self.text, ")" | "]" | "}"),
-            Kind::End => false,
+            TokenKind::Word => !CONTINUING_KEYWORDS.contains(&self.text),
+            TokenKind::StringLiteral | TokenKind::Number => true,
+            TokenKind::Punctuation => matches!(self.text, ")" | "]" | "}"),
+            TokenKind::StatementEnd => false,
         }
     }
 }
 
-/// Keywords after which a statement goes on in the next line.
-const GOES_ON: [&str; 21] = [
+/// Go keywords after which a line break does not end the statement.
+const CONTINUING_KEYWORDS: [&str; 21] = [
     "case",
     "chan",
     "const",
@@ -133,7 +141,8 @@ const GOES_ON: [&str; 21] = [
     "var",
 ];
 
-pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
+/// Splits the Go source `text` into tokens. Comments and whitespace are skipped.
+pub(crate) fn tokenize(text: &str) -> Vec<Token<'_>> {
     let mut tokens: Vec<Token<'_>> = Vec::new();
     let (mut start, mut line) = (0, 1);
     while let Some(first) = text[start..].chars().next() {
@@ -143,27 +152,31 @@ pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
             '/' if rest.starts_with("/*") => {
                 (None, rest[2..].find("*/").map_or(rest.len(), |end| end + 4))
             }
-            '`' => (Some(Kind::Text), rest[1..].find('`').map_or(rest.len(), |end| end + 2)),
-            '"' => (Some(Kind::Text), quoted(rest, '"')),
-            '\'' => (Some(Kind::Value), quoted(rest, '\'')),
-            ';' => (Some(Kind::End), 1),
+            '`' => (
+                Some(TokenKind::StringLiteral),
+                rest[1..].find('`').map_or(rest.len(), |end| end + 2),
+            ),
+            '"' => (Some(TokenKind::StringLiteral), quoted_length(rest, '"')),
+            '\'' => (Some(TokenKind::Number), quoted_length(rest, '\'')),
+            ';' => (Some(TokenKind::StatementEnd), 1),
             ' ' | '\t' => (None, 1),
-            _ if is_of_word(first) => {
-                let end = rest.find(|letter| !is_of_word(letter)).unwrap_or(rest.len());
+            _ if is_word_char(first) => {
+                let end = rest.find(|letter| !is_word_char(letter)).unwrap_or(rest.len());
                 let is_number = first.is_ascii_digit();
-                (Some(if is_number { Kind::Value } else { Kind::Word }), end)
+                (Some(if is_number { TokenKind::Number } else { TokenKind::Word }), end)
             }
             _ if first.is_whitespace() || first == '\u{feff}' => (None, first.len_utf8()),
-            _ => (Some(Kind::Mark), first.len_utf8()),
+            _ => (Some(TokenKind::Punctuation), first.len_utf8()),
         };
         let piece = &rest[..length];
-        // Only these pieces can contain a line break. Searching all others would be slow.
+        // Count line breaks only in line breaks, comments and raw strings. No other piece can
+        // contain a line break, and searching them all would be slow.
         let newlines =
             if matches!(first, '\n' | '/' | '`') { piece.matches('\n').count() } else { 0 };
         match kind {
             Some(kind) => tokens.push(Token { kind, text: piece, line, start }),
-            None if newlines > 0 && tokens.last().is_some_and(Token::may_end) => {
-                tokens.push(Token { kind: Kind::End, text: "\n", line, start });
+            None if newlines > 0 && tokens.last().is_some_and(Token::can_end_statement) => {
+                tokens.push(Token { kind: TokenKind::StatementEnd, text: "\n", line, start });
             }
             None => {}
         }
@@ -173,29 +186,32 @@ pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
     tokens
 }
 
-fn is_of_word(letter: char) -> bool {
+fn is_word_char(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
-/// The length of a text that begins and ends with `mark`; it ends with its line at the latest.
-fn quoted(text: &str, mark: char) -> usize {
+/// Returns the length in bytes of the literal at the start of `text`, which is delimited by
+/// `quote`. An unterminated literal ends at the end of its line.
+fn quoted_length(text: &str, quote: char) -> usize {
     let mut is_escaped = true;
-    for (at, letter) in text.char_indices() {
+    for (offset, letter) in text.char_indices() {
         match letter {
-            '\n' => return at,
+            '\n' => return offset,
             _ if is_escaped => is_escaped = false,
             '\\' => is_escaped = true,
-            _ if letter == mark => return at + 1,
+            _ if letter == quote => return offset + 1,
             _ => {}
         }
     }
     text.len()
 }
 
-/// The first words of the last comment in `gap`, which lies between two tokens. Adjacent lines are
-/// one comment, except for one that follows code on its line.
+/// Returns the start of the last comment in `gap`, which is the text between two tokens.
+/// Consecutive `//` lines form one comment, but a comment that follows code on the same line is
+/// separate.
 fn last_comment(gap: &str) -> &str {
-    if let Some((_, block)) = gap.trim_end().strip_suffix("*/").and_then(|it| it.rsplit_once("/*"))
+    if let Some((_, block)) =
+        gap.trim_end().strip_suffix("*/").and_then(|rest| rest.rsplit_once("/*"))
     {
         return block.trim_start();
     }
@@ -205,55 +221,59 @@ fn last_comment(gap: &str) -> &str {
     lines.filter(|line| !line.is_empty()).last().unwrap_or_default()
 }
 
-struct Reader<'a> {
+struct DeclarationParser<'a> {
     text: &'a str,
     rest: &'a [Token<'a>],
     file: GoFile,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> DeclarationParser<'a> {
     fn next(&mut self) -> Option<Token<'a>> {
         let (first, rest) = self.rest.split_first()?;
         self.rest = rest;
         Some(*first)
     }
 
-    /// Reads a declaration of the package, to its end.
-    fn declaration(&mut self) {
+    /// Parses one top-level declaration, and skips to its end.
+    fn parse_declaration(&mut self) {
         let Some(first) = self.next() else { return };
         match first.text {
             "package" => {
                 let name = self.rest.first().map_or("", |token| token.text);
                 name.clone_into(&mut self.file.package);
             }
-            "func" => self.function(),
-            "import" => return self.each(Self::import),
-            "const" | "type" | "var" => return self.each(Self::names),
-            _ if first.kind == Kind::End => return,
+            "func" => self.parse_function(),
+            "import" => return self.parse_items(Self::parse_import),
+            "const" | "type" | "var" => return self.parse_items(Self::parse_names),
+            _ if first.kind == TokenKind::StatementEnd => return,
             _ => {}
         }
-        self.skip();
+        self.skip_statement();
     }
 
-    fn function(&mut self) {
-        let Some(name) = self.rest.first().filter(|token| token.kind == Kind::Word) else { return };
+    fn parse_function(&mut self) {
+        let Some(name) = self.rest.first().filter(|token| token.kind == TokenKind::Word) else {
+            return;
+        };
         let signature: String = self.rest.iter().skip(1).take(7).map(|token| token.text).collect();
-        let begins = |prefix: &str| {
+        let has_prefix = |prefix: &str| {
             name.text.strip_prefix(prefix).is_some_and(|rest| !rest.starts_with(char::is_lowercase))
         };
-        let takes =
-            |kind: &str| ['.', '*'].iter().any(|it| signature.contains(&format!("{it}{kind})")));
-        let is_test = (begins("Test") && takes("T"))
-            || (begins("Fuzz") && takes("F"))
-            || (begins("Example") && signature.starts_with("(){") && self.expects_output());
+        let takes_type = |kind: &str| {
+            ['.', '*'].iter().any(|separator| signature.contains(&format!("{separator}{kind})")))
+        };
+        let is_test = (has_prefix("Test") && takes_type("T"))
+            || (has_prefix("Fuzz") && takes_type("F"))
+            || (has_prefix("Example") && signature.starts_with("(){") && self.expects_output());
         self.file.tests.extend(is_test.then(|| name.text.to_owned()));
-        self.file.functions.push(name.name());
+        self.file.functions.push(name.to_name());
     }
 
-    /// Whether the last comment in the function that begins here says what it prints.
+    /// Returns whether the last comment in the current function specifies an expected output, as in
+    /// `// Output: 1`.
     fn expects_output(&self) -> bool {
         let (mut depth, mut end, mut last) = (0, 0, "");
-        for token in self.rest.iter().filter(|token| token.kind != Kind::End) {
+        for token in self.rest.iter().filter(|token| token.kind != TokenKind::StatementEnd) {
             if depth > 0 && self.text[end..token.start].contains('/') {
                 last = &self.text[end..token.start];
             }
@@ -267,35 +287,36 @@ impl<'a> Reader<'a> {
         comment.strip_prefix("unordered ").unwrap_or(&comment).starts_with("output:")
     }
 
-    /// Reads what stands after `import`, `const`, `type` or `var`: one thing, or some in brackets.
-    fn each(&mut self, read: impl Fn(&mut Self)) {
+    /// Calls `parse` for each item after `import`, `const`, `type` or `var`. The declaration has
+    /// either one item or a list in parentheses.
+    fn parse_items(&mut self, parse: impl Fn(&mut Self)) {
         if !self.rest.first().is_some_and(|token| token.is("(")) {
-            read(self);
-            return self.skip();
+            parse(self);
+            return self.skip_statement();
         }
         self.next();
         while let Some(first) = self.rest.first() {
             if [")", "]", "}"].iter().any(|closing| first.is(closing)) {
-                return self.skip_one();
+                return self.skip_token();
             }
-            read(self);
-            self.skip();
+            parse(self);
+            self.skip_statement();
         }
     }
 
-    fn import(&mut self) {
-        let path = self.rest.iter().take(2).find(|token| token.kind == Kind::Text);
+    fn parse_import(&mut self) {
+        let path = self.rest.iter().take(2).find(|token| token.kind == TokenKind::StringLiteral);
         self.file.imports.extend(path.map(|path| {
             let text = path.text.trim_matches(['"', '`']);
             let start = path.start + 1;
-            Name { text: text.to_owned(), line: path.line, at: start..start + text.len() }
+            Name { text: text.to_owned(), line: path.line, byte_range: start..start + text.len() }
         }));
     }
 
-    /// Reads names with commas between them.
-    fn names(&mut self) {
-        while let Some(name) = self.rest.first().filter(|token| token.kind == Kind::Word) {
-            self.file.others.push(name.name());
+    /// Parses a comma-separated list of declared names.
+    fn parse_names(&mut self) {
+        while let Some(name) = self.rest.first().filter(|token| token.kind == TokenKind::Word) {
+            self.file.other_declarations.push(name.to_name());
             self.next();
             if !self.rest.first().is_some_and(|token| token.is(",")) {
                 return;
@@ -304,20 +325,22 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn skip_one(&mut self) {
+    fn skip_token(&mut self) {
         self.next();
     }
 
-    /// Goes on to the end of the statement, or to the bracket that closes what it stands in.
-    fn skip(&mut self) {
+    /// Skips to the end of the current statement, or to the closing bracket of the enclosing block.
+    fn skip_statement(&mut self) {
         let mut depth = 0;
         while let Some(token) = self.rest.first() {
             match token.text {
-                _ if token.kind == Kind::Text => {}
+                _ if token.kind == TokenKind::StringLiteral => {}
                 "(" | "[" | "{" => depth += 1,
                 ")" | "]" | "}" if depth == 0 => return,
                 ")" | "]" | "}" => depth -= 1,
-                _ if token.kind == Kind::End && depth == 0 => return self.skip_one(),
+                _ if token.kind == TokenKind::StatementEnd && depth == 0 => {
+                    return self.skip_token();
+                }
                 _ => {}
             }
             self.next();
@@ -329,7 +352,7 @@ impl<'a> Reader<'a> {
 mod tests {
     use super::*;
 
-    const TEXT: &str = r#"// package no
+    const SAMPLE_SOURCE: &str = r#"// package no
 package raft // import "no"
 
 import "sync"
@@ -361,20 +384,20 @@ func Testing(t *testing.T) {}
 func TestHelper(n int) {}
 "#;
 
-    fn texts(names: &[Name]) -> Vec<&str> {
+    fn name_texts(names: &[Name]) -> Vec<&str> {
         names.iter().map(|name| name.text.as_str()).collect()
     }
 
     #[test]
     fn names_of_the_whole_package_are_found() {
-        let file = GoFile::read(TEXT);
+        let file = GoFile::read(SAMPLE_SOURCE);
         assert_eq!(file.package, "raft");
-        assert_eq!(texts(&file.imports), ["sync", "lab/labrpc", "os", "../net"]);
-        assert_eq!(texts(&file.functions), ["Make", "TestVote2A", "Testing", "TestHelper"]);
-        assert_eq!(texts(&file.others), ["one", "two", "four", "all", "Raft"]);
+        assert_eq!(name_texts(&file.imports), ["sync", "lab/labrpc", "os", "../net"]);
+        assert_eq!(name_texts(&file.functions), ["Make", "TestVote2A", "Testing", "TestHelper"]);
+        assert_eq!(name_texts(&file.other_declarations), ["one", "two", "four", "all", "Raft"]);
         assert_eq!(file.tests, ["TestVote2A"]);
         let import = &file.imports[3];
-        assert_eq!((&TEXT[import.at.clone()], import.line), ("../net", 7));
+        assert_eq!((&SAMPLE_SOURCE[import.byte_range.clone()], import.line), ("../net", 7));
     }
 
     #[test]
@@ -403,7 +426,7 @@ func TestHelper(n int) {}
             "\u{feff}package a\nimport (a \"fmt\"; b \"unsafe\")",
         ] {
             let file = GoFile::read(text);
-            assert_eq!(texts(&file.imports).last(), Some(&"unsafe"), "{text}");
+            assert_eq!(name_texts(&file.imports).last(), Some(&"unsafe"), "{text}");
         }
     }
 
@@ -418,7 +441,7 @@ func TestHelper(n int) {}
 
     #[test]
     fn a_word_in_a_text_is_none() {
-        assert_eq!(line_with("a \"b\" // b\nc.b", "b"), Some(2));
-        assert_eq!(line_with("a \"b\" // b\n", "b"), None);
+        assert_eq!(find_word_line("a \"b\" // b\nc.b", "b"), Some(2));
+        assert_eq!(find_word_line("a \"b\" // b\n", "b"), None);
     }
 }

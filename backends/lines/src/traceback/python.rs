@@ -1,56 +1,72 @@
-//! Python's tracebacks: the calls from the outside in, then the exception.
+//! Parses Python's tracebacks. The output has the frames first (outermost first), followed by the
+//! exception.
 
 use std::path::Path;
 
-use super::{Call, Exception, Frame, Traceback, students};
+use super::{Exception, Frame, ParsedFrame, Traceback, student_frames};
 use crate::sources::Language;
 
-const HEADING: &str = "Traceback (most recent call last):";
-/// The beginning of the line between `raise … from` and its cause.
-const CAUSE: &str = "The above exception was the direct cause";
-/// The beginning of the line after an exception that was caught.
-const CONTEXT: &str = "During handling of the above exception";
+const TRACEBACK_HEADING: &str = "Traceback (most recent call last):";
+/// Start of the line that Python prints between a cause and the exception that was raised from it
+/// with `raise … from`.
+const CAUSE_SEPARATOR: &str = "The above exception was the direct cause";
+/// Start of the line that Python prints between a caught exception and a second exception that its
+/// handler raised.
+const CONTEXT_SEPARATOR: &str = "During handling of the above exception";
 
-pub(super) fn read(lines: &[&str]) -> Option<Traceback> {
-    let (mut start, exception) = last(lines)?;
+pub(super) fn parse(lines: &[&str]) -> Option<Traceback> {
+    let (mut start, exception) = last_exception(lines)?;
     let (mut chain, mut is_cause) = (vec![exception], true);
     while let Some(link) = lines[..start].iter().rposition(|line| !line.is_empty())
-        && (lines[link].starts_with(CAUSE) || lines[link].starts_with(CONTEXT))
-        && let Some((earlier, exception)) = last(&lines[..link])
+        && (lines[link].starts_with(CAUSE_SEPARATOR) || lines[link].starts_with(CONTEXT_SEPARATOR))
+        && let Some((earlier, exception)) = last_exception(&lines[..link])
     {
         start = earlier;
-        // An exception that was caught is not the mistake: its handler has one.
-        is_cause &= lines[link].starts_with(CAUSE);
+        // Follow only explicit causes. If an exception was caught and its handler failed, the bug
+        // is in the handler.
+        is_cause &= lines[link].starts_with(CAUSE_SEPARATOR);
         chain.extend(is_cause.then_some(exception));
     }
-    Some(Traceback { start, chain })
+    Some(Traceback { start_line: start, chain })
 }
 
-/// Returns the last exception in `lines`, and the index of its first line.
-fn last(lines: &[&str]) -> Option<(usize, Exception)> {
-    let innermost = lines.iter().rposition(|line| call(line).is_some())?;
-    // The code of a call is indented, but the marks under it need not be.
-    let what = lines[innermost..].iter().find(|line| !line.starts_with([' ', '^', '~']))?;
-    // A syntax error in the main file has no heading.
+/// Returns the index of the first line of the last exception in `lines`, and the parsed exception.
+fn last_exception(lines: &[&str]) -> Option<(usize, Exception)> {
+    let innermost = lines.iter().rposition(|line| parse_frame(line).is_some())?;
+    // The exception message is the first unindented line after the last frame. Also skip the `^`
+    // and `~` markers below the source code, which may be unindented.
+    let message = lines[innermost..].iter().find(|line| !line.starts_with([' ', '^', '~']))?;
+    // The heading is optional, because Python prints none for a syntax error in the main file.
     let heading = lines[..innermost].iter().rposition(|line| !line.starts_with(' '));
-    let start = heading.filter(|at| lines[*at].ends_with(HEADING)).unwrap_or(innermost);
-    let calls = lines[start..=innermost].iter().rev().filter_map(|line| call(line));
-    Some((start, Exception { what: format!("raised {what}"), frames: students(calls.collect()) }))
+    let start =
+        heading.filter(|index| lines[*index].ends_with(TRACEBACK_HEADING)).unwrap_or(innermost);
+    let calls = lines[start..=innermost].iter().rev().filter_map(|line| parse_frame(line));
+    Some((
+        start,
+        Exception {
+            description: format!("raised {message}"),
+            frames: student_frames(calls.collect()),
+        },
+    ))
 }
 
-/// Reads `  File "raft.py", line 88, in on_timer`. A syntax error has no function.
-fn call(line: &str) -> Option<Call> {
+/// Parses a Python stack frame such as `  File "raft.py", line 88, in on_timer`. The frame of a
+/// syntax error has no function name.
+fn parse_frame(line: &str) -> Option<ParsedFrame> {
     let (file, rest) = line.strip_prefix("  File \"")?.rsplit_once("\", line ")?;
     let (number, function) = rest.split_once(", in ").unwrap_or((rest, "<module>"));
     let number: u32 = number.parse().ok()?;
     let is_installed =
         ["/lib/python", "/lib64/python", "-packages/"].iter().any(|folder| file.contains(folder));
     Some(if Language::Python.is_library(Path::new(file)) {
-        Call::Library
+        ParsedFrame::Library
     } else if is_installed || file.starts_with('<') {
-        Call::Other
+        ParsedFrame::Other
     } else {
-        let place = format!("{}:{number}", file.trim_start_matches("./"));
-        Call::Student(Frame { place, function: (function != "<module>").then(|| function.into()) })
+        let location = format!("{}:{number}", file.trim_start_matches("./"));
+        ParsedFrame::Student(Frame {
+            location,
+            function: (function != "<module>").then(|| function.into()),
+        })
     })
 }

@@ -1,4 +1,4 @@
-//! The messages that the Rafts of a group give to their state machines.
+//! Checks the messages that the Rafts of a cluster send to their state machines.
 
 use std::time::Duration;
 
@@ -6,73 +6,82 @@ use protocol::Failure;
 use protocol::cluster::Incarnation;
 use raft_checkers::{Property, Violation};
 
-use super::{Checked, End, Group, MOST_ENTRIES, TOO_LONG, UNSEEN_SNAPSHOT};
+use super::{CheckResult, Group, LOG_TOO_LONG, MAX_LOG_ENTRIES, StopReason, UNSEEN_SNAPSHOT};
 use crate::record::Record;
-use crate::values::{Applied, read};
+use crate::values::{ApplyMessage, parse_json};
 
-/// Whether a state machine may skip entries with the next one that it applies.
+/// Whether a server may skip log entries when it applies its next entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Skip {
+pub(super) enum SkipPermission {
     #[default]
     Forbidden,
-    /// A leader has sent a snapshot, which may reach the state machine in a way that is not seen.
-    Unproven,
-    /// It has got a snapshot, or has restarted.
+    /// A leader has sent the server a snapshot, which may have reached the state machine without
+    /// being recorded. A skip is tolerated, but reported as not observed.
+    Unverified,
+    /// The server may skip entries, because it has restarted or has sent its state machine a
+    /// message without a command, such as a snapshot.
     Allowed,
 }
 
 impl Group {
-    pub(super) fn applies(&mut self, record: &Record<'_>, life: Incarnation) -> Checked {
-        if !self.checkers.lives(life) {
+    pub(super) fn on_apply(
+        &mut self,
+        record: &Record<'_>,
+        incarnation: Incarnation,
+    ) -> CheckResult {
+        if !self.checkers.lives(incarnation) {
             return Ok(());
         }
-        let server = &mut self.servers[life.server];
-        let applied = Applied::read(record.field(0));
-        self.has_unread_applies |= applied == Applied::Unreadable;
-        let Applied::Command(index, command) = applied else {
-            server.skip = Skip::Allowed;
-            let index = if let Applied::Snapshot(index) = applied { index } else { None };
-            self.checkers.has_applied_up_to(life, index);
+        let server = &mut self.servers[incarnation.server];
+        let applied = ApplyMessage::parse(record.field(0));
+        self.has_unreadable_applies |= applied == ApplyMessage::Unreadable;
+        let ApplyMessage::Command(index, command) = applied else {
+            server.skip = SkipPermission::Allowed;
+            let index = if let ApplyMessage::Snapshot(index) = applied { index } else { None };
+            self.checkers.has_applied_up_to(incarnation, index);
             if let Some(index) = index {
-                self.checkers.has_snapshot_at(life.server, index);
+                self.checkers.has_snapshot_at(incarnation.server, index);
             }
             return Ok(());
         };
-        if index > MOST_ENTRIES {
-            return Err(End::Lost(TOO_LONG));
+        if index > MAX_LOG_ENTRIES {
+            return Err(StopReason::Unobservable(LOG_TOO_LONG));
         }
-        let next = self.applied.progress()[life.server] + 1;
-        // The course's tester says whether blank entries may be left out.
-        let skips_blanks = index > next && (next..index).all(|at| self.checkers.is_blank_at(at));
-        if skips_blanks {
-            self.applied.skip_to(life.server, index.saturating_sub(1));
-        } else if index != next && server.skip != Skip::Forbidden {
-            if std::mem::take(&mut server.skip) == Skip::Unproven {
-                self.unjudged_skip = Some(UNSEEN_SNAPSHOT);
+        let next = self.applied.progress()[incarnation.server] + 1;
+        // Allow a server to skip no-op entries. The course's tester decides whether that is
+        // acceptable.
+        let skips_only_no_ops =
+            index > next && (next..index).all(|skipped| self.checkers.is_blank_at(skipped));
+        if skips_only_no_ops {
+            self.applied.skip_to(incarnation.server, index.saturating_sub(1));
+        } else if index != next && server.skip != SkipPermission::Forbidden {
+            if std::mem::take(&mut server.skip) == SkipPermission::Unverified {
+                self.unchecked_skip_reason = Some(UNSEEN_SNAPSHOT);
             }
-            self.applied.skip_to(life.server, index.saturating_sub(1));
+            self.applied.skip_to(incarnation.server, index.saturating_sub(1));
         }
-        if let Err(violation) = self.applied.record(life.server, index, &command) {
-            self.checkers.applied_wrongly(life.server, index);
+        if let Err(violation) = self.applied.record(incarnation.server, index, &command) {
+            self.checkers.applied_wrongly(incarnation.server, index);
             return Err(violation.into());
         }
-        let shown = raft_checkers::Command { hash: command.hash, shown: &command };
-        Ok(self.checkers.applied(life, index, shown)?)
+        let checker_command = raft_checkers::Command { hash: command.hash, shown: &command };
+        Ok(self.checkers.applied(incarnation, index, checker_command)?)
     }
 
-    /// The violation in a `note` of our player, whose state machines check their snapshots.
-    pub(crate) fn complaint(&mut self, note: &Record<'_>) -> Option<Failure> {
+    /// Converts a `note` from the scenario player to a failure, if the note reports a gap or a
+    /// wrong snapshot. The player's state machines check their own snapshots.
+    pub(crate) fn violation_from_note(&mut self, note: &Record<'_>) -> Option<Failure> {
         let (kind, text) = note.note();
-        let (property, place) = match kind {
+        let (property, hint) = match kind {
             "gap" => (Property::NoGaps, "the order in which entries and snapshots reach applyCh"),
             "snapshot" => (Property::StateMachineSafety, "how snapshots are saved and sent"),
             _ => return None,
         };
-        let server = read(note.field(1)).filter(|server| *server < self.size());
+        let server = parse_json(note.field(1)).filter(|server| *server < self.size());
         self.checkers.set_time(Duration::from_nanos(note.ns));
         let violation =
-            Violation::new(property, String::new()).index(read(note.field(2)).unwrap_or(0));
+            Violation::new(property, String::new()).index(parse_json(note.field(2)).unwrap_or(0));
         let failure = self.checkers.failure(&violation.servers(server));
-        Some(Failure { message: format!("{text}; look at {place}"), ..failure })
+        Some(Failure { message: format!("{text}; look at {hint}"), ..failure })
     }
 }

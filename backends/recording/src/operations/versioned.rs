@@ -1,38 +1,42 @@
-//! The model of MIT's key/value store since 2025, in which a put names the version that it expects.
+//! The linearizability model for MIT's key/value store from 2025 on, in which each put specifies
+//! the version that it expects.
 
 use std::sync::Arc;
 
 use linearizability::{Model, kv};
 
-/// A get, or a put of a value at a version.
+/// A get, or a put with a value and an expected version.
 #[derive(PartialEq, Eq, Hash)]
 pub(super) struct Call {
     pub(super) key: String,
     pub(super) put: Option<(Arc<str>, u64)>,
-    /// Whether it is a put that was refused, and whose value nobody has read. An explanation takes
-    /// that refusal on trust. Otherwise each version has too many possible writers to try.
-    pub(super) is_void: bool,
+    /// Whether the call is a rejected put whose value no client has read. The search assumes that
+    /// such a put had no effect, because otherwise each version would have too many possible
+    /// writers.
+    pub(super) is_rejected_put: bool,
 }
 
 impl Call {
-    /// Describes the call with `plain`, and adds the version and the result of a put.
+    /// Describes the call with `describe_plain`, the formatter of the unversioned model. For a put,
+    /// appends the version and the result.
     fn describe_with(
         &self,
         answer: Option<&Arc<str>>,
-        plain: fn(&kv::Call, Option<&Arc<str>>) -> String,
+        describe_plain: fn(&kv::Call, Option<&Arc<str>>) -> String,
     ) -> String {
         let Some((value, version)) = &self.put else {
-            return plain(&kv::Call::get(&*self.key), answer);
+            return describe_plain(&kv::Call::get(&*self.key), answer);
         };
-        let put = plain(&kv::Call::put(&*self.key, &**value), None);
+        let put = describe_plain(&kv::Call::put(&*self.key, &**value), None);
         format!("{put} (version {version}: {})", answer.map_or("no answer", |error| error))
     }
 }
 
-/// The answer to a get is its value, and that to a put is its error.
-pub(super) struct Versioned;
+/// The model of a key/value store with versioned values. The answer to a get is the value, and the
+/// answer to a put is the error code.
+pub(super) struct VersionedKv;
 
-impl Model for Versioned {
+impl Model for VersionedKv {
     type Call = Call;
     type Answer = Arc<str>;
     type State = (Arc<str>, u64);
@@ -55,18 +59,21 @@ impl Model for Versioned {
         call: &Call,
         answer: Option<&Arc<str>>,
     ) -> Option<Self::State> {
-        let is = |error: &str| answer.is_none_or(|answer| [error, "ErrMaybe"].contains(&&**answer));
+        let allows =
+            |error: &str| answer.is_none_or(|answer| [error, "ErrMaybe"].contains(&&**answer));
         match &call.put {
             None => answer.is_none_or(|value| *value == state.0).then(|| state.clone()),
             Some((value, version)) if *version == state.1 => {
-                is("OK").then(|| (Arc::clone(value), version + 1))
+                allows("OK").then(|| (Arc::clone(value), version + 1))
             }
-            Some(_) => is("ErrVersion").then(|| state.clone()),
+            Some(_) => allows("ErrVersion").then(|| state.clone()),
         }
     }
 
     fn is_read(call: &Call, answer: Option<&Arc<str>>) -> bool {
-        call.put.is_none() || call.is_void || answer.is_some_and(|error| &**error == "ErrVersion")
+        call.put.is_none()
+            || call.is_rejected_put
+            || answer.is_some_and(|error| &**error == "ErrVersion")
     }
 
     fn describe_operation(call: &Call, answer: Option<&Arc<str>>) -> String {

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::Tape;
+use super::RecordingBuilder;
 
 /// How a Raft speaks. No name of a field says what it is.
 #[derive(Clone, Debug)]
@@ -49,7 +49,7 @@ fn speeches() -> impl Strategy<Value = Speech> {
 /// Three servers, and the terms of the log that their leaders have.
 struct Cluster {
     speech: Speech,
-    tape: Tape,
+    tape: RecordingBuilder,
     log: Vec<i64>,
     leader: u64,
     term: i64,
@@ -149,8 +149,8 @@ impl Cluster {
 
     /// Server 0 leads with server 1, which then leads with server 2.
     fn after_two_terms(speech: Speech) -> Self {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
         let mut cluster =
             Self { speech, tape, log: Vec::new(), leader: 0, term: 0, commit: 0, applied: [0; 3] };
         cluster.elects(0, 1);
@@ -183,7 +183,7 @@ proptest! {
     #[test]
     fn a_correct_raft_is_fully_read_and_not_accused(speech in speeches()) {
         let cluster = Cluster::after_two_terms(speech);
-        prop_assert_eq!((cluster.tape.violated(), cluster.hidden()), (None, vec![]));
+        prop_assert_eq!((cluster.tape.violation_message(), cluster.hidden()), (None, vec![]));
     }
 
     #[test]
@@ -192,48 +192,50 @@ proptest! {
         hasty.starts();
         hasty.commit += 1;
         hasty.sends(2, 6, true);
-        prop_assert!(hasty.tape.violated().is_some_and(|line| line.contains("(commit rule)")));
+        let message = hasty.tape.violation_message();
+        prop_assert!(message.is_some_and(|line| line.contains("(commit rule)")));
 
         let mut fickle = Cluster::after_two_terms(speech);
         fickle.elects(1, 0);
         fickle.asks(2, 0, 1);
-        prop_assert!(fickle.tape.violated().is_some_and(|line| line.contains("(one vote a term)")));
+        let message = fickle.tape.violation_message();
+        prop_assert!(message.is_some_and(|line| line.contains("(one vote a term)")));
     }
 
     #[test]
     fn a_heartbeat_that_is_wrongly_accepted_is_a_violation_only_with_harm(speech in speeches()) {
         let mut cluster = Cluster::after_two_terms(speech);
         cluster.sends(0, 6, true);
-        prop_assert_eq!(cluster.tape.violated(), None);
+        prop_assert_eq!(cluster.tape.violation_message(), None);
         prop_assert!(cluster.tape.warnings().starts_with("departure from Figure 2 (log matching)"));
 
         let other = json!({"Index": 4, "Command": "another"});
         cluster.tape.record(b'A', (raft(0), 0), 0, &[other.to_string()]);
-        prop_assert!(cluster.tape.violated().is_some());
+        prop_assert!(cluster.tape.violation_message().is_some());
     }
 }
 
 #[test]
 fn a_second_vote_is_no_violation_if_it_goes_to_the_leader() {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
     let ballot = json!({"Term": 1, "LastLogIdx": 0, "LastLogTerm": 0});
     tape.vote((100, 110), 0);
     tape.call((120, 110), "HandleVote", ballot, json!({"Term": 1, "IsGranted": false}));
     let beat = json!({"Term": 1, "PrevIndex": 0, "PrevTerm": 0, "Entries": [], "Commit": 0});
     tape.call((100, 120), "Append", beat, json!({"Term": 1, "Success": true}));
     tape.vote((100, 120), 0);
-    assert_eq!(tape.violated(), None);
+    assert_eq!(tape.violation_message(), None);
     assert!(tape.warnings().starts_with("departure from Figure 2 (one vote a term)"));
     tape.vote((120, 100), 0);
-    assert!(tape.violated().is_some_and(|line| line.contains("(one vote a term)")));
+    assert!(tape.violation_message().is_some_and(|line| line.contains("(one vote a term)")));
 }
 
 #[test]
 fn indices_for_clients_may_leave_out_blank_entries() {
     for (second, is_correct) in [("a", true), ("b", false)] {
-        let mut tape = Tape::default();
-        tape.cluster(100, 1);
+        let mut tape = RecordingBuilder::default();
+        tape.add_cluster(100, 1);
         tape.vote((100, 110), 0);
         let start = tape.begin(b'X', (0, 100), "Start", &[json!("a")]);
         tape.end(b'x', (0, 100), start, &[json!(1), json!(1), json!(true)]);
@@ -248,14 +250,17 @@ fn indices_for_clients_may_leave_out_blank_entries() {
             tape.record(b'A', (raft, 0), 0, &[json!({"Index": 1, "Command": command}).to_string()]);
         }
         let is_read = tape.findings().watched.iter().all(|watched| watched.not_observed.is_none());
-        assert_eq!((tape.violated().is_none(), is_read || !is_correct), (is_correct, true));
+        assert_eq!(
+            (tape.violation_message().is_none(), is_read || !is_correct),
+            (is_correct, true)
+        );
     }
 }
 
 #[test]
 fn a_leader_is_shown_although_its_entries_cannot_be_read() {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
     tape.vote((100, 110), 0);
     let request = json!({"Term": 1, "Packed": ["9 bytes #1f"]});
     tape.call((100, 110), "AppendEntries", request, json!({"Term": 1, "Success": true}));

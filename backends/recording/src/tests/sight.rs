@@ -2,22 +2,22 @@
 
 use serde_json::{Value, json};
 
-use super::Tape;
+use super::RecordingBuilder;
 
-fn cluster() -> Tape {
-    let mut tape = Tape::default();
-    tape.cluster(100, 1);
+fn cluster() -> RecordingBuilder {
+    let mut tape = RecordingBuilder::default();
+    tape.add_cluster(100, 1);
     tape
 }
 
-impl Tape {
+impl RecordingBuilder {
     fn hidden(&self) -> Vec<String> {
         self.findings().watched.into_iter().filter_map(|it| it.not_observed).collect()
     }
 
     #[track_caller]
     fn violates(&self, property: &str) {
-        let line = self.violated();
+        let line = self.violation_message();
         assert!(
             line.as_ref().is_some_and(|it| it.contains(property)),
             "{line:?} {:?}",
@@ -54,7 +54,7 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
     }
     tape.call((100, 110), "HandleVote", ballot, yes.clone());
     tape.appends(1, [0, 0], &json!([]), 0);
-    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
     let mut trace = Vec::new();
     crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
     let lost = protocol::trace::TraceEvent::ReplyLost.kind().name;
@@ -81,7 +81,7 @@ fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
         tape.appends(1, [1, 1], &json!([]), 1);
         tape.record(b'A', (110, 0), 0, &[json!({"Command": "a", "CommandIndex": 1}).to_string()]);
         tape.begin(b'X', (0, 110), "GetState", &[]);
-        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
 
         let ballot = json!({"Term": 2, "LastLogIdx": 0, "LastLogTerm": 0});
         tape.call((120, 110), "HandleVote", ballot, json!({"Term": 2, "IsGranted": true}));
@@ -98,7 +98,7 @@ fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
 fn the_first_term_may_be_zero() {
     for nothing in [0, -1] {
         let mut tape = cluster();
-        let asks = |tape: &mut Tape, candidate, term: u64| {
+        let asks = |tape: &mut RecordingBuilder, candidate, term: u64| {
             let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": nothing});
             let reply = json!({"Term": term, "VoteGranted": true});
             tape.call((candidate, 110), "RequestVote", ballot, reply);
@@ -108,7 +108,7 @@ fn the_first_term_may_be_zero() {
         tape.appends(0, [0, 0], &json!([{"Term": 0, "Command": "a"}]), 0);
         tape.appends(0, [1, 0], &json!([]), 1);
         assert_eq!(
-            (tape.violated(), tape.hidden(), tape.warnings()),
+            (tape.violation_message(), tape.hidden(), tape.warnings()),
             (None, vec![], String::new())
         );
         asks(&mut tape, 120, 1);
@@ -125,7 +125,7 @@ fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
         tape.starts(command, index, 1);
         tape.appends(1, [index - 1, prev_term], &json!([{"Term": 1, "Command": command}]), 0);
     }
-    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
     assert!(tape.warnings().contains("AppendEntries from server 0 gives index 2 the term 0"));
     tape.appends(1, [3, 1], &json!([]), 4);
     tape.violates("(commit rule)");
@@ -138,7 +138,7 @@ fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
     tape.appends(1, [0, 0], &json!([]), 0);
     tape.appends(1, [0, 0], &json!([]), 0);
     tape.appends(1, [2, 0], &json!([]), 0);
-    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
     tape.appends(1, [0, 0], &json!([]), 1);
     tape.violates("(commit rule)");
 }
@@ -148,9 +148,9 @@ fn a_save_after_a_crash_does_not_make_the_restart_a_new_cluster() {
     let mut tape = cluster();
     tape.begin(b'D', (0, 121), "Copy", &[]);
     tape.begin(b'S', (120, 121), "Save", &[json!(9)]);
-    tape.make(220, (1, 2), 0);
+    tape.add_server(220, (1, 2), 0);
     tape.vote((100, 220), 0);
-    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn a_wrong_term_from_the_first_message_on_is_no_dialect() {
         if term == 1 {
             voter.starts("a", 1, 1);
             voter.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
-            assert_eq!((voter.violated(), voter.hidden()), (None, vec![]));
+            assert_eq!((voter.violation_message(), voter.hidden()), (None, vec![]));
         }
     };
     asks((100, 110), 1);
@@ -189,7 +189,7 @@ fn fields_are_read_in_structs_inside_entries() {
         tape.appends(1, [0, 0], &json!([]), 0);
         tape.starts("a", 1, 1);
         tape.appends(1, [0, 0], &json!([entry]), 0);
-        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]), "{entry}");
+        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]), "{entry}");
         tape.appends(1, [1, 1], &json!([]), 2);
         tape.violates("(commit rule)");
     }
@@ -229,7 +229,7 @@ fn a_pre_vote_is_known_although_its_answer_comes_last() {
     }
     tape.end(b'c', (100, 104), slow, &[yes, json!(true)]);
     tape.appends(1, [0, 0], &json!([]), 0);
-    assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
 
     tape.call((110, 120), "RequestVote", ballot(0), json!({"Term": 1, "VoteGranted": true}));
     tape.violates("(one vote a term)");
@@ -246,7 +246,11 @@ fn applies_that_cannot_be_read_are_named() {
         tape.starts("a", 1, 1);
         tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
         tape.record(b'A', (100, 0), 0, &[message.to_string()]);
-        assert_eq!((tape.violated(), tape.hidden().is_empty()), (None, is_read), "{message}");
+        assert_eq!(
+            (tape.violation_message(), tape.hidden().is_empty()),
+            (None, is_read),
+            "{message}"
+        );
     }
 }
 
@@ -257,7 +261,7 @@ fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
     for storage in [101, 111, 121] {
         tape.begin(b'D', (0, storage), "Copy", &[]);
     }
-    tape.cluster(200, 1);
+    tape.add_cluster(200, 1);
     assert!(tape.hidden()[0].starts_with("all servers restart with an empty storage"));
 }
 
@@ -276,7 +280,11 @@ fn a_network_that_is_not_recorded_is_named() {
 fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
     let mut tape = cluster();
     tape.vote((100, 110), -1);
-    let append = |tape: &mut Tape, to, [index, term]: [i64; 2], commands: &[&str], matched: i64| {
+    let append = |tape: &mut RecordingBuilder,
+                  to,
+                  [index, term]: [i64; 2],
+                  commands: &[&str],
+                  matched: i64| {
         let entries: Vec<_> = commands.iter().map(|it| json!({"Term": 1, "Command": it})).collect();
         let request = json!({
             "Term": 1, "PrevLogIndex": index, "PrevLogTerm": term, "Entries": entries,
@@ -291,7 +299,10 @@ fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
     append(&mut tape, 110, [1, 1], &["b"], 2);
     append(&mut tape, 110, [2, 1], &[], 2);
     append(&mut tape, 120, [1, 1], &["b"], -1);
-    assert_eq!((tape.violated(), tape.hidden(), tape.warnings()), (None, vec![], String::new()));
+    assert_eq!(
+        (tape.violation_message(), tape.hidden(), tape.warnings()),
+        (None, vec![], String::new())
+    );
     append(&mut tape, 120, [1, 1], &["b"], 2);
     tape.violates("(log matching)");
 }
@@ -306,7 +317,7 @@ fn a_leader_may_send_its_sentinel_and_keep_terms_in_a_list_of_their_own() {
         (-1, json!([null, "a"]), json!([0, 1]), 1),
         (0, json!([]), json!([]), 2),
     ] {
-        assert_eq!((tape.violated(), tape.hidden()), (None, vec![]));
+        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
         let request = json!({
             "Term": 1, "PrevLogIndex": prev, "PrevLogTerm": 0, "Entries": commands, "Terms": terms,
             "LeaderCommit": commit,

@@ -1,4 +1,5 @@
-//! Whether a process can give up the machine's clocks, so that it has to ask for the time.
+//! Tests whether a process can disable its direct access to the machine's clocks. Without that
+//! access, the process needs a system call to read the time.
 
 use std::{fs, io};
 
@@ -7,23 +8,25 @@ use rustix::process::set_time_stamp_counter_readability;
 
 use crate::Error;
 
-/// Tries it, and leaves this process its clocks.
-pub(super) fn try_to_close() -> Result<(), Error> {
-    // A counter of the processor, and memory in which the kernel tells the time.
-    let closed =
+/// Checks that direct access to the clocks can be disabled. This process keeps its access to the
+/// clocks.
+pub(super) fn check_can_disable() -> Result<(), Error> {
+    // Two clocks need no system call: the CPU's timestamp counter, and the kernel's `[vvar]` memory
+    // pages. Check both.
+    let result =
         [RaiseSIGSEGV, Readable].into_iter().try_for_each(set_time_stamp_counter_readability);
-    closed.map_err(|error| Error::Clocks(error.into()))?;
+    result.map_err(|error| Error::Clocks(error.into()))?;
     match fs::read_to_string("/proc/self/smaps") {
-        Ok(maps) if is_sealed(&maps) => {
+        Ok(maps) if is_vvar_sealed(&maps) => {
             Err(Error::Clocks(io::Error::other("the kernel keeps telling the time in memory")))
         }
         _ => Ok(()),
     }
 }
 
-/// Whether the memory in which the kernel tells the time cannot be replaced, which newer kernels
-/// may be set to.
-fn is_sealed(maps: &str) -> bool {
+/// Returns whether the `[vvar]` pages, in which the kernel publishes the time, are sealed and so
+/// cannot be replaced. Newer kernels can be configured to seal them.
+fn is_vvar_sealed(maps: &str) -> bool {
     let mut lines = maps.lines().skip_while(|line| !line.contains("[vvar"));
     let flags = lines.find_map(|line| line.strip_prefix("VmFlags:"));
     flags.is_some_and(|flags| flags.split_whitespace().any(|flag| flag == "sl"))
@@ -41,8 +44,8 @@ mod tests {
                  7ffa-7ffe r--p 0 00:00 0 [vvar]\nSize: 16 kB\nVmFlags: {flags}\n"
             )
         };
-        assert!(is_sealed(&maps("rd mr de sl")));
-        assert!(!is_sealed(&maps("rd mr de")));
-        assert!(!is_sealed(""));
+        assert!(is_vvar_sealed(&maps("rd mr de sl")));
+        assert!(!is_vvar_sealed(&maps("rd mr de")));
+        assert!(!is_vvar_sealed(""));
     }
 }

@@ -1,4 +1,5 @@
-//! Files, TCP, and signals and abstract sockets to the outside, by landlock.
+//! Uses landlock to restrict file access, TCP, signals and abstract sockets. Signals and abstract
+//! sockets still work inside the sandbox.
 
 use ::landlock::{
     ABI, Access, AccessFs, AccessNet, LandlockStatus, RestrictionStatus, Ruleset, RulesetAttr,
@@ -8,40 +9,40 @@ use ::landlock::{
 use crate::rules::TEMP;
 use crate::{Error, Rules};
 
-/// The newest interface whose meaning for us is known. Of an older kernel's the crate takes what
-/// there is.
-const ABI_WANTED: ABI = ABI::V9;
+/// The newest landlock ABI version that this code was written for. On an older kernel, the
+/// `landlock` crate uses the features that are available.
+const TARGET_ABI: ABI = ABI::V9;
 
-/// Returns a ruleset that is ready to be enforced. It holds `rules`, and lets the program read the
-/// files `entry` of its own entry in `/proc`. Paths are looked up now, with the rights that we
-/// still have.
-pub(super) fn prepare(rules: &Rules, entry: &[&str]) -> Result<RulesetCreated, Error> {
-    try_prepare(rules, entry).map_err(|error| Error::Landlock(error.into()))
+/// Builds a landlock ruleset from `rules`, without enforcing it. The ruleset also allows reading
+/// `proc_paths`. The paths are opened during this call, with the privileges that the process still
+/// has.
+pub(super) fn prepare(rules: &Rules, proc_paths: &[&str]) -> Result<RulesetCreated, Error> {
+    try_prepare(rules, proc_paths).map_err(|error| Error::Landlock(error.into()))
 }
 
-fn try_prepare(rules: &Rules, entry: &[&str]) -> Result<RulesetCreated, RulesetError> {
+fn try_prepare(rules: &Rules, proc_paths: &[&str]) -> Result<RulesetCreated, RulesetError> {
     let read = AccessFs::ReadFile | AccessFs::ReadDir;
-    let write = AccessFs::from_all(ABI_WANTED) & !AccessFs::Execute;
-    let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(ABI_WANTED))?;
+    let write = AccessFs::from_all(TARGET_ABI) & !AccessFs::Execute;
+    let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(TARGET_ABI))?;
     if !rules.network {
-        ruleset = ruleset.handle_access(AccessNet::from_all(ABI_WANTED))?;
+        ruleset = ruleset.handle_access(AccessNet::from_all(TARGET_ABI))?;
     }
-    // It is mounted there by now.
+    // Use the path `/tmp`, because the private temporary folder is already mounted there.
     let temp = rules.temp.as_ref().map(|_| TEMP);
     ruleset
-        .scope(Scope::from_all(ABI_WANTED))?
+        .scope(Scope::from_all(TARGET_ABI))?
         .create()?
-        .add_rules(path_beneath_rules(entry, read))?
+        .add_rules(path_beneath_rules(proc_paths, read))?
         .add_rules(path_beneath_rules(&rules.read, read))?
         .add_rules(path_beneath_rules(&rules.execute, read | AccessFs::Execute))?
         .add_rules(path_beneath_rules(&rules.write, write))?
         .add_rules(path_beneath_rules(temp, write | AccessFs::Execute))
 }
 
-/// Enforces them on this thread, and so on all that it becomes or starts; the version of the
-/// kernel's interface.
-pub(super) fn enforce(rules: RulesetCreated) -> Result<u32, Error> {
-    let status = rules.restrict_self().map_err(|error| Error::Landlock(error.into()))?;
+/// Enforces the landlock ruleset on this thread and on every program that it executes or starts.
+/// Returns the kernel's landlock ABI version.
+pub(super) fn enforce(ruleset: RulesetCreated) -> Result<u32, Error> {
+    let status = ruleset.restrict_self().map_err(|error| Error::Landlock(error.into()))?;
     match status {
         RestrictionStatus { ruleset: RulesetStatus::NotEnforced, landlock, .. } => {
             Err(Error::NoLandlock(match landlock {

@@ -1,4 +1,4 @@
-//! Resource limits of a process, which the kernel enforces.
+//! Sets the resource limits (rlimits) of a process.
 
 use std::fs;
 
@@ -6,13 +6,15 @@ use rustix::process::{Resource, Rlimit, getrlimit, getuid, setrlimit};
 
 use crate::{Error, Limits};
 
-/// Seconds of processor time between SIGXCPU, which says what happened, and SIGKILL.
+/// Seconds of CPU time between SIGXCPU and SIGKILL. SIGXCPU is sent first because it shows why the
+/// process was stopped.
 const CPU_GRACE_S: u64 = 2;
 
-/// Sets them. What is granted already is never raised.
+/// Applies `limits` to this process, and disables core dumps. An existing hard limit is never
+/// raised.
 pub(super) fn set(limits: &Limits) -> Result<(), Error> {
     let Limits { address_bytes, processes, file_bytes, open_files, cpu_s } = *limits;
-    let all = [
+    let rlimits = [
         (Resource::Core, Some(0), 0),
         (Resource::As, address_bytes, 0),
         (Resource::Nproc, processes, 0),
@@ -20,12 +22,12 @@ pub(super) fn set(limits: &Limits) -> Result<(), Error> {
         (Resource::Nofile, open_files, 0),
         (Resource::Cpu, cpu_s, CPU_GRACE_S),
     ];
-    for (resource, limit, grace) in all {
+    for (resource, limit, grace) in rlimits {
         let Some(limit) = limit else { continue };
-        let granted = getrlimit(resource).maximum.unwrap_or(u64::MAX);
-        let maximum = limit.saturating_add(grace).min(granted);
-        let new = Rlimit { current: Some(limit.min(maximum)), maximum: Some(maximum) };
-        setrlimit(resource, new).map_err(|error| Error::Limit {
+        let hard_limit = getrlimit(resource).maximum.unwrap_or(u64::MAX);
+        let maximum = limit.saturating_add(grace).min(hard_limit);
+        let new_limit = Rlimit { current: Some(limit.min(maximum)), maximum: Some(maximum) };
+        setrlimit(resource, new_limit).map_err(|error| Error::Limit {
             resource: format!("{resource:?}"),
             error: error.into(),
         })?;
@@ -33,8 +35,9 @@ pub(super) fn set(limits: &Limits) -> Result<(), Error> {
     Ok(())
 }
 
-/// Processes and threads that our user has now: the kernel counts them together.
-pub(super) fn processes_of_user() -> u64 {
+/// Returns the number of processes and threads of the current user. The kernel counts both toward
+/// the same limit.
+pub(super) fn count_user_processes() -> u64 {
     let user = getuid().as_raw().to_string();
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let processes = entries.filter(|entry| {

@@ -1,16 +1,16 @@
-//! The kernel's means.
+//! Implements the sandbox with the features of the Linux kernel.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `landlock` | files, TCP, signals and abstract sockets to the outside |
-//! | `seccomp` | filters of system calls |
-//! | `syscalls` | which system calls these refuse |
-//! | `clocks` | whether a process can give up the machine's clocks |
-//! | `namespace` | namespaces of a program's own |
-//! | `network` | a network of a program's own |
-//! | `temp` | a `/tmp` of a program's own |
-//! | `identity` | another user |
-//! | `limits` | resource limits of a process |
+//! | `landlock` | restricts files, TCP, signals and abstract sockets |
+//! | `seccomp` | builds and installs system call filters |
+//! | `syscalls` | lists the system calls that the filters deny |
+//! | `clocks` | tests whether access to the machine's clocks can be disabled |
+//! | `namespace` | creates private namespaces |
+//! | `network` | creates a private network |
+//! | `temp` | mounts a private `/tmp` |
+//! | `identity` | switches to another user |
+//! | `limits` | sets the resource limits of a process |
 
 mod clocks;
 mod identity;
@@ -25,125 +25,135 @@ mod temp;
 use rustix::process::{Signal, geteuid, getpid, getppid, set_parent_process_death_signal};
 use rustix::thread::set_no_new_privs;
 
-use crate::order::{Found, Order};
+use crate::launch_config::{LaunchConfig, ProbeResult};
 use crate::protection::NotInForce;
 use crate::{Error, Rules, Seal, entry};
-use seccomp::Caller;
+use seccomp::FilterOptions;
 
-/// A program's own entry in `/proc`: all of it.
-const ENTRY: &[&str] = &["/proc/self"];
+/// The part of `/proc` that a program may read by default, which is its whole `/proc/self` folder.
+const PROC_PATHS_DEFAULT: &[&str] = &["/proc/self"];
 
-/// Files of that entry that give no access to the program's memory. A program that forbids others
-/// to read its memory forbids it to itself as well, but not if it is root.
-const ENTRY_OF_ROOT: &[&str] = &["/proc/self/maps", "/proc/self/stat", "/proc/self/status"];
+/// The files in `/proc/self` that a program may read if it runs as root. These files do not expose
+/// the program's memory. Other users need no such list, because a non-dumpable process cannot read
+/// its own memory through `/proc` unless it runs as root.
+const PROC_PATHS_FOR_ROOT: &[&str] = &["/proc/self/maps", "/proc/self/stat", "/proc/self/status"];
 
-/// Files of that entry that say nothing of others. The rest do: with how many processes a page is
-/// shared, which sockets there are, how long others had the processor.
-const ENTRY_OF_SEALED: &[&str] = &["/proc/self/maps"];
+/// The files in `/proc/self` that a fully isolated process may read. The remaining files reveal
+/// information about other processes, such as shared pages, existing sockets and CPU usage.
+const PROC_PATHS_FOR_SEALED: &[&str] = &["/proc/self/maps"];
 
-/// Confines this process as `order` says, for good. It must have one thread.
+/// Permanently confines this process as `config` specifies. The process must be single-threaded.
 ///
-/// The order of the steps matters: each takes away something that an earlier one needs.
-pub(crate) fn confine(order: &Order) -> Result<(), Error> {
-    forgo_privileges()?;
-    limits::set(&order.rules.limits)?;
-    if order.rules.network && order.own_network {
-        network::take_own(order.id.is_some())?;
+/// The order of the steps matters, because each step removes a permission that an earlier step
+/// needs.
+pub(crate) fn confine(config: &LaunchConfig) -> Result<(), Error> {
+    forbid_new_privileges()?;
+    limits::set(&config.rules.limits)?;
+    if config.rules.network && config.own_network {
+        network::enter_private_network(config.id.is_some())?;
     }
-    if let Some(folder) = &order.rules.temp {
-        temp::take_own(folder, &order.rules, order.id.is_some())?;
+    if let Some(folder) = &config.rules.temp {
+        temp::mount_private_temp(folder, &config.rules, config.id.is_some())?;
     }
-    let entry = entry_of(order);
-    let files = order.landlock.then(|| landlock::prepare(&order.rules, entry)).transpose()?;
-    identity::take(order.id)?;
-    end_with(order.parent)?;
-    if let Some(files) = files {
-        landlock::enforce(files)?;
+    let proc_paths = readable_proc_paths(config);
+    let ruleset =
+        config.landlock.then(|| landlock::prepare(&config.rules, proc_paths)).transpose()?;
+    identity::drop_privileges(config.id)?;
+    exit_with_parent(config.parent)?;
+    if let Some(ruleset) = ruleset {
+        landlock::enforce(ruleset)?;
     }
-    if order.seccomp {
-        seccomp::enforce(&Caller::new(order))?;
-    }
-    Ok(())
-}
-
-/// Confines the fork of a fork server as `order` says. It has the server's user and filters.
-pub(crate) fn confine_fork(order: &Order) -> Result<(), Error> {
-    limits::set(&order.rules.limits)?;
-    end_with(order.parent)?;
-    if order.landlock {
-        landlock::enforce(landlock::prepare(&order.rules, entry_of(order))?)?;
-    }
-    if order.seccomp && !order.rules.processes {
-        seccomp::add(syscalls::of_fork(&Caller::new(order)))?;
+    if config.seccomp {
+        seccomp::enforce(&FilterOptions::new(config))?;
     }
     Ok(())
 }
 
-/// Keeps a fork server and its forks from starting children.
-pub(crate) fn keep_to_siblings(order: &Order) -> Result<(), Error> {
-    if order.seccomp { seccomp::add(syscalls::of_children()) } else { Ok(()) }
+/// Confines a process that a fork server created, as `config` specifies. The process has already
+/// inherited the server's user ID and seccomp filters.
+pub(crate) fn confine_fork(config: &LaunchConfig) -> Result<(), Error> {
+    limits::set(&config.rules.limits)?;
+    exit_with_parent(config.parent)?;
+    if config.landlock {
+        landlock::enforce(landlock::prepare(&config.rules, readable_proc_paths(config))?)?;
+    }
+    if config.seccomp && !config.rules.processes {
+        seccomp::add_filter(syscalls::fork_deny_rules(&FilterOptions::new(config)))?;
+    }
+    Ok(())
 }
 
-fn entry_of(order: &Order) -> &'static [&'static str] {
-    let stays_root = order.id.is_none() && geteuid().is_root();
-    if stays_root { ENTRY_OF_ROOT } else { ENTRY }
+/// Prevents a fork server and its forks from starting child processes. They can still start sibling
+/// processes.
+pub(crate) fn deny_child_processes(config: &LaunchConfig) -> Result<(), Error> {
+    if config.seccomp { seccomp::add_filter(syscalls::child_process_deny_rules()) } else { Ok(()) }
 }
 
-/// Makes the kernel end this process when the one that gave the order ends. A change of user undoes
-/// this.
-fn end_with(parent: u32) -> Result<(), Error> {
+fn readable_proc_paths(config: &LaunchConfig) -> &'static [&'static str] {
+    let stays_root = config.id.is_none() && geteuid().is_root();
+    if stays_root { PROC_PATHS_FOR_ROOT } else { PROC_PATHS_DEFAULT }
+}
+
+/// Makes the kernel kill this process when the process `parent` exits. Changing the user ID resets
+/// this setting.
+fn exit_with_parent(parent: u32) -> Result<(), Error> {
     set_parent_process_death_signal(Some(Signal::KILL))
         .map_err(|error| Error::Parent(error.into()))?;
-    let now = getppid().map(|parent| parent.as_raw_nonzero().get().cast_unsigned());
-    if now == Some(parent) { Ok(()) } else { Err(Error::Orphan) }
+    let current_parent = getppid().map(|parent| parent.as_raw_nonzero().get().cast_unsigned());
+    if current_parent == Some(parent) { Ok(()) } else { Err(Error::Orphan) }
 }
 
-/// Keeps this process from all others, for good. It may then use the files of `rules`; and where it
-/// `looks`, ask about files by their paths.
-pub(crate) fn seal(by: Seal, rules: &Rules, looks: bool) -> Result<(), Error> {
-    if by.files {
-        let files = landlock::prepare(rules, ENTRY_OF_SEALED)?;
-        ENTRY_OF_SEALED.iter().try_for_each(|file| entry::hold(file)).map_err(Error::Entry)?;
-        landlock::enforce(files)?;
+/// Permanently isolates this process from all other processes. The process can still use the files
+/// that `rules` list. If `may_stat_paths` is true, it can also query file metadata by path.
+pub(crate) fn seal(mechanisms: Seal, rules: &Rules, may_stat_paths: bool) -> Result<(), Error> {
+    if mechanisms.files {
+        let ruleset = landlock::prepare(rules, PROC_PATHS_FOR_SEALED)?;
+        PROC_PATHS_FOR_SEALED
+            .iter()
+            .try_for_each(|file| entry::hold(file))
+            .map_err(Error::Entry)?;
+        landlock::enforce(ruleset)?;
     }
-    if by.calls {
-        seccomp::enforce(&Caller { looks, ..Caller::alone(getpid()) })?;
+    if mechanisms.calls {
+        seccomp::enforce(&FilterOptions { may_stat_paths, ..FilterOptions::isolated(getpid()) })?;
     }
     Ok(())
 }
 
-/// Leaves this process nothing but its memory and what it has open, for good.
-pub(crate) fn seal_guest() -> Result<(), Error> {
-    forgo_privileges()?;
-    seccomp::enforce(&Caller::guest(getpid()))
+/// Permanently restricts this process to its own memory and its open file descriptors.
+pub(crate) fn seal_compute_only() -> Result<(), Error> {
+    forbid_new_privileges()?;
+    seccomp::enforce(&FilterOptions::compute_only(getpid()))
 }
 
-fn forgo_privileges() -> Result<(), Error> {
+fn forbid_new_privileges() -> Result<(), Error> {
     set_no_new_privs(true).map_err(|error| Error::Privileges(error.into()))
 }
 
-/// Tries everything on this process.
-pub(crate) fn probe(id: Option<u32>) -> Found {
-    let processes = limits::processes_of_user();
-    let network = network::take_own(id.is_some());
-    let temp = temp::try_it(id.is_some());
-    let files = forgo_privileges().and_then(|()| landlock::prepare(&Rules::default(), ENTRY));
-    let clocks = clocks::try_to_close();
-    let id = id.map(|id| refused(identity::take(Some(id))));
-    let landlock = files.and_then(landlock::enforce);
-    let seccomp = seccomp::enforce(&Caller::narrow(getpid(), 1));
-    Found {
-        landlock: refused(landlock),
-        seccomp: refused(seccomp),
-        clocks: refused(clocks),
-        network: refused(network),
-        temp: refused(temp),
+/// Tests which protections the machine supports, by applying each of them to this process.
+pub(crate) fn probe(id: Option<u32>) -> ProbeResult {
+    let processes = limits::count_user_processes();
+    let network = network::enter_private_network(id.is_some());
+    let temp = temp::probe_mounts(id.is_some());
+    let ruleset = forbid_new_privileges()
+        .and_then(|()| landlock::prepare(&Rules::default(), PROC_PATHS_DEFAULT));
+    let clocks = clocks::check_can_disable();
+    let id = id.map(|id| to_probe_status(identity::drop_privileges(Some(id))));
+    let landlock = ruleset.and_then(landlock::enforce);
+    let seccomp = seccomp::enforce(&FilterOptions::basic(getpid(), 1));
+    ProbeResult {
+        landlock: to_probe_status(landlock),
+        seccomp: to_probe_status(seccomp),
+        clocks: to_probe_status(clocks),
+        network: to_probe_status(network),
+        temp: to_probe_status(temp),
         id,
         processes,
     }
 }
 
-/// The same, as it is told to whoever started this process.
-fn refused<T>(found: Result<T, Error>) -> Result<T, NotInForce> {
-    found.map_err(|error| NotInForce::Refused(error.to_string()))
+/// Converts a sandbox error into a `NotInForce` value, which can be serialized for the parent
+/// process.
+fn to_probe_status<T>(result: Result<T, Error>) -> Result<T, NotInForce> {
+    result.map_err(|error| NotInForce::Refused(error.to_string()))
 }

@@ -1,10 +1,11 @@
-//! Filters of system calls.
+//! Builds and installs the seccomp filters that restrict system calls.
 //!
-//! Two are in force at once, and the stricter decides. One looks at the number of a call: some are
-//! refused, with EPERM; others, and all numbers that this crate does not know, are answered with
-//! ENOSYS, as by a kernel that does not have them, so that the C library falls back to older ones.
-//! The other one looks at arguments. It also kills a process that makes a call of another
-//! architecture.
+//! Two filters are active, and the stricter result applies. The first filter checks the system call
+//! number. It denies some calls with EPERM. It returns ENOSYS for some other calls and for all
+//! unknown numbers, so that the C library falls back to older calls.
+//!
+//! The second filter checks the arguments. It also kills a process that makes a system call of
+//! another architecture.
 
 use rustix::process::{Pid, getpid};
 use seccompiler::{
@@ -12,154 +13,169 @@ use seccompiler::{
     sock_filter,
 };
 
-use super::syscalls::{self, Treatment};
+use super::syscalls::{self, SyscallAction};
 use crate::Error;
-use crate::order::Order;
+use crate::launch_config::LaunchConfig;
 
-/// The process that makes the calls.
+/// The IDs and permissions of a process, from which its seccomp filters are built.
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "eight permissions, all independent")]
-pub(super) struct Caller {
-    /// Id of the process itself.
-    pub(super) own: u32,
-    /// Id of the process that gave the order.
-    pub(super) parent: u32,
-    /// See [`Rules::processes`](crate::Rules::processes).
-    pub(super) processes: bool,
-    /// See [`Rules::sockets`](crate::Rules::sockets).
-    pub(super) sockets: bool,
-    /// See [`Rules::network`](crate::Rules::network).
-    pub(super) network: bool,
-    /// See [`Rules::modes`](crate::Rules::modes).
-    pub(super) modes: bool,
-    /// Whether it is told that modes have changed, where it may not change them.
-    pub(super) believes_modes: bool,
-    /// Whether it must not learn anything of others, either.
-    pub(super) alone: bool,
-    /// Whether it may all the same look at files by their paths, as interpreters must.
-    pub(super) looks: bool,
-    /// Whether all that it may do is compute, and use what it has open.
-    pub(super) only_computes: bool,
+pub(super) struct FilterOptions {
+    /// ID of the process that the filters apply to.
+    pub(super) pid: u32,
+    /// ID of the process that started the sandboxed process.
+    pub(super) parent_pid: u32,
+    /// Whether the process may start other processes. See
+    /// [`Rules::processes`](crate::Rules::processes).
+    pub(super) may_spawn: bool,
+    /// Whether the process may use Unix sockets. See [`Rules::sockets`](crate::Rules::sockets).
+    pub(super) may_use_sockets: bool,
+    /// Whether the process may use a network. See [`Rules::network`](crate::Rules::network).
+    pub(super) may_use_network: bool,
+    /// Whether the process may change file modes and owners. See
+    /// [`Rules::modes`](crate::Rules::modes).
+    pub(super) may_change_modes: bool,
+    /// Whether a forbidden change of file modes reports success instead of an error.
+    pub(super) fakes_mode_changes: bool,
+    /// Whether to also deny the system calls that reveal information about other processes.
+    pub(super) is_isolated: bool,
+    /// Whether the process may query file metadata by path, which interpreters need.
+    pub(super) may_stat_paths: bool,
+    /// Whether the process may only compute and use its open file descriptors.
+    pub(super) is_compute_only: bool,
 }
 
-impl Caller {
-    /// This process, under `order`.
-    pub(super) fn new(order: &Order) -> Self {
-        let rules = &order.rules;
+impl FilterOptions {
+    /// Returns the filter options that `config` specifies for the current process.
+    pub(super) fn new(config: &LaunchConfig) -> Self {
+        let rules = &config.rules;
         Self {
-            processes: rules.processes,
-            sockets: rules.sockets,
-            network: rules.network,
-            modes: rules.modes || (rules.own_modes && order.id.is_some()),
-            believes_modes: rules.own_modes,
-            ..Self::narrow(getpid(), order.parent)
+            may_spawn: rules.processes,
+            may_use_sockets: rules.sockets,
+            may_use_network: rules.network,
+            may_change_modes: rules.modes || (rules.own_modes && config.id.is_some()),
+            fakes_mode_changes: rules.own_modes,
+            ..Self::basic(getpid(), config.parent)
         }
     }
 
-    /// The process `own`, which may do nothing special.
-    pub(super) fn narrow(own: Pid, parent: u32) -> Self {
-        let own = own.as_raw_nonzero().get().cast_unsigned();
+    /// Returns the filter options for a process that has no special permissions.
+    pub(super) fn basic(pid: Pid, parent_pid: u32) -> Self {
+        let raw_pid = pid.as_raw_nonzero().get().cast_unsigned();
         let (processes, sockets, network, modes) = (false, false, false, false);
         Self {
-            own,
-            parent,
-            processes,
-            sockets,
-            network,
-            modes,
-            believes_modes: false,
-            alone: false,
-            looks: true,
-            only_computes: false,
+            pid: raw_pid,
+            parent_pid,
+            may_spawn: processes,
+            may_use_sockets: sockets,
+            may_use_network: network,
+            may_change_modes: modes,
+            fakes_mode_changes: false,
+            is_isolated: false,
+            may_stat_paths: true,
+            is_compute_only: false,
         }
     }
 
-    /// The process `own`, which has nothing to do with any other.
-    pub(super) fn alone(own: Pid) -> Self {
-        Self { alone: true, looks: false, ..Self::narrow(own, 0) }
+    /// Returns the filter options for a process that must not observe or affect any other process.
+    pub(super) fn isolated(pid: Pid) -> Self {
+        Self { is_isolated: true, may_stat_paths: false, ..Self::basic(pid, 0) }
     }
 
-    /// The process `own`, which also has no clock, no files, and no thread but one.
-    pub(super) fn guest(own: Pid) -> Self {
-        Self { only_computes: true, ..Self::alone(own) }
+    /// Returns the filter options for an isolated process that also cannot read a clock, open files
+    /// or start threads.
+    pub(super) fn compute_only(pid: Pid) -> Self {
+        Self { is_compute_only: true, ..Self::isolated(pid) }
     }
 }
 
-/// Filters this thread's calls from now on, and those of all that it becomes or starts.
-pub(super) fn enforce(caller: &Caller) -> Result<(), Error> {
-    // One that only computes has one thread, unless somebody started others before it was ours.
-    let apply = if caller.only_computes { apply_filter_all_threads } else { apply_filter };
-    for filter in filters(caller).map_err(|error| Error::Seccomp(error.into()))? {
+/// Installs the seccomp filters on this thread. Every thread and program that it starts or executes
+/// inherits the filters.
+pub(super) fn enforce(options: &FilterOptions) -> Result<(), Error> {
+    // Filter all threads of a compute-only process, because untrusted code may have started threads
+    // before this function runs.
+    let apply = if options.is_compute_only { apply_filter_all_threads } else { apply_filter };
+    for filter in build_filters(options).map_err(|error| Error::Seccomp(error.into()))? {
         apply(&filter).map_err(|error| Error::Seccomp(error.into()))?;
     }
     Ok(())
 }
 
-/// Adds a filter that refuses these calls, too.
-pub(super) fn add(refused: syscalls::Conditions) -> Result<(), Error> {
-    let filter = by_arguments(refused).map_err(|it| Error::Seccomp(it.into()))?;
+/// Installs an additional seccomp filter that denies the system calls in `denied_calls`.
+pub(super) fn add_filter(denied_calls: syscalls::DenyRules) -> Result<(), Error> {
+    let filter = argument_filter(denied_calls).map_err(|error| Error::Seccomp(error.into()))?;
     apply_filter(&filter).map_err(|error| Error::Seccomp(error.into()))
 }
 
-fn by_arguments(conditions: syscalls::Conditions) -> Result<BpfProgram, seccompiler::BackendError> {
+fn argument_filter(
+    conditions: syscalls::DenyRules,
+) -> Result<BpfProgram, seccompiler::BackendError> {
     let target: TargetArch = std::env::consts::ARCH.try_into()?;
-    let refused = SeccompAction::Errno(libc::EPERM.cast_unsigned());
-    SeccompFilter::new(conditions, SeccompAction::Allow, refused, target)?.try_into()
+    let deny_action = SeccompAction::Errno(libc::EPERM.cast_unsigned());
+    SeccompFilter::new(conditions, SeccompAction::Allow, deny_action, target)?.try_into()
 }
 
-fn filters(caller: &Caller) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
-    let mut filters =
-        [by_number(&syscalls::treatments(caller)), by_arguments(syscalls::conditions(caller))?];
-    if caller.only_computes {
-        // The first one lets no other be installed.
+fn build_filters(options: &FilterOptions) -> Result<[BpfProgram; 2], seccompiler::BackendError> {
+    let mut filters = [
+        number_filter(&syscalls::actions_by_number(options)),
+        argument_filter(syscalls::deny_rules(options))?,
+    ];
+    if options.is_compute_only {
+        // Install the filter for system call numbers last, because it denies the call that installs
+        // filters.
         filters.reverse();
     }
     Ok(filters)
 }
 
-/// The filter that gives each number its fate.
+/// Builds the filter that chooses an action from the system call number.
 ///
-/// The kernel tries a filter with every number when it is installed, so a list of comparisons one
-/// after the other would cost more than the rest of a launch.
-fn by_number(treatments: &[(u32, Treatment)]) -> BpfProgram {
-    // The number is the first word of what the kernel shows to a filter.
-    let mut program = vec![statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0)];
-    program.extend(search(treatments));
+/// The filter uses a binary search. The kernel evaluates a filter for every number during
+/// installation, so a linear search would take longer than the rest of the launch.
+fn number_filter(actions: &[(u32, SyscallAction)]) -> BpfProgram {
+    // Load the system call number, which is the first word of the kernel's `seccomp_data`.
+    let mut program = vec![bpf_instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0)];
+    program.extend(binary_search_code(actions));
     program
 }
 
-/// Finds the fate of the number by halving.
-fn search(treatments: &[(u32, Treatment)]) -> BpfProgram {
-    if let [(_, fate)] = treatments {
-        let answer = |with| statement(libc::BPF_RET | libc::BPF_K, 0, with);
-        let error = |error: i32| answer(libc::SECCOMP_RET_ERRNO | error.cast_unsigned());
-        return match fate {
-            Treatment::Made => vec![answer(libc::SECCOMP_RET_ALLOW)],
-            Treatment::Refused => vec![error(libc::EPERM)],
-            Treatment::Absent => vec![error(libc::ENOSYS)],
-            Treatment::Ignored => vec![error(0)],
-            Treatment::Own => vec![
-                statement(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, FIRST_ARGUMENT),
-                statement(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, 1, 0),
+/// Generates BPF code that finds the action for a system call number by binary search.
+fn binary_search_code(actions: &[(u32, SyscallAction)]) -> BpfProgram {
+    if let [(_, action)] = actions {
+        let return_value = |value| bpf_instruction(libc::BPF_RET | libc::BPF_K, 0, value);
+        let error = |error: i32| return_value(libc::SECCOMP_RET_ERRNO | error.cast_unsigned());
+        return match action {
+            SyscallAction::Allow => vec![return_value(libc::SECCOMP_RET_ALLOW)],
+            SyscallAction::Deny => vec![error(libc::EPERM)],
+            SyscallAction::NotImplemented => vec![error(libc::ENOSYS)],
+            SyscallAction::FakeSuccess => vec![error(0)],
+            SyscallAction::AllowForSelf => vec![
+                bpf_instruction(
+                    libc::BPF_LD | libc::BPF_W | libc::BPF_ABS,
+                    0,
+                    FIRST_ARGUMENT_OFFSET,
+                ),
+                bpf_instruction(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, 1, 0),
                 error(libc::ENOSYS),
-                answer(libc::SECCOMP_RET_ALLOW),
+                return_value(libc::SECCOMP_RET_ALLOW),
             ],
         };
     }
-    let (low, high) = treatments.split_at(treatments.len() / 2);
+    let (low, high) = actions.split_at(actions.len() / 2);
     let first_high = high[0].0;
-    let (low, high) = (search(low), search(high));
-    let over_low = u8::try_from(low.len()).expect("half of the table is short");
-    let compare = statement(libc::BPF_JMP | libc::BPF_JGE | libc::BPF_K, over_low, first_high);
+    let (low, high) = (binary_search_code(low), binary_search_code(high));
+    let low_len = u8::try_from(low.len()).expect("half of the table is short");
+    let compare = bpf_instruction(libc::BPF_JMP | libc::BPF_JGE | libc::BPF_K, low_len, first_high);
     [vec![compare], low, high].concat()
 }
 
-/// Where the kernel shows the lower half of a call's first argument, on machines of ours: all have
-/// the lower half first.
-const FIRST_ARGUMENT: u32 = 16;
+/// Byte offset in `seccomp_data` of the lower 32 bits of the first system call argument. All
+/// supported architectures are little-endian.
+const FIRST_ARGUMENT_OFFSET: u32 = 16;
 
-/// An instruction. One that compares goes over `jump` others if the comparison holds.
-fn statement(code: u32, jump: u8, k: u32) -> sock_filter {
+/// Creates a BPF instruction. A comparison instruction skips the next `jump` instructions if the
+/// comparison is true.
+fn bpf_instruction(code: u32, jump: u8, k: u32) -> sock_filter {
     sock_filter { code: code as u16, jt: jump, jf: 0, k }
 }
 

@@ -1,8 +1,8 @@
-//! Which system calls are refused.
+//! Lists the system calls that the sandbox denies.
 //!
-//! Some are refused whatever they are asked, others for some of their arguments. The tables name
-//! what a program can do to others: to the machine, to other processes, to files that landlock does
-//! not watch over. What a call can do to the program itself is its own business.
+//! Some calls are always denied, and others are denied only for certain arguments. The tables cover
+//! calls that affect the machine, other processes, or files that landlock does not protect. Calls
+//! that affect only the calling program are allowed.
 
 use std::collections::BTreeMap;
 
@@ -11,21 +11,21 @@ use seccompiler::SeccompCmpArgLen::{Dword, Qword};
 use seccompiler::SeccompCmpOp::{Eq, Ge, MaskedEq, Ne};
 use seccompiler::{SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompRule};
 
-use super::seccomp::Caller;
+use super::seccomp::FilterOptions;
 
-/// The highest number that was looked at for these tables: `mseal`, of Linux 6.10. From 424 on,
-/// numbers are the same on all architectures.
-pub(super) const LAST_KNOWN: u32 = 462;
+/// The highest system call number that was reviewed for the deny lists (`mseal`, added in Linux
+/// 6.10). Numbers from 424 upward are the same on all architectures.
+pub(super) const MAX_KNOWN_SYSCALL: u32 = 462;
 
-/// Refused to everybody, whatever the arguments.
-const NEVER: &[c_long] = &[
-    // A process that leaves its group or its session is not killed with it.
+/// System calls that are denied to every sandboxed program, regardless of the arguments.
+const ALWAYS_DENIED: &[c_long] = &[
+    // A process that leaves its process group or session would survive when the group is killed.
     libc::SYS_setsid,
     libc::SYS_setpgid,
-    // Namespaces, in which it would be root and could reach what it otherwise cannot.
+    // In a new namespace, a program could be root and gain access that it otherwise lacks.
     libc::SYS_unshare,
     libc::SYS_setns,
-    // File systems, and files other than by their path.
+    // These calls manage file systems, or open files without a path.
     libc::SYS_mount,
     libc::SYS_umount2,
     libc::SYS_pivot_root,
@@ -43,12 +43,13 @@ const NEVER: &[c_long] = &[
     libc::SYS_quotactl_fd,
     libc::SYS_swapon,
     libc::SYS_swapoff,
-    // Watching what others do to files.
+    // These calls watch the file accesses of other processes.
     libc::SYS_fanotify_init,
     libc::SYS_fanotify_mark,
     libc::SYS_inotify_init1,
     libc::SYS_inotify_add_watch,
-    // Looking into other processes, and signals that carry a message or go to a descriptor.
+    // These calls inspect other processes, send signals with data, or send signals through a file
+    // descriptor.
     libc::SYS_ptrace,
     libc::SYS_process_vm_readv,
     libc::SYS_process_vm_writev,
@@ -63,7 +64,8 @@ const NEVER: &[c_long] = &[
     libc::SYS_rt_tgsigqueueinfo,
     libc::SYS_tkill,
     libc::SYS_ioprio_set,
-    // Memory and messages that outlive a process, or that no limit counts.
+    // These calls create memory and messages that outlive the process, or that no resource limit
+    // covers.
     libc::SYS_shmget,
     libc::SYS_shmat,
     libc::SYS_shmctl,
@@ -82,14 +84,14 @@ const NEVER: &[c_long] = &[
     libc::SYS_add_key,
     libc::SYS_request_key,
     libc::SYS_keyctl,
-    // Ways around a filter of calls, and large parts of the kernel.
+    // These calls can bypass a seccomp filter, or expose large parts of the kernel.
     libc::SYS_io_uring_setup,
     libc::SYS_io_uring_enter,
     libc::SYS_io_uring_register,
     libc::SYS_bpf,
     libc::SYS_perf_event_open,
     libc::SYS_userfaultfd,
-    // The machine itself.
+    // These calls administer the whole machine.
     libc::SYS_kexec_load,
     libc::SYS_init_module,
     libc::SYS_finit_module,
@@ -106,9 +108,9 @@ const NEVER: &[c_long] = &[
     libc::SYS_vhangup,
 ];
 
-/// The same, where the architecture has them.
+/// Architecture-specific system calls that are denied to every sandboxed program.
 #[cfg(target_arch = "x86_64")]
-const NEVER_HERE: &[c_long] = &[
+const ALWAYS_DENIED_ARCH: &[c_long] = &[
     libc::SYS_inotify_init,
     libc::SYS_iopl,
     libc::SYS_ioperm,
@@ -116,13 +118,14 @@ const NEVER_HERE: &[c_long] = &[
     libc::SYS_kexec_file_load,
 ];
 #[cfg(not(target_arch = "x86_64"))]
-const NEVER_HERE: &[c_long] = &[KEXEC_FILE_LOAD];
-/// Its number in the kernel's generic table. `libc` lacks the name for musl on ARM.
+const ALWAYS_DENIED_ARCH: &[c_long] = &[KEXEC_FILE_LOAD];
+/// Number of `kexec_file_load` in the kernel's generic system call table. The `libc` crate does not
+/// define it for musl on ARM.
 #[cfg(not(target_arch = "x86_64"))]
 const KEXEC_FILE_LOAD: c_long = 294;
 
 /// Modes, owners, attributes and times of files by path. Landlock does not watch over them.
-const MODES: &[c_long] = &[
+const METADATA_CALLS: &[c_long] = &[
     libc::SYS_fchmodat,
     FCHMODAT2,
     libc::SYS_fchown,
@@ -135,13 +138,13 @@ const MODES: &[c_long] = &[
     libc::SYS_fremovexattr,
 ];
 
-/// Modes and times of open files. A program that copies a file sets them, and must not fail; so it
-/// is told that it has, and nothing changes.
-const OF_OPEN_FILES: &[c_long] = &[libc::SYS_fchmod, libc::SYS_utimensat];
+/// System calls that change the mode or timestamps of an open file. The filter makes them succeed
+/// without effect, because programs that copy a file use these calls and must not fail.
+const OPEN_FILE_METADATA_CALLS: &[c_long] = &[libc::SYS_fchmod, libc::SYS_utimensat];
 
-/// Calls that tell a program of others, or are seen by them: locks on files that both may read,
-/// which parts of a file are in memory, how busy the machine is, and which processes there are.
-const TELLING: &[c_long] = &[
+/// System calls that leak information between processes. For example, they reveal locks on shared
+/// files, cached parts of a file, the machine's load, or which processes exist.
+const SIDE_CHANNEL_CALLS: &[c_long] = &[
     libc::SYS_flock,
     libc::SYS_mincore,
     libc::SYS_fadvise64,
@@ -149,19 +152,21 @@ const TELLING: &[c_long] = &[
     CACHESTAT,
     libc::SYS_sysinfo,
     libc::SYS_pidfd_open,
-    // Pipes and sockets are numbered for all processes of a core together.
+    // The inode numbers of pipes and sockets come from a counter that all processes on a core
+    // share.
     libc::SYS_pipe2,
-    // A server may have a pair of sockets. Others would see its name, and count the descriptors
-    // that are on their way through it.
+    // A server may create a socket pair. With these calls, other processes could see the socket's
+    // name, or count the file descriptors that are being sent through it.
     libc::SYS_bind,
     libc::SYS_connect,
     libc::SYS_sendmsg,
     libc::SYS_sendmmsg,
-    // Timers are counted for all processes of a user together.
+    // The kernel counts timers per user, so the count reveals the timers of other processes.
     libc::SYS_timer_create,
-    // The older way to set limits; the C library uses the newer one.
+    // `setrlimit` is the older call for setting limits. The C library uses `prlimit64` instead.
     libc::SYS_setrlimit,
-    // What a filter cannot look into, and nobody here needs.
+    // A seccomp filter cannot inspect the arguments of these calls, and isolated programs do not
+    // need them.
     libc::SYS_openat2,
     FUTEX_WAITV,
     FUTEX_WAKE,
@@ -169,43 +174,44 @@ const TELLING: &[c_long] = &[
     FUTEX_REQUEUE,
 ];
 
-/// The same, where the architecture has them.
+/// Architecture-specific system calls that leak information between processes.
 #[cfg(target_arch = "x86_64")]
-const TELLING_HERE: &[c_long] = &[libc::SYS_pipe];
+const SIDE_CHANNEL_CALLS_ARCH: &[c_long] = &[libc::SYS_pipe];
 #[cfg(not(target_arch = "x86_64"))]
-const TELLING_HERE: &[c_long] = &[];
+const SIDE_CHANNEL_CALLS_ARCH: &[c_long] = &[];
 
-/// Looking at a file by its path also tells of those in the entries of other processes in `/proc`:
-/// how many files they have open, and how many threads.
+/// System calls that query file metadata by path. On paths in `/proc`, they reveal how many open
+/// files and threads another process has.
 #[cfg(target_arch = "x86_64")]
-const LOOKS: &[c_long] = &[libc::SYS_stat, libc::SYS_lstat];
+const STAT_BY_PATH_CALLS: &[c_long] = &[libc::SYS_stat, libc::SYS_lstat];
 #[cfg(not(target_arch = "x86_64"))]
-const LOOKS: &[c_long] = &[];
+const STAT_BY_PATH_CALLS: &[c_long] = &[];
 
-/// All calls of a process that only computes and uses what it has open. None of them tells the time
-/// or waits for one: with a second thread, or any way to notice that data has come before it is
-/// read, a process could count how long it waits.
-const COMPUTING: &[c_long] = &[
+/// The only system calls that a compute-only process may make. None of them reads the time or waits
+/// with a timeout. The list also excludes new threads and polling for input, because a process
+/// could use either to measure how long it waits.
+const COMPUTE_ONLY_CALLS: &[c_long] = &[
     libc::SYS_read,
     libc::SYS_write,
     libc::SYS_writev,
-    // Memory.
+    // These calls manage the memory of the process.
     libc::SYS_brk,
     libc::SYS_madvise,
     libc::SYS_mmap,
     libc::SYS_mprotect,
     libc::SYS_mremap,
     libc::SYS_munmap,
-    // Locks, which in a process of one thread are free, and signals to itself.
+    // These calls implement locks, which are uncontended in a single-threaded process, and signals
+    // that the process sends to itself.
     libc::SYS_futex,
     libc::SYS_rt_sigaction,
     libc::SYS_rt_sigprocmask,
     libc::SYS_rt_sigreturn,
     libc::SYS_sigaltstack,
     libc::SYS_tgkill,
-    // Only in place of `pause`, which ARM64 lacks.
+    // `ppoll` is allowed only as a replacement for `pause`, which does not exist on ARM64.
     libc::SYS_ppoll,
-    // What is the same at any time.
+    // These calls do not reveal the current time.
     libc::SYS_getcwd,
     libc::SYS_getpid,
     libc::SYS_gettid,
@@ -215,24 +221,27 @@ const COMPUTING: &[c_long] = &[
     libc::SYS_exit_group,
 ];
 
-/// The same, where the architecture has them. One that waits for ever is found by its watcher.
+/// Architecture-specific system calls that a compute-only process may make. If the process blocks
+/// forever in `pause`, the process that monitors it detects that.
 #[cfg(target_arch = "x86_64")]
-const COMPUTING_HERE: &[c_long] = &[libc::SYS_pause];
+const COMPUTE_ONLY_CALLS_ARCH: &[c_long] = &[libc::SYS_pause];
 #[cfg(not(target_arch = "x86_64"))]
-const COMPUTING_HERE: &[c_long] = &[];
+const COMPUTE_ONLY_CALLS_ARCH: &[c_long] = &[];
 
-/// Not in every architecture's list of names.
+/// System call numbers that the `libc` crate does not define for every architecture.
 const CACHESTAT: c_long = 451;
 const FUTEX_WAITV: c_long = 449;
 const FUTEX_WAKE: c_long = 454;
 const FUTEX_WAIT: c_long = 455;
 const FUTEX_REQUEUE: c_long = 456;
 
-/// Not in every architecture's list of names.
+/// Number of the `fchmodat2` system call, which the `libc` crate does not define for every
+/// architecture.
 const FCHMODAT2: c_long = 452;
 
+/// Architecture-specific system calls that change the mode, owner or timestamps of a file.
 #[cfg(target_arch = "x86_64")]
-const MODES_HERE: &[c_long] = &[
+const METADATA_CALLS_ARCH: &[c_long] = &[
     libc::SYS_chmod,
     libc::SYS_chown,
     libc::SYS_lchown,
@@ -241,19 +250,20 @@ const MODES_HERE: &[c_long] = &[
     libc::SYS_futimesat,
 ];
 #[cfg(not(target_arch = "x86_64"))]
-const MODES_HERE: &[c_long] = &[];
+const METADATA_CALLS_ARCH: &[c_long] = &[];
 
-/// New processes, but for `clone`, which also makes threads.
+/// System calls that create a process. `clone` is handled separately, because it also creates
+/// threads.
 #[cfg(target_arch = "x86_64")]
-const FORKS: &[c_long] = &[libc::SYS_fork, libc::SYS_vfork];
+const FORK_CALLS: &[c_long] = &[libc::SYS_fork, libc::SYS_vfork];
 #[cfg(not(target_arch = "x86_64"))]
-const FORKS: &[c_long] = &[];
+const FORK_CALLS: &[c_long] = &[];
 
-/// Sockets other than connected pairs.
-const SOCKETS: &[c_long] = &[libc::SYS_socket];
+/// System calls that create sockets, except for connected socket pairs.
+const SOCKET_CALLS: &[c_long] = &[libc::SYS_socket];
 
-/// Namespaces that `clone` can make.
-const NAMESPACES: [i32; 7] = [
+/// The `clone` flags that create a new namespace.
+const NAMESPACE_FLAGS: [i32; 7] = [
     libc::CLONE_NEWNS,
     libc::CLONE_NEWCGROUP,
     libc::CLONE_NEWUTS,
@@ -263,177 +273,203 @@ const NAMESPACES: [i32; 7] = [
     libc::CLONE_NEWNET,
 ];
 
-/// Kinds of sockets that a pair may not have: datagrams can be sent to any address.
-const DATAGRAMS: [i32; 2] = [libc::SOCK_DGRAM, libc::SOCK_RAW];
+/// Socket types that are denied for socket pairs, because a datagram socket can send to any
+/// address.
+const DATAGRAM_SOCKET_TYPES: [i32; 2] = [libc::SOCK_DGRAM, libc::SOCK_RAW];
 
-/// Requests to a terminal that type into it, or make it ours.
+/// The `ioctl` requests that inject input into a terminal or take control of a terminal.
 #[allow(clippy::unnecessary_cast, reason = "with musl, libc has them as another type")]
-const TERMINAL: [u64; 3] = [libc::TIOCSTI as u64, libc::TIOCLINUX as u64, libc::TIOCSCTTY as u64];
+const TERMINAL_IOCTLS: [u64; 3] =
+    [libc::TIOCSTI as u64, libc::TIOCLINUX as u64, libc::TIOCSCTTY as u64];
 
-/// Kinds of requests that read and change what a file system knows of a file, by the letter that
-/// the kernel gives them.
-const FILE_REQUESTS: [u8; 3] = *b"fvX";
+/// Type letters of the `ioctl` requests that read or change the file system's attributes of a file.
+const FILE_IOCTL_TYPES: [u8; 3] = *b"fvX";
 
-/// Limits on what is counted for all processes of a user together.
+/// Limits on the resources that the kernel counts per user instead of per process.
 #[allow(clippy::unnecessary_cast, reason = "with musl, libc has them as another type")]
-const SHARED_LIMITS: [u64; 4] = [
+const PER_USER_LIMITS: [u64; 4] = [
     libc::RLIMIT_NPROC as u64,
     libc::RLIMIT_SIGPENDING as u64,
     libc::RLIMIT_MSGQUEUE as u64,
     libc::RLIMIT_MEMLOCK as u64,
 ];
 
-/// The first signal of which several can wait for the same thread.
-const FIRST_QUEUED: u64 = 32;
+/// Number of the first real-time signal. Unlike other signals, real-time signals are queued.
+const FIRST_REALTIME_SIGNAL: u64 = 32;
 
-/// `setpriority` for one process.
+/// The first argument of `setpriority` that selects a single process.
 const PRIO_PROCESS: u64 = 0;
 
-/// Calls that are answered with ENOSYS. The arguments of `clone3` are in memory, which a filter
-/// cannot read. Its callers fall back to `clone`, as on a kernel that does not have it.
-const ABSENT: &[c_long] = &[libc::SYS_clone3];
+/// System calls that fail with ENOSYS. `clone3` passes its arguments in memory, which a filter
+/// cannot read. After ENOSYS, callers fall back to `clone`, as they do on older kernels.
+const ENOSYS_CALLS: &[c_long] = &[libc::SYS_clone3];
 
-/// What is done with a call, whatever its arguments.
+/// The action that the seccomp filter takes for a system call number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Treatment {
-    /// It is made, unless its arguments are refused.
-    Made,
-    /// It is answered with EPERM.
-    Refused,
-    /// It is answered with ENOSYS.
-    Absent,
-    /// It is answered as if it had been made, and is not.
-    Ignored,
-    /// It is made where its first argument is 0, which stands for the caller, and absent otherwise.
-    Own,
+pub(super) enum SyscallAction {
+    /// The system call is allowed, unless the filter for arguments denies it.
+    Allow,
+    /// The system call fails with EPERM.
+    Deny,
+    /// The system call fails with ENOSYS, as if the kernel did not implement it.
+    NotImplemented,
+    /// The system call reports success, but is not executed.
+    FakeSuccess,
+    /// The system call is allowed if its first argument is 0, which refers to the calling process.
+    /// Otherwise it fails with ENOSYS.
+    AllowForSelf,
 }
 
-/// Returns the fate of each call of `caller`, whatever its arguments: that of the first number, and
-/// each number from which on the fate is another. Unknown numbers are absent, among them those of
-/// x86-64's x32 calls, which are very high.
-pub(super) fn treatments(caller: &Caller) -> Vec<(u32, Treatment)> {
-    let fate = |number: u32| {
+/// Returns the action for every system call number, as a sorted list of ranges. Each element is the
+/// first number of a range and the action for that range. Unknown numbers fail with ENOSYS,
+/// including the very high numbers of the x32 ABI on x86-64.
+pub(super) fn actions_by_number(options: &FilterOptions) -> Vec<(u32, SyscallAction)> {
+    let action_for = |number: u32| {
         let is_in = |tables: &[&[c_long]]| {
             tables.iter().any(|table| table.contains(&c_long::from(number.cast_signed())))
         };
-        let refused = is_in(&[NEVER, NEVER_HERE])
-            || (!caller.modes && is_in(&[MODES, MODES_HERE]))
-            || (!caller.processes && is_in(&[FORKS]))
-            || (!caller.sockets && is_in(&[SOCKETS]))
-            || (caller.alone && is_in(&[TELLING, TELLING_HERE]))
-            || (!caller.looks && is_in(&[LOOKS, &[libc::SYS_socketpair]]))
-            || (caller.only_computes && !is_in(&[COMPUTING, COMPUTING_HERE]));
-        match refused {
-            // Where glibc asks how a thread's stack lies, it asks for this, too, by the thread's
-            // number. It does without if there is no such call, and fails if that is refused.
-            _ if caller.alone && is_in(&[&[libc::SYS_sched_getaffinity]]) => Treatment::Own,
-            _ if number > LAST_KNOWN || is_in(&[ABSENT]) => Treatment::Absent,
-            true if caller.believes_modes && is_in(&[MODES, MODES_HERE]) => Treatment::Ignored,
-            true => Treatment::Refused,
-            false if !caller.modes && is_in(&[OF_OPEN_FILES]) => Treatment::Ignored,
-            false => Treatment::Made,
+        let is_denied = is_in(&[ALWAYS_DENIED, ALWAYS_DENIED_ARCH])
+            || (!options.may_change_modes && is_in(&[METADATA_CALLS, METADATA_CALLS_ARCH]))
+            || (!options.may_spawn && is_in(&[FORK_CALLS]))
+            || (!options.may_use_sockets && is_in(&[SOCKET_CALLS]))
+            || (options.is_isolated && is_in(&[SIDE_CHANNEL_CALLS, SIDE_CHANNEL_CALLS_ARCH]))
+            || (!options.may_stat_paths && is_in(&[STAT_BY_PATH_CALLS, &[libc::SYS_socketpair]]))
+            || (options.is_compute_only && !is_in(&[COMPUTE_ONLY_CALLS, COMPUTE_ONLY_CALLS_ARCH]));
+        match is_denied {
+            // glibc calls `sched_getaffinity` with a thread ID when it looks up the stack of a
+            // thread. It tolerates ENOSYS from that call, but fails on EPERM.
+            _ if options.is_isolated && is_in(&[&[libc::SYS_sched_getaffinity]]) => {
+                SyscallAction::AllowForSelf
+            }
+            _ if number > MAX_KNOWN_SYSCALL || is_in(&[ENOSYS_CALLS]) => {
+                SyscallAction::NotImplemented
+            }
+            true if options.fakes_mode_changes && is_in(&[METADATA_CALLS, METADATA_CALLS_ARCH]) => {
+                SyscallAction::FakeSuccess
+            }
+            true => SyscallAction::Deny,
+            false if !options.may_change_modes && is_in(&[OPEN_FILE_METADATA_CALLS]) => {
+                SyscallAction::FakeSuccess
+            }
+            false => SyscallAction::Allow,
         }
     };
-    let mut treatments = vec![(0, fate(0))];
-    for number in 1..=LAST_KNOWN + 1 {
-        if treatments.last().is_some_and(|(_, last)| *last != fate(number)) {
-            treatments.push((number, fate(number)));
+    let mut actions = vec![(0, action_for(0))];
+    for number in 1..=MAX_KNOWN_SYSCALL + 1 {
+        if actions.last().is_some_and(|(_, last)| *last != action_for(number)) {
+            actions.push((number, action_for(number)));
         }
     }
-    treatments
+    actions
 }
 
-/// Calls that are refused for some of their arguments: when one of the rules holds for them.
-pub(super) type Conditions = BTreeMap<i64, Vec<SeccompRule>>;
+/// Maps a system call number to rules about its arguments. The call is denied if any of its rules
+/// matches.
+pub(super) type DenyRules = BTreeMap<i64, Vec<SeccompRule>>;
 
-/// Those of `caller`.
-pub(super) fn conditions(caller: &Caller) -> Conditions {
-    let mut calls = for_others(caller);
-    calls.extend(processes(caller));
-    calls.extend(sockets(caller));
-    if caller.alone {
-        calls.extend(telling());
+/// Returns the rules that deny system calls based on their arguments, for a process with the given
+/// `options`.
+pub(super) fn deny_rules(options: &FilterOptions) -> DenyRules {
+    let mut calls = self_only_rules(options);
+    calls.extend(process_rules(options));
+    calls.extend(socket_rules(options));
+    if options.is_isolated {
+        calls.extend(side_channel_rules());
     }
-    if !caller.looks {
-        // Of an open file, without a path, anything may be asked.
-        let by_path = |flags: u8| vec![all([masked(flags, libc::AT_EMPTY_PATH, 0)])];
+    if !options.may_stat_paths {
+        // Allow `stat` on an open file descriptor (`AT_EMPTY_PATH`), and deny it on a path.
+        let by_path = |flags: u8| vec![match_all([arg_masked_eq(flags, libc::AT_EMPTY_PATH, 0)])];
         calls.extend([(libc::SYS_newfstatat, by_path(3)), (libc::SYS_statx, by_path(2))]);
     }
-    if !caller.modes && !caller.believes_modes {
-        // Without a path it is about an open file, and ignored.
-        calls.insert(libc::SYS_utimensat, vec![all([Argument(1, Qword, Ne, 0)])]);
+    if !options.may_change_modes && !options.fakes_mode_changes {
+        // Deny `utimensat` only if it has a path. Without a path, it refers to an open file, and
+        // the other filter fakes its success.
+        calls.insert(libc::SYS_utimensat, vec![match_all([ArgCondition(1, Qword, Ne, 0)])]);
     }
-    if caller.only_computes {
-        calls.retain(|call, _| COMPUTING.contains(call));
-        let operation = WHICH_FUTEX & !libc::FUTEX_PRIVATE_FLAG;
-        let until = |wait| all([masked(1, operation, wait), Argument(3, Qword, Ne, 0)]);
-        calls.entry(libc::SYS_futex).or_default().extend(WAITS.map(until));
-        let (with_files, with_time) = (is_not(1, 0), Argument(2, Qword, Ne, 0));
-        calls.insert(libc::SYS_ppoll, vec![all([with_files]), all([with_time])]);
-        // The rest depends on how much memory others use.
+    if options.is_compute_only {
+        calls.retain(|call, _| COMPUTE_ONLY_CALLS.contains(call));
+        let operation = FUTEX_OPERATION_MASK & !libc::FUTEX_PRIVATE_FLAG;
+        let with_timeout =
+            |wait| match_all([arg_masked_eq(1, operation, wait), ArgCondition(3, Qword, Ne, 0)]);
+        calls.entry(libc::SYS_futex).or_default().extend(FUTEX_WAIT_OPERATIONS.map(with_timeout));
+        let (with_files, with_time) = (arg_ne(1, 0), ArgCondition(2, Qword, Ne, 0));
+        calls.insert(libc::SYS_ppoll, vec![match_all([with_files]), match_all([with_time])]);
+        // Deny all other `madvise` operations, because their results depend on the memory usage of
+        // other processes.
         let advice = [libc::MADV_DONTNEED as u64, MADV_GUARD_INSTALL];
-        calls.insert(libc::SYS_madvise, vec![all(advice.map(|it| is_not(2, it)))]);
+        calls.insert(libc::SYS_madvise, vec![match_all(advice.map(|value| arg_ne(2, value)))]);
     }
     calls
 }
 
-/// The calls that a fork server may make, and its fork `caller` may not.
-pub(super) fn of_fork(caller: &Caller) -> Conditions {
-    let mut calls = processes(caller);
-    // Without a rule, a call is always refused.
-    calls.extend(FORKS.iter().map(|call| (*call, Vec::new())));
-    calls.insert(libc::SYS_prlimit64, vec![all([is_not(0, 0)])]);
+/// Returns the rules that deny a forked process the system calls that only its fork server may
+/// make.
+pub(super) fn fork_deny_rules(options: &FilterOptions) -> DenyRules {
+    let mut calls = process_rules(options);
+    // An empty list of rules denies the system call unconditionally.
+    calls.extend(FORK_CALLS.iter().map(|call| (*call, Vec::new())));
+    calls.insert(libc::SYS_prlimit64, vec![match_all([arg_ne(0, 0)])]);
     calls
 }
 
-/// The calls that start a child or signal a process. Threads and siblings can still be started.
-pub(super) fn of_children() -> Conditions {
-    let child = all([masked(0, libc::CLONE_THREAD | libc::CLONE_PARENT, 0)]);
-    let always = FORKS.iter().chain(&[libc::SYS_kill]).map(|call| (*call, Vec::new()));
-    always.chain([(libc::SYS_clone, vec![child])]).collect()
+/// Returns the rules that deny starting a child process and calling `kill`. Threads and sibling
+/// processes can still be started.
+pub(super) fn child_process_deny_rules() -> DenyRules {
+    let child = match_all([arg_masked_eq(0, libc::CLONE_THREAD | libc::CLONE_PARENT, 0)]);
+    let always_denied = FORK_CALLS.iter().chain(&[libc::SYS_kill]).map(|call| (*call, Vec::new()));
+    always_denied.chain([(libc::SYS_clone, vec![child])]).collect()
 }
 
-/// Those that a process may make for itself only.
-fn for_others(caller: &Caller) -> Conditions {
-    let of_other = || vec![all([is_not(0, 0)])];
-    let (own, pdeathsig, dumpable) =
-        (caller.own, libc::PR_SET_PDEATHSIG as u64, libc::PR_SET_DUMPABLE as u64);
-    let limits = [vec![all([is_not(0, 0), is_not(0, own.into())])], shared_limits(caller)];
-    Conditions::from([
+/// Returns the rules for system calls that a process may apply only to itself.
+fn self_only_rules(options: &FilterOptions) -> DenyRules {
+    let other_process = || vec![match_all([arg_ne(0, 0)])];
+    let (pid, pdeathsig, dumpable) =
+        (options.pid, libc::PR_SET_PDEATHSIG as u64, libc::PR_SET_DUMPABLE as u64);
+    let limits =
+        [vec![match_all([arg_ne(0, 0), arg_ne(0, pid.into())])], per_user_limit_rules(options)];
+    DenyRules::from([
         (libc::SYS_prlimit64, limits.concat()),
-        (libc::SYS_sched_setaffinity, of_other()),
-        (libc::SYS_sched_setscheduler, of_other()),
-        (libc::SYS_sched_setparam, of_other()),
-        (libc::SYS_sched_setattr, of_other()),
-        (libc::SYS_setpriority, vec![all([is_not(0, PRIO_PROCESS)]), all([is_not(1, 0)])]),
-        (libc::SYS_ioctl, ioctls(caller)),
-        // It ends with whoever started it, and its memory stays unreadable.
+        (libc::SYS_sched_setaffinity, other_process()),
+        (libc::SYS_sched_setscheduler, other_process()),
+        (libc::SYS_sched_setparam, other_process()),
+        (libc::SYS_sched_setattr, other_process()),
+        (
+            libc::SYS_setpriority,
+            vec![match_all([arg_ne(0, PRIO_PROCESS)]), match_all([arg_ne(1, 0)])],
+        ),
+        (libc::SYS_ioctl, ioctl_rules(options)),
+        // The process must not change its parent-death signal, or make its memory readable again.
         (
             libc::SYS_prctl,
             vec![
-                all([is(0, pdeathsig), is_not(1, libc::SIGKILL as u64)]),
-                all([is(0, dumpable), is_not(1, 0)]),
+                match_all([arg_eq(0, pdeathsig), arg_ne(1, libc::SIGKILL as u64)]),
+                match_all([arg_eq(0, dumpable), arg_ne(1, 0)]),
             ],
         ),
     ])
 }
 
-/// Requests to a terminal; and to a file, whose owner can leave something there for others to read.
-fn ioctls(caller: &Caller) -> Vec<SeccompRule> {
-    let terminal = TERMINAL.map(|request| all([is(1, request)]));
-    let file = FILE_REQUESTS.map(|kind| all([masked(1, 0xff00, i32::from(kind) << 8)]));
-    [&terminal[..], if caller.alone { &file } else { &[] }].concat()
+/// Returns the rules that deny `ioctl` requests that control a terminal. For an isolated process,
+/// they also deny requests for file attributes, in which the file's owner could leave data for
+/// other processes.
+fn ioctl_rules(options: &FilterOptions) -> Vec<SeccompRule> {
+    let terminal = TERMINAL_IOCTLS.map(|request| match_all([arg_eq(1, request)]));
+    let file =
+        FILE_IOCTL_TYPES.map(|kind| match_all([arg_masked_eq(1, 0xff00, i32::from(kind) << 8)]));
+    [&terminal[..], if options.is_isolated { &file } else { &[] }].concat()
 }
 
-/// Setting a limit on what is counted for all processes of a user together. Whoever lowers it until
-/// it is reached learns how much the others have.
-fn shared_limits(caller: &Caller) -> Vec<SeccompRule> {
-    let set = |limit| all([is(1, limit), Argument(2, Qword, Ne, 0)]);
-    if caller.alone { SHARED_LIMITS.map(set).into() } else { Vec::new() }
+/// Returns the rules that prevent an isolated process from setting a per-user resource limit. By
+/// lowering such a limit until it is reached, a process could learn how much the user's other
+/// processes use.
+fn per_user_limit_rules(options: &FilterOptions) -> Vec<SeccompRule> {
+    let sets_limit = |limit| match_all([arg_eq(1, limit), ArgCondition(2, Qword, Ne, 0)]);
+    if options.is_isolated { PER_USER_LIMITS.map(sets_limit).into() } else { Vec::new() }
 }
 
-/// Locks on files, and questions about other processes: as [`TELLING`], for some arguments.
-fn telling() -> Conditions {
+/// Returns the rules that deny file locks and queries about other processes. Unlike the calls in
+/// [`SIDE_CHANNEL_CALLS`], these calls leak information only with certain arguments.
+fn side_channel_rules() -> DenyRules {
     let locks = [
         libc::F_SETLK,
         libc::F_SETLKW,
@@ -444,62 +480,71 @@ fn telling() -> Conditions {
         F_SET_RW_HINT,
         F_SET_FILE_RW_HINT,
     ];
-    let of_other = || vec![all([is_not(0, 0)])];
-    // The clock of a whole process, by its number; those of single threads are only told to their
-    // own.
-    let of_process = Argument(0, Dword, MaskedEq(0x8000_0004), 0x8000_0000);
-    let only_a_path = |flags: u8| vec![all([masked(flags, libc::O_PATH, libc::O_PATH)])];
-    Conditions::from([
+    let other_process = || vec![match_all([arg_ne(0, 0)])];
+    // Match the CPU clock of a process that is selected by its ID. Thread clocks need no rule,
+    // because the kernel lets only their own process read them.
+    let process_clock = ArgCondition(0, Dword, MaskedEq(0x8000_0004), 0x8000_0000);
+    let with_o_path =
+        |flags: u8| vec![match_all([arg_masked_eq(flags, libc::O_PATH, libc::O_PATH)])];
+    DenyRules::from([
         #[cfg(target_arch = "x86_64")]
-        (libc::SYS_open, only_a_path(1)),
-        (libc::SYS_openat, only_a_path(2)),
-        // Java 17 makes one pair without flags before it opens a file's channel. Python's `asyncio`
-        // sets a flag, and is better refused than left to wait for a clock that stands still.
+        (libc::SYS_open, with_o_path(1)),
+        (libc::SYS_openat, with_o_path(2)),
+        // Allow only socket pairs without flags, because Java 17 creates such a pair before it
+        // opens a file channel. Python's `asyncio` sets a flag and is denied. Otherwise it would
+        // wait for a clock that does not advance.
         (
             libc::SYS_socketpair,
             vec![
-                all([is_not(0, libc::AF_UNIX as u64)]),
-                all([is_not(1, libc::SOCK_STREAM as u64)]),
+                match_all([arg_ne(0, libc::AF_UNIX as u64)]),
+                match_all([arg_ne(1, libc::SOCK_STREAM as u64)]),
             ],
         ),
-        (libc::SYS_fcntl, locks.map(|lock| all([is(1, lock as u64)])).into()),
-        (libc::SYS_clock_gettime, vec![all([of_process])]),
-        (libc::SYS_getpriority, vec![all([is_not(1, 0)])]),
-        (libc::SYS_ioprio_get, vec![all([is_not(1, 0)])]),
-        (libc::SYS_sched_getscheduler, of_other()),
-        (libc::SYS_sched_getparam, of_other()),
-        (libc::SYS_sched_getattr, of_other()),
-        (libc::SYS_getpgid, of_other()),
-        (libc::SYS_getsid, of_other()),
-        (libc::SYS_futex, SHARED_WAKES.map(|wake| all([masked(1, WHICH_FUTEX, wake)])).into()),
-        // Shared memory has a number, too. Pages of a file do not, and Java reads its own so.
-        // There are only so many huge pages, and others go when memory is short.
+        (libc::SYS_fcntl, locks.map(|lock| match_all([arg_eq(1, lock as u64)])).into()),
+        (libc::SYS_clock_gettime, vec![match_all([process_clock])]),
+        (libc::SYS_getpriority, vec![match_all([arg_ne(1, 0)])]),
+        (libc::SYS_ioprio_get, vec![match_all([arg_ne(1, 0)])]),
+        (libc::SYS_sched_getscheduler, other_process()),
+        (libc::SYS_sched_getparam, other_process()),
+        (libc::SYS_sched_getattr, other_process()),
+        (libc::SYS_getpgid, other_process()),
+        (libc::SYS_getsid, other_process()),
+        (
+            libc::SYS_futex,
+            FUTEX_WAKE_OPERATIONS
+                .map(|wake| match_all([arg_masked_eq(1, FUTEX_OPERATION_MASK, wake)]))
+                .into(),
+        ),
+        // Deny anonymous shared memory, because it gets an inode number from a shared counter.
+        // Shared file mappings get no new number, and Java needs them. Also deny huge pages and
+        // droppable pages, because both reveal the memory usage of other processes.
         (
             libc::SYS_mmap,
-            [SHARED_MEMORY, libc::MAP_HUGETLB, MAP_DROPPABLE]
-                .map(|flags| all([masked(3, flags, flags)]))
+            [SHARED_ANONYMOUS_FLAGS, libc::MAP_HUGETLB, MAP_DROPPABLE]
+                .map(|flags| match_all([arg_masked_eq(3, flags, flags)]))
                 .into(),
         ),
     ])
 }
 
-/// Not in every list of names.
+/// Flags for `mmap` and `madvise` that the `libc` crate does not define for every target.
 const MAP_DROPPABLE: i32 = 8;
 const MADV_GUARD_INSTALL: u64 = 102;
 
-/// What a file remembers for its next reader; not in every list of names.
+/// The `fcntl` commands that store a hint on a file, which a later reader can retrieve. The `libc`
+/// crate does not define them for every target.
 const F_SET_RW_HINT: i32 = 1036;
 const F_SET_FILE_RW_HINT: i32 = 1038;
 
-/// Flags of memory that is shared, but not that of a file.
-const SHARED_MEMORY: i32 = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
+/// The `mmap` flags for shared memory that is not backed by a file.
+const SHARED_ANONYMOUS_FLAGS: i32 = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
 
-/// Mask for the operation of a futex call, and for whether the futex is one of this process only.
-const WHICH_FUTEX: i32 = !libc::FUTEX_CLOCK_REALTIME;
+/// Bit mask that selects the operation and the `FUTEX_PRIVATE_FLAG` of a futex call.
+const FUTEX_OPERATION_MASK: i32 = !libc::FUTEX_CLOCK_REALTIME;
 
-/// Operations that wake threads which wait at a word of a file, maybe in another process. (Waiting
-/// must be allowed: a thread that waits for the end of another one needs it.)
-const SHARED_WAKES: [i32; 5] = [
+/// Futex operations that can wake threads of another process through a shared file mapping. The
+/// operations that wait must stay allowed, because joining a thread needs them.
+const FUTEX_WAKE_OPERATIONS: [i32; 5] = [
     libc::FUTEX_WAKE,
     libc::FUTEX_REQUEUE,
     libc::FUTEX_CMP_REQUEUE,
@@ -507,8 +552,8 @@ const SHARED_WAKES: [i32; 5] = [
     libc::FUTEX_WAKE_BITSET,
 ];
 
-/// Operations that wait, until a certain time if one is given.
-const WAITS: [i32; 5] = [
+/// Futex operations that block, with an optional timeout.
+const FUTEX_WAIT_OPERATIONS: [i32; 5] = [
     libc::FUTEX_WAIT,
     libc::FUTEX_WAIT_BITSET,
     libc::FUTEX_LOCK_PI,
@@ -516,78 +561,92 @@ const WAITS: [i32; 5] = [
     libc::FUTEX_WAIT_REQUEUE_PI,
 ];
 
-/// Not in every list of names.
+/// A futex operation that the `libc` crate does not define for every target.
 const FUTEX_LOCK_PI2: i32 = 13;
 
-/// New processes, and signals.
-fn processes(caller: &Caller) -> Conditions {
-    let Caller { own, parent, .. } = *caller;
-    if caller.processes {
-        let new = NAMESPACES.map(|flag| all([masked(0, flag, flag)]));
-        let to_parent = all([is(0, parent.into())]);
-        // To a whole group, or to everybody. As a process id the argument is signed.
-        let to_many = [all([is(0, 0)]), all([Argument(0, Dword, Ge, 1 << 31)])];
-        return Conditions::from([
-            (libc::SYS_clone, new.into()),
+/// Returns the rules that restrict creating processes and sending signals.
+fn process_rules(options: &FilterOptions) -> DenyRules {
+    let FilterOptions { pid, parent_pid, .. } = *options;
+    if options.may_spawn {
+        let new_namespace = NAMESPACE_FLAGS.map(|flag| match_all([arg_masked_eq(0, flag, flag)]));
+        let to_parent = match_all([arg_eq(0, parent_pid.into())]);
+        // Deny signals to a process group or to all processes, which `kill` selects with a process
+        // ID of 0 or less. The filter compares unsigned values, so a negative ID is at least
+        // `1 << 31`.
+        let to_many = [match_all([arg_eq(0, 0)]), match_all([ArgCondition(0, Dword, Ge, 1 << 31)])];
+        return DenyRules::from([
+            (libc::SYS_clone, new_namespace.into()),
             (libc::SYS_kill, [to_many.into(), vec![to_parent.clone()]].concat()),
             (libc::SYS_tgkill, vec![to_parent]),
         ]);
     }
-    // Real-time signals queue up, and are counted for all processes of a user together.
+    // Deny real-time signals to an isolated process, because they are queued and the kernel counts
+    // queued signals per user.
     let to_others = |signal| {
-        let queued = caller.alone.then(|| all([Argument(signal, Dword, Ge, FIRST_QUEUED)]));
-        [vec![all([is_not(0, own.into())])], queued.into_iter().collect()].concat()
+        let queued = options
+            .is_isolated
+            .then(|| match_all([ArgCondition(signal, Dword, Ge, FIRST_REALTIME_SIGNAL)]));
+        [vec![match_all([arg_ne(0, pid.into())])], queued.into_iter().collect()].concat()
     };
-    Conditions::from([
-        (libc::SYS_clone, vec![all([masked(0, libc::CLONE_THREAD, 0)])]),
+    DenyRules::from([
+        (libc::SYS_clone, vec![match_all([arg_masked_eq(0, libc::CLONE_THREAD, 0)])]),
         (libc::SYS_kill, to_others(1)),
         (libc::SYS_tgkill, to_others(2)),
     ])
 }
 
-/// Sockets other than local ones, and those of the internet; without a permission, all but
-/// connected pairs.
-fn sockets(caller: &Caller) -> Conditions {
-    let not_local = || all([is_not(0, libc::AF_UNIX as u64)]);
-    if caller.sockets && caller.network {
-        // Routes, and what else could be changed there, are nobody's business.
+/// Returns the rules that restrict sockets. Unix sockets need the socket permission, and internet
+/// sockets also need the network permission. Without these permissions, only connected socket pairs
+/// are allowed.
+fn socket_rules(options: &FilterOptions) -> DenyRules {
+    let not_local = || match_all([arg_ne(0, libc::AF_UNIX as u64)]);
+    if options.may_use_sockets && options.may_use_network {
+        // Deny all other address families, so that the program cannot change routes or other
+        // network settings.
         let [unix, v4, v6] = [libc::AF_UNIX, libc::AF_INET, libc::AF_INET6];
-        let foreign = all([unix, v4, v6].map(|family| is_not(0, family as u64)));
-        return Conditions::from([
-            (libc::SYS_socket, vec![foreign]),
+        let other_family = match_all([unix, v4, v6].map(|family| arg_ne(0, family as u64)));
+        return DenyRules::from([
+            (libc::SYS_socket, vec![other_family]),
             (libc::SYS_socketpair, vec![not_local()]),
         ]);
     }
-    if caller.sockets {
-        return Conditions::from([
+    if options.may_use_sockets {
+        return DenyRules::from([
             (libc::SYS_socket, vec![not_local()]),
             (libc::SYS_socketpair, vec![not_local()]),
         ]);
     }
-    // The rest of the type are flags.
-    let datagrams = DATAGRAMS.map(|kind| all([Argument(1, Dword, MaskedEq(0xf), kind as u64)]));
-    Conditions::from([(libc::SYS_socketpair, [vec![not_local()], datagrams.into()].concat())])
+    // Compare only the lowest four bits of the socket type, because the other bits are flags.
+    let datagrams = DATAGRAM_SOCKET_TYPES
+        .map(|kind| match_all([ArgCondition(1, Dword, MaskedEq(0xf), kind as u64)]));
+    DenyRules::from([(libc::SYS_socketpair, [vec![not_local()], datagrams.into()].concat())])
 }
 
-/// A condition on an argument, counted from 0.
-struct Argument(u8, SeccompCmpArgLen, SeccompCmpOp, u64);
+/// A condition on one argument of a system call. The first field is the argument's index, starting
+/// at 0.
+struct ArgCondition(u8, SeccompCmpArgLen, SeccompCmpOp, u64);
 
-fn is(index: u8, value: u64) -> Argument {
-    Argument(index, Dword, Eq, value)
+fn arg_eq(index: u8, value: u64) -> ArgCondition {
+    ArgCondition(index, Dword, Eq, value)
 }
 
-fn is_not(index: u8, value: u64) -> Argument {
-    Argument(index, Dword, Ne, value)
+fn arg_ne(index: u8, value: u64) -> ArgCondition {
+    ArgCondition(index, Dword, Ne, value)
 }
 
-/// Of the bits of `mask`, exactly those of `value` are set.
-fn masked(index: u8, mask: i32, value: i32) -> Argument {
-    Argument(index, Dword, MaskedEq(u64::from(mask.cast_unsigned())), value.cast_unsigned().into())
+/// Returns the condition `argument & mask == value` for the system call argument at `index`.
+fn arg_masked_eq(index: u8, mask: i32, value: i32) -> ArgCondition {
+    ArgCondition(
+        index,
+        Dword,
+        MaskedEq(u64::from(mask.cast_unsigned())),
+        value.cast_unsigned().into(),
+    )
 }
 
-/// All conditions hold.
-fn all<const N: usize>(conditions: [Argument; N]) -> SeccompRule {
-    let conditions = conditions.map(|Argument(index, length, operator, value)| {
+/// Returns a seccomp rule that matches if all `conditions` are true.
+fn match_all<const N: usize>(conditions: [ArgCondition; N]) -> SeccompRule {
+    let conditions = conditions.map(|ArgCondition(index, length, operator, value)| {
         SeccompCondition::new(index, length, operator, value).expect("there are six arguments")
     });
     SeccompRule::new(conditions.into()).expect("there is a condition")

@@ -1,9 +1,11 @@
-//! A `/tmp` of a program's own, in a mount namespace.
+//! Gives a program a private `/tmp`, in a new mount namespace.
 //!
-//! The mount hides what lay in `/tmp`, which is often the program itself. So each path that the
-//! rules name there is mounted at its place again. Landlock grants below a folder all that it
-//! grants for the folder, so these mounts are read-only, and so are the folders that lead to them:
-//! the program could otherwise move one away and put files of its own in its place.
+//! The new mount hides the original contents of `/tmp`, which often include the program itself.
+//! Each hidden path that the rules list is therefore mounted again at its original location.
+//!
+//! Landlock's write permission for `/tmp` also applies to everything below it. These mounts are
+//! therefore read-only, unless the rules allow writing to them. Their parent folders are read-only
+//! too, so that the program cannot move a mount away and replace it with its own files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -20,92 +22,102 @@ use super::namespace;
 use crate::rules::TEMP;
 use crate::{Error, Rules};
 
-/// The other folder that all programs of a machine write to.
+/// The second system-wide folder for temporary files, besides `/tmp`.
 const VAR_TEMP: &str = "/var/tmp";
 
 const NONE: Option<&str> = None;
 
-/// A file or a folder that stays at its path.
-struct Kept {
-    /// Leads to it once its path does not.
+/// A file or folder that remains visible at its original path after the private `/tmp` is mounted.
+struct PreservedPath {
+    /// A file descriptor that still refers to the file after the new mount hides its path.
     handle: OwnedFd,
-    is_written: bool,
+    is_writable: bool,
 }
 
-/// Makes `folder` the `/tmp` and the `/var/tmp` of this process, which must have one thread.
-pub(super) fn take_own(folder: &Path, rules: &Rules, changes: bool) -> Result<(), Error> {
-    enter(changes).and_then(|()| cover(folder, rules)).map_err(Error::Temp)
+/// Mounts `folder` as `/tmp` and `/var/tmp` for this process. The process must be single-threaded.
+pub(super) fn mount_private_temp(
+    folder: &Path,
+    rules: &Rules,
+    switches_user: bool,
+) -> Result<(), Error> {
+    enter_mount_namespace(switches_user)
+        .and_then(|()| mount_over_temp(folder, rules))
+        .map_err(Error::Temp)
 }
 
-/// Makes each kind of mount that [`take_own`] does. Some machines allow the namespace, and none.
-pub(super) fn try_it(changes: bool) -> Result<(), Error> {
+/// Tries each kind of mount that [`mount_private_temp`] needs. Some machines allow a mount
+/// namespace but forbid mounting in it.
+pub(super) fn probe_mounts(switches_user: bool) -> Result<(), Error> {
     let temp = Path::new(TEMP);
-    let tried = enter(changes).and_then(|()| {
+    let result = enter_mount_namespace(switches_user).and_then(|()| {
         mount_empty(temp)?;
-        bind(&handle(temp)?, temp)?;
+        bind_mount(&open_path_handle(temp)?, temp)?;
         make_read_only(temp)
     });
-    tried.map_err(Error::Temp)
+    result.map_err(Error::Temp)
 }
 
-fn enter(changes: bool) -> io::Result<()> {
-    namespace::enter(CloneFlags::CLONE_NEWNS, changes)?;
-    // Else the machine would get our mounts, too.
+fn enter_mount_namespace(switches_user: bool) -> io::Result<()> {
+    namespace::enter(CloneFlags::CLONE_NEWNS, switches_user)?;
+    // Disable mount propagation, so that the new mounts do not appear outside this namespace.
     Ok(mount(NONE, "/", NONE, MsFlags::MS_REC | MsFlags::MS_SLAVE, NONE)?)
 }
 
-fn cover(folder: &Path, rules: &Rules) -> io::Result<()> {
+fn mount_over_temp(folder: &Path, rules: &Rules) -> io::Result<()> {
     let temp = Path::new(TEMP);
-    let kept = kept(folder, rules);
-    bind(&handle(folder)?, temp)?;
-    // The program may be another user's, who has to pass the folders that are made here.
-    let mask = umask(Mode::WGRP | Mode::WOTH);
-    let firsts = kept.keys().filter_map(|name| name.parent()?.iter().next());
-    let ways: BTreeSet<PathBuf> = firsts.map(|first| temp.join(first)).collect();
-    for way in &ways {
-        fs::create_dir(way)?;
-        mount_empty(way)?;
+    let preserved = paths_to_preserve(folder, rules);
+    bind_mount(&open_path_handle(folder)?, temp)?;
+    // Set a permissive umask, because the program may run as another user who must traverse the
+    // folders that are created here.
+    let old_umask = umask(Mode::WGRP | Mode::WOTH);
+    let top_names = preserved.keys().filter_map(|name| name.parent()?.iter().next());
+    let top_folders: BTreeSet<PathBuf> = top_names.map(|name| temp.join(name)).collect();
+    for top_folder in &top_folders {
+        fs::create_dir(top_folder)?;
+        mount_empty(top_folder)?;
     }
-    for (name, kept) in &kept {
-        kept.mount_at(&temp.join(name))?;
+    for (name, entry) in &preserved {
+        entry.mount_at(&temp.join(name))?;
     }
-    ways.iter().try_for_each(|way| make_read_only(way))?;
-    umask(mask);
+    top_folders.iter().try_for_each(|top_folder| make_read_only(top_folder))?;
+    umask(old_umask);
     if Path::new(VAR_TEMP).is_dir() {
         mount(Some(TEMP), VAR_TEMP, NONE, MsFlags::MS_BIND | MsFlags::MS_REC, NONE)?;
     }
     Ok(())
 }
 
-/// Returns all that `rules` name in the folders that `own` will hide, by its path in there.
-fn kept(own: &Path, rules: &Rules) -> BTreeMap<PathBuf, Kept> {
-    let hidden: Vec<PathBuf> =
-        [TEMP, VAR_TEMP].map(Path::new).into_iter().flat_map(names).collect();
+/// Returns the paths in `rules` that are hidden when `private_temp` is mounted. Each key is a path
+/// relative to `/tmp` or `/var/tmp`.
+fn paths_to_preserve(private_temp: &Path, rules: &Rules) -> BTreeMap<PathBuf, PreservedPath> {
+    let hidden_folders: Vec<PathBuf> =
+        [TEMP, VAR_TEMP].map(Path::new).into_iter().flat_map(with_canonical_form).collect();
     let read = rules.read.iter().chain(&rules.execute).map(|path| (path, false));
-    let named = read.chain(rules.write.iter().map(|path| (path, true)));
-    let mut kept = BTreeMap::new();
-    for (path, is_written) in named.filter(|(path, _)| *path != own) {
-        for path in names(path) {
-            let name = hidden.iter().find_map(|folder| path.strip_prefix(folder).ok());
+    let rule_paths = read.chain(rules.write.iter().map(|path| (path, true)));
+    let mut preserved = BTreeMap::new();
+    for (path, is_writable) in rule_paths.filter(|(path, _)| *path != private_temp) {
+        for path in with_canonical_form(path) {
+            let name = hidden_folders.iter().find_map(|folder| path.strip_prefix(folder).ok());
             if let Some(name) = name.filter(|name| !name.as_os_str().is_empty())
-                && let Ok(handle) = handle(&path)
+                && let Ok(handle) = open_path_handle(&path)
             {
-                kept.insert(name.to_owned(), Kept { handle, is_written });
+                preserved.insert(name.to_owned(), PreservedPath { handle, is_writable });
             }
         }
     }
-    // A folder brings all that is in it.
-    let all: BTreeSet<PathBuf> = kept.keys().cloned().collect();
-    kept.retain(|name, _| !name.ancestors().skip(1).any(|folder| all.contains(folder)));
-    kept
+    // Skip paths inside a preserved folder, because mounting the folder also makes its contents
+    // visible.
+    let all_names: BTreeSet<PathBuf> = preserved.keys().cloned().collect();
+    preserved.retain(|name, _| !name.ancestors().skip(1).any(|folder| all_names.contains(folder)));
+    preserved
 }
 
-/// Returns `path` as it is written, and as it is without symbolic links.
-fn names(path: &Path) -> impl Iterator<Item = PathBuf> {
+/// Returns `path` unchanged, followed by its canonical form without symbolic links.
+fn with_canonical_form(path: &Path) -> impl Iterator<Item = PathBuf> {
     [path.to_owned()].into_iter().chain(path.canonicalize())
 }
 
-impl Kept {
+impl PreservedPath {
     fn mount_at(&self, path: &Path) -> io::Result<()> {
         if FileType::from_raw_mode(fstat(&self.handle)?.st_mode).is_dir() {
             fs::create_dir_all(path)?;
@@ -113,28 +125,31 @@ impl Kept {
             path.parent().map_or(Ok(()), fs::create_dir_all)?;
             File::create(path)?;
         }
-        bind(&self.handle, path)?;
-        if self.is_written { Ok(()) } else { make_read_only(path) }
+        bind_mount(&self.handle, path)?;
+        if self.is_writable { Ok(()) } else { make_read_only(path) }
     }
 }
 
-fn handle(path: &Path) -> io::Result<OwnedFd> {
+fn open_path_handle(path: &Path) -> io::Result<OwnedFd> {
     Ok(open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?)
 }
 
-fn bind(handle: &OwnedFd, at: &Path) -> io::Result<()> {
-    let from = format!("/proc/self/fd/{}", handle.as_raw_fd());
-    Ok(mount(Some(&*from), at, NONE, MsFlags::MS_BIND, NONE)?)
+fn bind_mount(handle: &OwnedFd, mount_point: &Path) -> io::Result<()> {
+    let source = format!("/proc/self/fd/{}", handle.as_raw_fd());
+    Ok(mount(Some(&*source), mount_point, NONE, MsFlags::MS_BIND, NONE)?)
 }
 
-fn mount_empty(at: &Path) -> io::Result<()> {
-    Ok(mount(Some("tmpfs"), at, Some("tmpfs"), MsFlags::empty(), Some("mode=755"))?)
+fn mount_empty(mount_point: &Path) -> io::Result<()> {
+    Ok(mount(Some("tmpfs"), mount_point, Some("tmpfs"), MsFlags::empty(), Some("mode=755"))?)
 }
 
-fn make_read_only(at: &Path) -> io::Result<()> {
-    // A user namespace refuses a call that would lift one of these.
-    let limits = StatVfsMountFlags::NOSUID | StatVfsMountFlags::NODEV | StatVfsMountFlags::NOEXEC;
-    let limits = MsFlags::from_bits_truncate((statvfs(at)?.f_flag & limits).bits());
-    let flags = MsFlags::MS_REMOUNT | MsFlags::MS_BIND | MsFlags::MS_RDONLY | limits;
-    Ok(mount(NONE, at, NONE, flags, NONE)?)
+fn make_read_only(mount_point: &Path) -> io::Result<()> {
+    // Keep these existing mount flags, because a remount in a user namespace fails if it would
+    // clear any of them.
+    let locked_flags =
+        StatVfsMountFlags::NOSUID | StatVfsMountFlags::NODEV | StatVfsMountFlags::NOEXEC;
+    let locked_flags =
+        MsFlags::from_bits_truncate((statvfs(mount_point)?.f_flag & locked_flags).bits());
+    let flags = MsFlags::MS_REMOUNT | MsFlags::MS_BIND | MsFlags::MS_RDONLY | locked_flags;
+    Ok(mount(NONE, mount_point, NONE, flags, NONE)?)
 }

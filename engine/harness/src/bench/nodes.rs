@@ -1,4 +1,5 @@
-//! Figures of servers in processes of their own: a serial RPC between two, and a life.
+//! Benchmarks servers that run in separate processes (nodes). It measures a sequential RPC between
+//! two nodes, and the time to start and stop a node.
 
 use std::io;
 use std::sync::Arc;
@@ -13,12 +14,12 @@ use protocol::trace::ServerName;
 use super::{ROLE, wall_ns};
 use crate::nodes::Nodes;
 
-/// A server that calls its neighbour as often as it is asked.
-struct Caller {
+/// A benchmark server that sends a requested number of RPCs to its neighbour.
+struct BenchServer {
     neighbour: ClientEnd,
 }
 
-impl Contract for Caller {
+impl Contract for BenchServer {
     const KIND: &'static str = "bench";
     const DESCRIBED: Filter = |_, _| false;
     type Init = ();
@@ -27,14 +28,15 @@ impl Contract for Caller {
     type Event = ();
 }
 
-/// Returns the submission that the nodes of the measurements host.
+/// Returns the submission that the benchmark's nodes host.
 pub(crate) fn submission() -> Submission {
-    Submission::new("bench")
-        .implement::<Caller, _>(|(), env| Arc::new(Caller { neighbour: env.peers[0].clone() }))
+    Submission::new("bench").implement::<BenchServer, _>(|(), env| {
+        Arc::new(BenchServer { neighbour: env.peers[0].clone() })
+    })
 }
 
-impl Object<Self> for Caller {
-    /// Makes so many calls, one after the other; says how many were answered.
+impl Object<Self> for BenchServer {
+    /// Sends `calls` RPCs one after the other, and returns the number of correct replies.
     fn call(&self, calls: u64) -> usize {
         (0..calls).filter(|i| self.neighbour.call("Sum.Add", &(*i, 1_u64)) == Ok(i + 1)).count()
     }
@@ -44,8 +46,8 @@ impl Object<Self> for Caller {
     }
 }
 
-/// Starts the server `me`, whose neighbour is server 0.
-fn start(submission: &Submission, network: &Network, me: usize) -> Instance<Caller> {
+/// Starts the server with the index `me`, and connects it to server 0 as its neighbour.
+fn start_server(submission: &Submission, network: &Network, me: usize) -> Instance<BenchServer> {
     let name = ServerName(me).to_string();
     let env = Env { peers: vec![network.make_end(name.as_str())], ..Env::default() };
     network.connect(&name, ServerName(0).to_string());
@@ -55,31 +57,32 @@ fn start(submission: &Submission, network: &Network, me: usize) -> Instance<Call
     instance
 }
 
-/// Wall nanoseconds of a serial RPC between two nodes.
+/// Measures the wall-clock time of one sequential RPC between two nodes, in nanoseconds.
 pub(super) fn rpc_ns(seed: u64) -> io::Result<f64> {
     const CALLS: u64 = 20_000;
-    let submission = Nodes::measured(&std::env::current_exe()?, ROLE, seed)?.submission();
-    let stats = super::measured(world::Config::sim(seed), move || {
+    let submission = Nodes::for_benchmark(&std::env::current_exe()?, ROLE, seed)?.submission();
+    let stats = super::measure_world(world::Config::sim(seed), move || {
         let network = Network::new();
-        let [_callee, caller] = [0, 1].map(|me| start(&submission, &network, me));
+        let [_callee, caller] = [0, 1].map(|me| start_server(&submission, &network, me));
         let answered = caller.call(&CALLS) as u64;
         if answered == CALLS { Ok(()) } else { Err(format!("{answered} calls answered")) }
     })?;
     Ok(wall_ns(&stats) / CALLS as f64)
 }
 
-/// Wall microseconds from the start of a node to its end, made of what the submission makes of it
-/// too.
-pub(super) fn life_us(seed: u64) -> io::Result<f64> {
-    const LIVES: u32 = 300;
-    let submission = Nodes::measured(&std::env::current_exe()?, ROLE, seed)?.submission();
+/// Measures the wall-clock time from the start of a node to its exit, in microseconds. The time
+/// includes the creation of the object that the node hosts.
+pub(super) fn lifetime_us(seed: u64) -> io::Result<f64> {
+    const INCARNATIONS: u32 = 300;
+    let submission = Nodes::for_benchmark(&std::env::current_exe()?, ROLE, seed)?.submission();
     let outcome = world::run(world::Config::sim(seed), move || {
         let network = Network::new();
-        drop(start(&submission, &network, 0));
-        let begun = host::stand_still(Instant::now);
-        (1..=LIVES).for_each(|life| drop(start(&submission, &network, life as usize)));
-        host::stand_still(|| begun.elapsed())
+        drop(start_server(&submission, &network, 0));
+        let start_time = host::stand_still(Instant::now);
+        (1..=INCARNATIONS)
+            .for_each(|index| drop(start_server(&submission, &network, index as usize)));
+        host::stand_still(|| start_time.elapsed())
     });
-    let took = outcome.returned().map_err(|verdict| io::Error::other(verdict.to_string()))?;
-    Ok(took.as_secs_f64() * 1e6 / f64::from(LIVES))
+    let elapsed = outcome.returned().map_err(|verdict| io::Error::other(verdict.to_string()))?;
+    Ok(elapsed.as_secs_f64() * 1e6 / f64::from(INCARNATIONS))
 }

@@ -1,5 +1,7 @@
-//! Time that the machine itself takes for a message to another process and back. No exchange with a
-//! node can take less, and an RPC between two nodes takes two of them.
+//! Measures how long the machine takes to send a message to another process and back.
+//!
+//! This time is a lower bound for an exchange with a node. An RPC between two nodes needs two such
+//! round trips.
 
 use std::io::{self, Read, Write};
 use std::process::{Command, ExitCode, Stdio};
@@ -9,45 +11,46 @@ use protocol::ROLE_MARKER;
 
 use crate::nodes::affinity;
 
-/// The role of the process that answers.
+/// The role of the subprocess that echoes the messages.
 pub(crate) const ROLE: &str = "echo";
 
-/// As many bytes as a short turn has.
+/// A benchmark message, as large as a short `Turn` message from the judge to a node.
 type Message = [u8; 24];
 
-/// Answers each message with itself until there are no more.
-pub(crate) fn answer() -> ExitCode {
-    let (mut from, mut to) = (io::stdin(), io::stdout());
+/// Echoes each message from standard input to standard output until the input ends.
+pub(crate) fn run_echo() -> ExitCode {
+    let (mut reader, mut writer) = (io::stdin(), io::stdout());
     let mut message = Message::default();
-    while from.read_exact(&mut message).is_ok() {
-        if to.write_all(&message).and_then(|()| to.flush()).is_err() {
+    while reader.read_exact(&mut message).is_ok() {
+        if writer.write_all(&message).and_then(|()| writer.flush()).is_err() {
             return ExitCode::FAILURE;
         }
     }
     ExitCode::SUCCESS
 }
 
-/// Wall nanoseconds of a message and its answer, both processes on one core.
-pub(super) fn ns() -> io::Result<f64> {
+/// Measures the wall-clock time of one round trip in nanoseconds, with both processes on the same
+/// core.
+pub(super) fn measure_ns() -> io::Result<f64> {
     const TRIPS: u32 = 20_000;
-    if let Some(core) = affinity::here() {
-        affinity::take(core);
+    if let Some(core) = affinity::current_core() {
+        affinity::pin_to_core(core);
     }
     let mut echo = Command::new(std::env::current_exe()?)
         .env(ROLE_MARKER, ROLE)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
-    let (Some(mut to), Some(mut from)) = (echo.stdin.take(), echo.stdout.take()) else {
+    let (Some(mut writer), Some(mut reader)) = (echo.stdin.take(), echo.stdout.take()) else {
         return Err(io::Error::other("no pipes to the other process"));
     };
     let mut message = Message::default();
-    let mut trip = || to.write_all(&message).and_then(|()| from.read_exact(&mut message));
+    let mut trip = || writer.write_all(&message).and_then(|()| reader.read_exact(&mut message));
     trip()?;
-    let begun = Instant::now();
+    let start_time = Instant::now();
     (0..TRIPS).try_for_each(|_| trip())?;
-    let took = begun.elapsed();
-    drop(to);
+    let elapsed = start_time.elapsed();
+    drop(writer);
     echo.wait()?;
-    Ok(took.as_secs_f64() * 1e9 / f64::from(TRIPS))
+    Ok(elapsed.as_secs_f64() * 1e9 / f64::from(TRIPS))
 }

@@ -1,12 +1,13 @@
-//! How fast a suite runs, and how much its checkers add to that.
+//! Measures how fast a suite runs, and how much time its checkers add.
 //!
-//! A look into a server takes its lock, so a run without checkers is another run, which may do
-//! twice the work or half of it. So the times are compared for equal numbers of steps, and in one
-//! process, where steps cost about the same.
+//! A checker takes a server's lock to inspect the server. A run without checkers therefore takes a
+//! different course, and may do twice or half as much work. For this reason, the times are scaled
+//! to the same number of steps. All runs use a single process, so that the steps have about the
+//! same cost.
 //!
-//! A shared machine changes its speed from one second to the next. So each test runs four times in
-//! a row with one seed: without, with, with and without checkers. A steady change cancels in that
-//! order, and the median over the seeds drops sudden ones.
+//! The speed of a shared machine changes from one second to the next. Each test therefore runs four
+//! times in a row with the same seed: without, with, with and without checkers. This order cancels
+//! a steady drift, and the median over the seeds removes sudden changes.
 
 use std::convert::identity;
 use std::io;
@@ -20,15 +21,16 @@ use node::program::NODE;
 use super::median;
 use crate::nodes::Nodes;
 use crate::work::Work;
-use crate::{Harness, full_id, once, outcome};
+use crate::{Harness, execute, full_id, outcome};
 
-/// Returns virtual seconds over wall seconds of the suite `id`, whose servers are processes of
-/// `program`.
+/// Returns the ratio of simulated time to wall-clock time for the suite `id`. The servers run as
+/// processes of `program`.
 pub(super) fn speedup(harness: Harness, program: &Path, id: &str, seed: u64) -> io::Result<f64> {
     let (mut virtual_s, mut wall_s) = (0.0, 0.0);
     for test in harness.tests().filter(|(suite, _)| suite.id == id) {
-        let nodes = test.0.has_nodes().then(|| Nodes::measured(program, NODE, seed)).transpose()?;
-        let stats = run(harness, nodes.clone(), test, seed, identity);
+        let nodes =
+            test.0.has_nodes().then(|| Nodes::for_benchmark(program, NODE, seed)).transpose()?;
+        let stats = run_test(harness, nodes.clone(), test, seed, identity);
         if let Some(nodes) = nodes {
             nodes.stop();
         }
@@ -42,15 +44,15 @@ pub(super) fn speedup(harness: Harness, program: &Path, id: &str, seed: u64) -> 
     Ok(virtual_s / wall_s)
 }
 
-/// The processor seconds of four runs of one test with one seed, scaled to the same number of
-/// steps. The inner two have checkers.
-type Round = [f64; 4];
+/// The CPU times in seconds of four runs of one test with the same seed, scaled to the same number
+/// of steps. The second and third runs have checkers.
+type RoundTimes = [f64; 4];
 
-/// Returns by how many per cent the checkers add to the processor time of the suite `id`, and the
-/// noise: the same figure for two pairs of runs that do the same work.
+/// Returns the percentage of CPU time that the checkers add to the suite `id`, and the measurement
+/// noise. The noise is the percentage difference between two pairs of runs that do the same work.
 ///
 /// # Errors
-/// When the submission is not in this program, or fails a test.
+/// Returns an error if the submission is not linked into this program, or if it fails a test.
 pub(super) fn checkers_cost(
     harness: Harness,
     id: &str,
@@ -58,46 +60,49 @@ pub(super) fn checkers_cost(
 ) -> io::Result<(f64, f64)> {
     let round = |test, seed| {
         let timed = |adapt| {
-            let before = once::cpu_s();
-            let steps = run(harness, None, test, seed, adapt)?.steps;
-            io::Result::Ok((steps, once::cpu_s() - before))
+            let before = execute::cpu_s();
+            let steps = run_test(harness, None, test, seed, adapt)?.steps;
+            io::Result::Ok((steps, execute::cpu_s() - before))
         };
         let without = Context::without_checkers;
         let runs = [timed(without)?, timed(identity)?, timed(identity)?, timed(without)?];
-        let (usual, _) = runs[1];
-        Ok(runs.map(|(steps, cpu_s)| cpu_s * usual as f64 / steps as f64))
+        let (reference_steps, _) = runs[1];
+        Ok(runs.map(|(steps, cpu_s)| cpu_s * reference_steps as f64 / steps as f64))
     };
     let rounds = |test| seeds.clone().map(|seed| round(test, seed)).collect();
     let tests = harness.tests().filter(|(suite, _)| suite.id == id);
-    let tests: Vec<Vec<Round>> = tests.map(rounds).collect::<io::Result<_>>()?;
-    Ok((percent(&tests, [1, 2], [0, 3]), percent(&tests, [0, 2], [1, 3]).abs()))
+    let tests: Vec<Vec<RoundTimes>> = tests.map(rounds).collect::<io::Result<_>>()?;
+    Ok((overhead_percent(&tests, [1, 2], [0, 3]), overhead_percent(&tests, [0, 2], [1, 3]).abs()))
 }
 
-/// By how many per cent the runs `these` of a round take longer than `those`. Each test counts by
-/// its processor time.
-fn percent(tests: &[Vec<Round>], these: [usize; 2], those: [usize; 2]) -> f64 {
-    let cpu_s = |round: &Round, [a, b]: [usize; 2]| round[a] + round[b];
+/// Returns by what percentage the `measured` runs take longer than the `baseline` runs. Both
+/// arguments are indices into a round. Each test is weighted by its CPU time.
+fn overhead_percent(tests: &[Vec<RoundTimes>], measured: [usize; 2], baseline: [usize; 2]) -> f64 {
+    let cpu_s = |round: &RoundTimes, [a, b]: [usize; 2]| round[a] + round[b];
     let (mut weighted, mut weights) = (0.0, 0.0);
     for rounds in tests {
-        let ratio = median(rounds.iter().map(|it| cpu_s(it, these) / cpu_s(it, those)).collect());
-        let weight = median(rounds.iter().map(|it| cpu_s(it, those)).collect());
+        let ratio = median(
+            rounds.iter().map(|round| cpu_s(round, measured) / cpu_s(round, baseline)).collect(),
+        );
+        let weight = median(rounds.iter().map(|round| cpu_s(round, baseline)).collect());
         weighted += ratio * weight;
         weights += weight;
     }
     (weighted / weights - 1.0) * 100.0
 }
 
-/// Runs a test in a world of its own, and in a context changed by `adapt`.
-fn run(
+/// Runs a test in a new simulation and returns its statistics. `adapt` can modify the test's
+/// context first.
+fn run_test(
     harness: Harness,
     nodes: Option<Arc<Nodes>>,
     (suite, test): (&'static Suite, &'static Test),
     seed: u64,
     adapt: fn(Context) -> Context,
 ) -> io::Result<Stats> {
-    let (submission, work) = (once::submission(harness, nodes), Work::Test(suite, test));
-    let (outcome, _) = once::in_world(Config::sim(seed), submission, work, adapt);
-    if let Some(failure) = outcome::failure(outcome.end) {
+    let (submission, work) = (execute::submission_factory(harness, nodes), Work::Test(suite, test));
+    let (outcome, _) = execute::run_in_world(Config::sim(seed), submission, work, adapt);
+    if let Some(failure) = outcome::failure_from_end(outcome.end) {
         let test = full_id(suite, test);
         return Err(io::Error::other(format!("{test}, seed {seed}: {failure}")));
     }
@@ -114,6 +119,6 @@ mod tests {
         let slowing = [1.0, 1.1 * 1.2, 1.1 * 1.4, 1.6];
         let stalled = [9.0, 1.1, 1.1, 1.0];
         let tests = [vec![slowing, stalled, slowing], vec![stalled, steady, steady]];
-        assert!((percent(&tests, [1, 2], [0, 3]) - 10.0).abs() < 1e-9);
+        assert!((overhead_percent(&tests, [1, 2], [0, 3]) - 10.0).abs() < 1e-9);
     }
 }

@@ -1,27 +1,29 @@
-//! The processor core that a judge and its nodes share. They run in turns, never side by side, and
-//! a turn that changes cores costs three times as much.
+//! Pins a judge and its nodes to one CPU core.
+//!
+//! The processes run one at a time, never in parallel. Handing control to a process on another core
+//! costs three times as much as on the same core.
 
-/// Keeps this thread, and all threads and processes that it starts, on that core. Where that is
-/// refused they are just slower.
+/// Pins this thread to `core`, together with all threads and processes that it spawns later. Errors
+/// are ignored, because they only make the run slower.
 #[cfg(target_os = "linux")]
-pub(crate) fn take(core: u32) {
-    let mut only = rustix::thread::CpuSet::new();
-    only.set(core as usize);
-    let _ = rustix::thread::sched_setaffinity(None, &only);
+pub(crate) fn pin_to_core(core: u32) {
+    let mut cpu_set = rustix::thread::CpuSet::new();
+    cpu_set.set(core as usize);
+    let _ = rustix::thread::sched_setaffinity(None, &cpu_set);
 }
 
-/// Elsewhere there is no such thing.
+/// Does nothing, because pinning to a core is supported only on Linux.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn take(_core: u32) {}
+pub(crate) fn pin_to_core(_core: u32) {}
 
-/// The core that this thread is on, where that is known.
+/// Returns the CPU core on which this thread is running, if known.
 #[cfg(target_os = "linux")]
-pub(crate) fn here() -> Option<u32> {
+pub(crate) fn current_core() -> Option<u32> {
     u32::try_from(rustix::thread::sched_getcpu()).ok()
 }
 
-/// Elsewhere it is not.
+/// Returns `None`, because the current core is known only on Linux.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn here() -> Option<u32> {
+pub(crate) fn current_core() -> Option<u32> {
     None
 }

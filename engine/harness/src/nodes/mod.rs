@@ -1,12 +1,12 @@
-//! The servers of a submission, each in a process of its own.
+//! Runs each server of a submission in a separate process.
 //!
-//! This process is then the *judge*: it links no code of the submission, or at least runs none. In
-//! place of a submission, the suites get one whose objects are [nodes](::node).
+//! The current process is then the *judge*, and runs no code of the submission. The suites get a
+//! proxy submission whose objects are [nodes](::node).
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `node` | one node: the events for it, how it gets them, and what it does |
-//! | `affinity` | the processor core that all of them share |
+//! | `node` | sends events to one node and handles its outputs |
+//! | `affinity` | pins the judge and its nodes to one CPU core |
 
 pub(crate) mod affinity;
 mod node;
@@ -27,18 +27,18 @@ use labrt::world::Busy;
 use protocol::node::{Object, Start, VERSION};
 use protocol::{Cause, Clock, NodeProgram, Policy};
 
-use self::node::{Common, Node};
+use self::node::{Node, SharedState};
 
-/// All nodes of one run.
+/// All node processes of one run.
 pub(crate) struct Nodes {
-    common: Arc<Common>,
+    common: Arc<SharedState>,
     settings: Settings,
-    /// How many were begun.
-    begun: AtomicU64,
-    all: Lock<Vec<Weak<Node>>>,
+    /// Number of nodes that have been started so far.
+    started_count: AtomicU64,
+    started_nodes: Lock<Vec<Weak<Node>>>,
 }
 
-/// Settings that nodes get, apart from what they host.
+/// Settings that all nodes of a run share.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Settings {
     /// The run's seed.
@@ -46,17 +46,17 @@ pub(crate) struct Settings {
     pub(crate) clock: Clock,
     pub(crate) policy: Policy,
     pub(crate) verbosity: u8,
-    /// Whether the lines of their logs are wanted.
-    pub(crate) logs: bool,
+    /// Whether the nodes send their log lines to the judge.
+    pub(crate) forwards_logs: bool,
 }
 
 impl Nodes {
-    /// Starts `program` in this role: the nodes of this run will come from it, and must not know
-    /// the `secret`.
+    /// Starts `program` in the given `role`. The nodes of this run are forked from that process.
+    /// The nodes must not learn `secret`.
     ///
     /// # Errors
-    /// When it cannot be started.
-    pub(crate) fn of(
+    /// Returns an error if the program cannot be started.
+    pub(crate) fn spawn(
         program: &NodeProgram,
         role: &str,
         settings: Settings,
@@ -66,85 +66,101 @@ impl Nodes {
         let mut hasher = DefaultHasher::new();
         hasher.write(secret.as_bytes());
         let (busy, cause) = Default::default();
-        let common = Arc::new(Common { spawner, secret: hasher, busy, cause });
-        Ok(Arc::new(Self { common, settings, begun: AtomicU64::new(0), all: Lock::default() }))
+        let common = Arc::new(SharedState {
+            spawner,
+            secret_hasher: hasher,
+            busy_threads: busy,
+            loss_cause: cause,
+        });
+        Ok(Arc::new(Self {
+            common,
+            settings,
+            started_count: AtomicU64::new(0),
+            started_nodes: Lock::default(),
+        }))
     }
 
-    /// Nodes that come from `program` and are not confined, to be measured.
+    /// Starts `program` for a benchmark, with nodes that are not sandboxed.
     ///
     /// # Errors
-    /// As [`of`](Self::of).
-    pub(crate) fn measured(program: &Path, role: &str, seed: u64) -> io::Result<Arc<Self>> {
+    /// Returns an error if the program cannot be started.
+    pub(crate) fn for_benchmark(program: &Path, role: &str, seed: u64) -> io::Result<Arc<Self>> {
         let seal = serde_json::to_string(&Seal::default())?;
-        if let Some(core) = affinity::here() {
-            affinity::take(core);
+        if let Some(core) = affinity::current_core() {
+            affinity::pin_to_core(core);
         }
         let program = NodeProgram { path: program.to_owned(), seal, locks: None, anew: false };
         let (clock, policy) = (Clock::Sim, Policy::default());
-        let settings = Settings { seed, clock, policy, verbosity: 0, logs: false };
-        Self::of(&program, role, settings, "")
+        let settings = Settings { seed, clock, policy, verbosity: 0, forwards_logs: false };
+        Self::spawn(&program, role, settings, "")
     }
 
-    /// A submission all of whose objects are nodes.
+    /// Returns a proxy submission that starts a new node for each of its objects.
     pub(crate) fn submission(self: &Arc<Self>) -> Submission {
         let nodes = Arc::clone(self);
         Submission::remote(Arc::new(move |launch| {
-            let node = Node::begin(&nodes.common, nodes.start(&launch), launch);
-            let mut all = nodes.all.lock();
-            all.retain(|node| node.strong_count() > 0);
-            all.push(Arc::downgrade(&node));
-            drop(all);
+            let node = Node::spawn(&nodes.common, nodes.start_message(&launch), launch);
+            let mut started_nodes = nodes.started_nodes.lock();
+            started_nodes.retain(|node| node.strong_count() > 0);
+            started_nodes.push(Arc::downgrade(&node));
+            drop(started_nodes);
             node.await_ready();
             node
         }))
     }
 
-    fn living(&self) -> Vec<Arc<Node>> {
-        self.all.lock().iter().filter_map(Weak::upgrade).filter(|node| node.lives()).collect()
+    fn running_nodes(&self) -> Vec<Arc<Node>> {
+        self.started_nodes
+            .lock()
+            .iter()
+            .filter_map(Weak::upgrade)
+            .filter(|node| node.is_running())
+            .collect()
     }
 
-    /// Returns what the threads of each living node are doing, while the world stands still or is
-    /// over.
+    /// Returns the state of the threads of each running node. Call this only while the simulation
+    /// is paused or after it has ended.
     pub(crate) fn threads(&self) -> Vec<Vec<Thread>> {
-        self.living().iter().map(|node| node.threads()).collect()
+        self.running_nodes().iter().map(|node| node.threads()).collect()
     }
 
-    /// Their threads that look again and again instead of waiting, one of each name.
-    pub(crate) fn busy(&self) -> Vec<Busy> {
-        self.common.busy.lock().clone()
+    /// Returns the busy-waiting threads that the nodes have reported, at most one per thread name.
+    pub(crate) fn busy_threads(&self) -> Vec<Busy> {
+        self.common.busy_threads.lock().clone()
     }
 
-    /// Why the run was ended for want of a node, if it was.
-    pub(crate) fn cause(&self) -> Option<Cause> {
-        self.common.cause.get().copied()
+    /// Returns the cause if the run was ended because a node was lost or could not start.
+    pub(crate) fn loss_cause(&self) -> Option<Cause> {
+        self.common.loss_cause.get().copied()
     }
 
-    /// Ends them all, and waits until they have ended.
+    /// Terminates all nodes and waits until they have exited.
     pub(crate) fn stop(&self) {
         self.common.spawner.stop();
-        for node in self.living() {
+        for node in self.running_nodes() {
             node.printed.pass_on();
         }
     }
 
-    /// How a new node is to begin.
-    fn start(&self, launch: &Launch) -> Start {
+    /// Builds the `Start` message for a new node. Each node gets a different seed.
+    fn start_message(&self, launch: &Launch) -> Start {
         let object = Object {
             kind: launch.kind.clone(),
             init: launch.init.clone().into(),
             peers: launch.peers.len(),
             saved: launch.storage.load().to_vec().into(),
         };
-        let Settings { seed, clock, policy, verbosity, logs } = self.settings;
-        let number = self.begun.fetch_add(1, Ordering::Relaxed);
-        let seed = mix(seed, number);
+        let Settings { seed, clock, policy, verbosity, forwards_logs: logs } = self.settings;
+        let number = self.started_count.fetch_add(1, Ordering::Relaxed);
+        let seed = derive_seed(seed, number);
         let name = launch.name.to_string();
         Start { version: VERSION, name, clock, seed, policy, verbosity, logs, object }
     }
 }
 
-/// A seed for the node of this number: the output function of `SplitMix64` over both.
-fn mix(seed: u64, number: u64) -> u64 {
+/// Derives the seed of the node `number` from the run's `seed`, using the output function of
+/// `SplitMix64`.
+fn derive_seed(seed: u64, number: u64) -> u64 {
     let mut mixed = seed.wrapping_add(number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -1,4 +1,4 @@
-//! The fault that holds chosen messages, and releases them later.
+//! Implements the fault that holds back selected messages and releases them later.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -13,11 +13,12 @@ use super::faults::Fault;
 use super::{Cluster, ServerId, Servers};
 use crate::bookkeeping::Lock;
 
-/// Takes an encoded request, and its encoded reply if that is the message.
+/// A message filter. Its arguments are the encoded request and, if the message is a reply, the
+/// encoded reply.
 type Predicate = Arc<dyn Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync>;
 
-/// A choice of messages, for [`Cluster::hold`]. Begin with [`requests`](Self::requests) or
-/// [`replies`](Self::replies); each other method narrows the choice.
+/// A filter that selects messages for [`Cluster::hold`]. Start with [`requests`](Self::requests) or
+/// [`replies`](Self::replies), and narrow the selection with the other methods.
 ///
 /// ```
 /// let chosen = labkit::cluster::Messages::replies().method("Write").to(0).at_most(1);
@@ -30,60 +31,65 @@ pub struct Messages {
     from: Option<Vec<ServerId>>,
     to: Option<Vec<ServerId>>,
     method: Option<String>,
-    excepted: Vec<String>,
+    excluded_methods: Vec<String>,
     predicate: Option<Predicate>,
-    most: Option<usize>,
+    max_count: Option<usize>,
     during: Option<Duration>,
 }
 
 impl Messages {
-    /// Chooses all requests and one-way messages. The call of a held request fails, as after a
-    /// time-out. On release the request reaches the instance that then runs on its receiver, and
-    /// nobody gets the reply.
+    /// Selects all requests and one-way messages. If a request is held, the call fails as if it had
+    /// timed out. On release, the request is delivered to the receiver's current instance, and the
+    /// reply is discarded.
     ///
-    /// A one-way message that [answers](labrpc::ClientEnd::send) another is among the replies. Here
-    /// only [`method`](Self::method) or [`matching`](Self::matching) chooses it.
+    /// A one-way message that [answers](labrpc::ClientEnd::send) another message counts as a reply.
+    /// This filter selects such an answer only if you add [`method`](Self::method) or
+    /// [`matching`](Self::matching).
     pub fn requests() -> Self {
         Self::default()
     }
 
-    /// Chooses all replies and one-way answers. The caller of a held reply waits for it.
+    /// Selects all replies, and all one-way messages that answer another message. While a reply is
+    /// held, the caller keeps waiting for it.
     pub fn replies() -> Self {
         Self { are_replies: true, ..Self::default() }
     }
 
-    /// Keeps only the messages of `sender`. A reply is sent by the server that was called.
+    /// Selects only the messages sent by `sender`. The sender of a reply is the server that was
+    /// called.
     pub fn from(self, sender: ServerId) -> Self {
         self.sent_by_any([sender])
     }
 
-    /// Keeps only the messages that one of `senders` sends, such as the servers of a group.
+    /// Selects only the messages sent by any of `senders`, such as the servers of a group.
     pub fn sent_by_any(self, senders: impl IntoIterator<Item = ServerId>) -> Self {
         Self { from: Some(senders.into_iter().collect()), ..self }
     }
 
-    /// Keeps only the messages that travel to `receiver`.
+    /// Selects only the messages sent to `receiver`.
     pub fn to(self, receiver: ServerId) -> Self {
         self.sent_to_any([receiver])
     }
 
-    /// Keeps only the messages that travel to one of `receivers`.
+    /// Selects only the messages sent to any of `receivers`.
     pub fn sent_to_any(self, receivers: impl IntoIterator<Item = ServerId>) -> Self {
         Self { to: Some(receivers.into_iter().collect()), ..self }
     }
 
-    /// Keeps only the messages of `method`: `Raft.InstallSnapshot`, or `InstallSnapshot`.
+    /// Selects only the messages of the RPC `method`. The service name is optional, so both
+    /// `Raft.InstallSnapshot` and `InstallSnapshot` work.
     pub fn method(self, method: &str) -> Self {
         Self { method: Some(method.to_owned()), ..self }
     }
 
-    /// Leaves out the messages of `methods`, which are named as for [`method`](Self::method).
+    /// Excludes the messages of the RPCs in `methods`. The names have the same format as in
+    /// [`method`](Self::method).
     pub fn except_methods(self, methods: &[&str]) -> Self {
-        Self { excepted: methods.iter().map(ToString::to_string).collect(), ..self }
+        Self { excluded_methods: methods.iter().map(ToString::to_string).collect(), ..self }
     }
 
-    /// Keeps only the messages that `predicate` accepts. It gets the encoded request, and the
-    /// encoded reply if the message is one. It must not wait.
+    /// Selects only the messages that `predicate` accepts. `predicate` receives the encoded request
+    /// and, if the message is a reply, the encoded reply. `predicate` must not block.
     pub fn matching(
         self,
         predicate: impl Fn(&[u8], Option<&[u8]>) -> bool + Send + Sync + 'static,
@@ -91,42 +97,42 @@ impl Messages {
         Self { predicate: Some(Arc::new(predicate)), ..self }
     }
 
-    /// Keeps only the first `count` messages.
+    /// Selects only the first `count` matching messages.
     pub fn at_most(self, count: usize) -> Self {
-        Self { most: Some(count), ..self }
+        Self { max_count: Some(count), ..self }
     }
 
-    /// Keeps only the messages that come within `time` after the hold begins.
+    /// Selects only the messages that arrive within `time` after the hold starts.
     pub fn during(self, time: Duration) -> Self {
         Self { during: Some(time), ..self }
     }
 
-    fn has(&self, Message { from, to, request, reply }: &Message<'_>) -> bool {
+    fn matches(&self, Message { from, to, request, reply }: &Message<'_>) -> bool {
         let method = request.method();
         let is_method = |name: &str| name == method || method.rsplit('.').next() == Some(name);
-        let is_named = self.method.is_some() || self.predicate.is_some();
+        let is_explicit = self.method.is_some() || self.predicate.is_some();
         self.are_replies == reply.is_some()
-            && (is_named || !request.is_answer())
-            && !self.excepted.iter().any(|name| is_method(name))
-            && self.from.as_ref().is_none_or(|it| it.contains(from))
-            && self.to.as_ref().is_none_or(|it| it.contains(to))
+            && (is_explicit || !request.is_answer())
+            && !self.excluded_methods.iter().any(|name| is_method(name))
+            && self.from.as_ref().is_none_or(|senders| senders.contains(from))
+            && self.to.as_ref().is_none_or(|receivers| receivers.contains(to))
             && self.method.as_deref().is_none_or(is_method)
             && self.predicate.as_ref().is_none_or(|accepts| accepts(request.message(), *reply))
     }
 }
 
-/// "replies of InstallSnapshot from 2 to 0".
+/// Formats the filter as text, such as "replies of InstallSnapshot from 2 to 0".
 impl fmt::Display for Messages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.are_replies { "replies" } else { "requests" })?;
         self.method.iter().try_for_each(|method| write!(f, " of {method}"))?;
-        if !self.excepted.is_empty() {
-            write!(f, " other than {}", self.excepted.join(", "))?;
+        if !self.excluded_methods.is_empty() {
+            write!(f, " other than {}", self.excluded_methods.join(", "))?;
         }
-        for (word, parties) in [(" from", &self.from), (" to", &self.to)] {
-            let Some(parties) = parties else { continue };
+        for (word, endpoints) in [(" from", &self.from), (" to", &self.to)] {
+            let Some(ids) = endpoints else { continue };
             f.write_str(word)?;
-            parties.iter().try_for_each(|party| write!(f, " {party}"))?;
+            ids.iter().try_for_each(|id| write!(f, " {id}"))?;
         }
         Ok(())
     }
@@ -138,7 +144,7 @@ impl fmt::Debug for Messages {
     }
 }
 
-/// A request, or the reply to it, that is about to arrive.
+/// A request or a reply that is about to be delivered.
 pub(super) struct Message<'a> {
     pub(super) from: ServerId,
     pub(super) to: ServerId,
@@ -146,8 +152,8 @@ pub(super) struct Message<'a> {
     pub(super) reply: Option<&'a [u8]>,
 }
 
-/// Messages that the network holds; [`Cluster::hold`] returns it. Clones are the same hold, and
-/// dropping it releases nothing.
+/// A handle to the messages that the network is holding back, returned by [`Cluster::hold`]. All
+/// clones refer to the same hold. Dropping the handle does not release the messages.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -161,58 +167,60 @@ pub(super) struct Message<'a> {
 /// # Ok(()) });
 /// ```
 #[derive(Clone, Debug)]
-pub struct Hold(Arc<Shared>);
+pub struct Hold(Arc<HoldInner>);
 
 #[derive(Debug)]
-struct Shared {
+struct HoldInner {
     fault: Fault,
     messages: Messages,
-    /// When it takes no more, on the world's clock.
-    until: Duration,
-    state: Lock<State>,
+    /// The time since the start of the run after which the hold captures no more messages.
+    deadline: Duration,
+    state: Lock<HoldState>,
 }
 
 #[derive(Debug, Default)]
-struct State {
-    /// How many more it takes.
-    room: usize,
-    held: VecDeque<Held>,
-    /// Set when it has so many.
-    awaited: Option<(usize, Slot<()>)>,
-    /// Whether it was released or discarded.
-    is_over: bool,
+struct HoldState {
+    /// Number of additional messages that the hold may capture.
+    remaining_capacity: usize,
+    held: VecDeque<HeldMessage>,
+    /// The message count that `wait_for` is waiting for, and the slot to set when that count is
+    /// reached.
+    waiter: Option<(usize, Slot<()>)>,
+    /// Whether the hold has been released or discarded.
+    has_ended: bool,
 }
 
 #[derive(Debug)]
-enum Held {
+enum HeldMessage {
     Request(Packet),
-    /// The thread that carries the reply waits here.
+    /// A held reply. The thread that delivers the reply blocks on this slot until the decision is
+    /// set.
     Reply(Slot<Decision>),
 }
 
-impl Held {
-    fn end(self, verdict: Decision) {
+impl HeldMessage {
+    fn resolve(self, decision: Decision) {
         match self {
-            Self::Request(packet) if verdict == Decision::Deliver => packet.deliver(),
+            Self::Request(packet) if decision == Decision::Deliver => packet.deliver(),
             Self::Request(_) => {}
-            Self::Reply(carrier) => drop(carrier.set(verdict)),
+            Self::Reply(slot) => drop(slot.set(decision)),
         }
     }
 }
 
 impl<S: Servers> Cluster<S> {
-    /// Holds the chosen messages that would arrive from now on. They stay over crashes and
-    /// partitions, and on release they arrive whatever links are cut.
+    /// Starts holding back the selected messages instead of delivering them. Held messages survive
+    /// crashes and partitions. On release, they are delivered even if their link is cut.
     pub fn hold(&self, messages: Messages) -> Hold {
         let mut faults = self.0.faults.lock();
-        let fault = Fault::Hold(faults.holds_begun);
-        faults.holds_begun += 1;
-        fault.begins(format_args!("hold {messages}"));
-        let until = world::elapsed().saturating_add(messages.during.unwrap_or(Duration::MAX));
-        let room = messages.most.unwrap_or(usize::MAX);
-        let state = Lock::new(State { room, ..State::default() });
-        let hold = Hold(Arc::new(Shared { fault, messages, until, state }));
-        faults.holds.retain(|hold| !hold.0.state.lock().is_over);
+        let fault = Fault::Hold(faults.next_hold_id);
+        faults.next_hold_id += 1;
+        fault.trace_start(format_args!("hold {messages}"));
+        let deadline = world::elapsed().saturating_add(messages.during.unwrap_or(Duration::MAX));
+        let remaining_capacity = messages.max_count.unwrap_or(usize::MAX);
+        let state = Lock::new(HoldState { remaining_capacity, ..HoldState::default() });
+        let hold = Hold(Arc::new(HoldInner { fault, messages, deadline, state }));
+        faults.holds.retain(|hold| !hold.0.state.lock().has_ended);
         faults.holds.push(hold.clone());
         hold
     }
@@ -224,16 +232,16 @@ impl Hold {
         self.0.state.lock().held.len()
     }
 
-    /// Waits until it has `count` messages, for at most `timeout`, and says whether it has.
+    /// Waits up to `timeout` until at least `count` messages are held. Returns `false` on timeout.
     pub fn wait_for(&self, count: usize, timeout: Duration) -> bool {
         let reached = Slot::new();
-        self.0.state.lock().awaited = Some((count, reached.clone()));
+        self.0.state.lock().waiter = Some((count, reached.clone()));
         self.count() >= count || reached.wait_timeout(timeout).is_some()
     }
 
-    /// Lets later messages pass, and keeps those that it has.
+    /// Stops capturing new messages. The messages that are already held stay held.
     pub fn stop(&self) {
-        self.0.state.lock().room = 0;
+        self.0.state.lock().remaining_capacity = 0;
     }
 
     /// Ends the hold, and delivers its messages.
@@ -241,45 +249,51 @@ impl Hold {
         self.end("release", Decision::Deliver);
     }
 
-    /// Ends the hold, and loses its messages. The calls of held replies fail.
+    /// Ends the hold, and drops its messages. A call whose reply was held fails.
     pub fn discard(&self) {
         self.end("discard", Decision::Withhold);
     }
 
-    /// Delivers the message that it has had longest, and says whether there was one.
+    /// Delivers the oldest held message. Returns `false` if no message is held.
     pub fn release_oldest(&self) -> bool {
         let oldest = self.0.state.lock().held.pop_front();
-        oldest.map(|held| held.end(Decision::Deliver)).is_some()
+        oldest.map(|held| held.resolve(Decision::Deliver)).is_some()
     }
 
-    fn end(&self, verb: &str, verdict: Decision) {
-        let over = State { is_over: true, ..State::default() };
-        let State { held, is_over, .. } = std::mem::replace(&mut *self.0.state.lock(), over);
+    fn end(&self, verb: &str, decision: Decision) {
+        let ended_state = HoldState { has_ended: true, ..HoldState::default() };
+        let HoldState { held, has_ended: is_over, .. } =
+            std::mem::replace(&mut *self.0.state.lock(), ended_state);
         if !is_over {
-            self.0.fault.ends(format_args!("{verb} {} ({} held)", self.0.messages, held.len()));
+            self.0.fault.trace_end(format_args!(
+                "{verb} {} ({} held)",
+                self.0.messages,
+                held.len()
+            ));
         }
         for message in held {
-            message.end(verdict);
+            message.resolve(decision);
         }
     }
 
-    /// Holds `message` if it is a chosen one, and returns its verdict: for a reply, once the hold
-    /// lets it go.
-    pub(super) fn take(&self, message: &Message<'_>) -> Option<Decision> {
-        if world::elapsed() > self.0.until || !self.0.messages.has(message) {
+    /// Captures `message` if it matches the filter, and returns the delivery decision. For a reply,
+    /// this blocks until the reply is released or discarded. Returns `None` if the message is not
+    /// captured.
+    pub(super) fn try_capture(&self, message: &Message<'_>) -> Option<Decision> {
+        if world::elapsed() > self.0.deadline || !self.0.messages.matches(message) {
             return None;
         }
-        let carrier = message.reply.map(|_| Slot::new());
+        let reply_slot = message.reply.map(|_| Slot::new());
         {
             let mut state = self.0.state.lock();
-            state.room = state.room.checked_sub(1)?;
-            let request = || Held::Request(message.request.hold());
-            state.held.push_back(carrier.clone().map_or_else(request, Held::Reply));
+            state.remaining_capacity = state.remaining_capacity.checked_sub(1)?;
+            let request = || HeldMessage::Request(message.request.hold());
+            state.held.push_back(reply_slot.clone().map_or_else(request, HeldMessage::Reply));
             let count = state.held.len();
-            if let Some((_, reached)) = state.awaited.take_if(|(awaited, _)| *awaited <= count) {
+            if let Some((_, reached)) = state.waiter.take_if(|(target, _)| *target <= count) {
                 reached.set(());
             }
         }
-        Some(carrier.map_or(Decision::Withhold, |carrier| carrier.wait()))
+        Some(reply_slot.map_or(Decision::Withhold, |slot| slot.wait()))
     }
 }

@@ -1,4 +1,4 @@
-//! Links: which servers can reach each other.
+//! Controls which servers can reach each other.
 
 use std::sync::Arc;
 
@@ -8,12 +8,12 @@ use labrt::trace;
 use protocol::trace::TraceEvent;
 use rand::RngExt;
 
-use super::faults::Link;
+use super::faults::FaultInterceptor;
 use super::saves::SaveCrash;
 use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers};
 
-/// A request that was sent. [`Cluster::record_requests`] returns them, and [`Cluster::repeat`]
-/// delivers one again.
+/// A recorded request. [`Cluster::record_requests`] records requests, and [`Cluster::repeat`]
+/// delivers a recorded request again.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -32,7 +32,7 @@ use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers};
 pub struct Sent {
     /// The incarnation that sent the request.
     pub from: Incarnation,
-    /// The server that it was meant for.
+    /// The server that the request was sent to.
     pub to: ServerId,
     /// The RPC's name.
     pub method: String,
@@ -41,26 +41,29 @@ pub struct Sent {
 }
 
 impl<S: Servers> Cluster<S> {
-    /// Returns the servers that are connected. Cut links do not count.
+    /// Returns the servers that are connected. A server counts as connected even if some of its
+    /// links are cut.
     pub fn connected(&self) -> Vec<ServerId> {
-        self.servers_where(|place| place.connected)
+        self.servers_where(|member| member.connected)
     }
 
-    /// Returns whether `server` is connected. Cut links do not count.
+    /// Returns whether `server` is connected. A server counts as connected even if some of its
+    /// links are cut.
     pub fn is_connected(&self, server: ServerId) -> bool {
-        self.0.places.lock()[server].connected
+        self.0.members.lock()[server].connected
     }
 
     /// Lets messages pass between `server` and every connected server.
     pub fn connect(&self, server: ServerId) {
-        super::trace(TraceEvent::Connect, server, "connect");
+        super::trace_action(TraceEvent::Connect, server, "connect");
         self.set_connected(server, true);
     }
 
-    /// Cuts `server` off from all others. It runs on, and the test can still call it.
+    /// Disconnects `server` from all other servers. The server keeps running, and the test can
+    /// still call it.
     ///
-    /// An RPC that reaches nobody fails after up to 7 s, or 0.1 s after
-    /// `ctx.network().long_delays(false)`.
+    /// An RPC to an unreachable server fails after up to 7 s. After
+    /// `ctx.network().long_delays(false)`, it fails after up to 0.1 s.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -71,7 +74,7 @@ impl<S: Servers> Cluster<S> {
     /// # Ok(()) });
     /// ```
     pub fn disconnect(&self, server: ServerId) {
-        super::trace(TraceEvent::Disconnect, server, "disconnect");
+        super::trace_action(TraceEvent::Disconnect, server, "disconnect");
         self.set_connected(server, false);
     }
 
@@ -85,8 +88,8 @@ impl<S: Servers> Cluster<S> {
         servers.into_iter().for_each(|server| self.disconnect(server));
     }
 
-    /// Keeps calls of `from` from reaching `to`, now and after restarts. Calls of `to` still arrive
-    /// at `from` and are answered, and so are its one-way messages.
+    /// Blocks the calls from `from` to `to`, even after restarts. Calls and one-way messages in the
+    /// opposite direction still arrive and are still answered.
     pub fn cut(&self, from: ServerId, to: ServerId) {
         trace::emit(
             TraceEvent::Cut,
@@ -94,26 +97,26 @@ impl<S: Servers> Cluster<S> {
             to as u64,
             format_args!("cut the link from server {from} to server {to}"),
         );
-        let mut places = self.0.places.lock();
-        places[from].cut.insert(to);
-        if let Some(end) = places[from].ends.get(to) {
+        let mut members = self.0.members.lock();
+        members[from].cut_targets.insert(to);
+        if let Some(end) = members[from].end_names.get(to) {
             self.ctx().network().enable(end, false);
         }
     }
 
-    /// Cuts the link between `one` and `other`, so that nothing travels on it.
-    pub fn cut_both_ways(&self, one: ServerId, other: ServerId) {
-        for (from, to) in [(one, other), (other, one)] {
-            // Nobody calls a client.
+    /// Cuts the link between `first` and `second` in both directions, so that no message can pass.
+    pub fn cut_both_ways(&self, first: ServerId, second: ServerId) {
+        for (from, to) in [(first, second), (second, first)] {
+            // Skip the direction that leads to a client, because clients never receive calls.
             if to < self.size() {
                 self.cut(from, to);
             }
         }
     }
 
-    /// Splits the network into the sides `groups`, in place of all earlier cuts. A server or client
-    /// reaches only its own side. The servers that are not named form one more side. A client that
-    /// is not named reaches all servers.
+    /// Partitions the network into `groups`, replacing all earlier cuts. A server or client can
+    /// only reach the servers in its own group. The servers that are not listed form one more
+    /// group. A client that is not listed can reach all servers.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -127,35 +130,35 @@ impl<S: Servers> Cluster<S> {
     pub fn partition(&self, groups: &[Vec<ServerId>]) {
         self.heal_links();
         let group = |server: ServerId| groups.iter().position(|group| group.contains(&server));
-        for from in self.servers().chain(self.clients().filter(|it| group(*it).is_some())) {
+        for from in self.servers().chain(self.clients().filter(|id| group(*id).is_some())) {
             for to in self.servers().filter(|to| group(from) != group(*to)) {
                 self.cut(from, to);
             }
         }
     }
 
-    /// Lets a request arrive once more, whatever links are cut, as a network does that has kept a
-    /// copy. Nobody gets the reply.
+    /// Delivers a recorded request again, as if the network had duplicated it. The request arrives
+    /// even if its link is cut, and the reply is discarded.
     pub fn repeat(&self, Sent { from, to, method, request }: Sent) {
         let text = format_args!("the network repeats an earlier request");
         trace::remark(TraceEvent::Told, from.server as u32, 0, text);
-        let (end, name) = self.fresh_end(from, to);
+        let (end, name) = self.create_client_end(from, to);
         self.ctx().network().enable(&name, self.topology().has_link(from.server, to));
         Builder::new().name("repeated request").spawn(move || drop(end.exchange(&method, request)));
     }
 
-    /// Ends all cuts and partitions. [`heal`](Self::heal) also ends the other faults. For links
-    /// that must never exist, see [`Topology::links`](super::Topology::links).
+    /// Ends all link cuts and partitions. [`heal`](Self::heal) also ends the other faults. For
+    /// links that must never exist, see [`Topology::links`](super::Topology::links).
     pub fn heal_links(&self) {
         trace::emit(TraceEvent::Mend, 0, 0, format_args!("mend all links"));
         self.heal_replies();
         let network = self.ctx().network();
-        let mut places = self.0.places.lock();
+        let mut members = self.0.members.lock();
         for from in self.servers().chain(self.clients()) {
-            for to in std::mem::take(&mut places[from].cut) {
-                if places[from].connected
-                    && places[to].connected
-                    && let Some(end) = places[from].ends.get(to)
+            for to in std::mem::take(&mut members[from].cut_targets) {
+                if members[from].connected
+                    && members[to].connected
+                    && let Some(end) = members[from].end_names.get(to)
                 {
                     network.enable(end, self.topology().has_link(from, to));
                 }
@@ -175,27 +178,32 @@ impl<S: Servers> Cluster<S> {
 
     fn enable_ends(&self, server: ServerId, connected: bool) {
         let network = self.ctx().network();
-        let mut places = self.0.places.lock();
-        // An instance that has crashed after a save stays cut off until it is killed.
-        let connected = connected && !matches!(places[server].save_crash, SaveCrash::Struck(_));
-        places[server].connected = connected;
-        for (peer, place) in places.iter().enumerate() {
-            if (connected && !place.connected) || !self.topology().has_link(server, peer) {
+        let mut members = self.0.members.lock();
+        // A server that crashed right after a save must stay disconnected until its instance is
+        // stopped.
+        let connected = connected && !matches!(members[server].save_crash, SaveCrash::Triggered(_));
+        members[server].connected = connected;
+        for (peer, member) in members.iter().enumerate() {
+            if (connected && !member.connected) || !self.topology().has_link(server, peer) {
                 continue;
             }
-            let here = &places[server];
-            if let Some(outgoing) = here.ends.get(peer).filter(|_| !here.cut.contains(&peer)) {
+            let local = &members[server];
+            if let Some(outgoing) =
+                local.end_names.get(peer).filter(|_| !local.cut_targets.contains(&peer))
+            {
                 network.enable(outgoing, connected);
             }
-            if let Some(incoming) = place.ends.get(server).filter(|_| !place.cut.contains(&server))
+            if let Some(incoming) =
+                member.end_names.get(server).filter(|_| !member.cut_targets.contains(&server))
             {
                 network.enable(incoming, connected);
             }
         }
     }
 
-    /// Makes the network reliable if `on`, as it is at first. Otherwise it loses a tenth of the
-    /// requests and of the replies, and delays requests by up to 30 ms.
+    /// Makes the network reliable (the default) if `on` is true, or unreliable otherwise. An
+    /// unreliable network drops 10% of the requests and 10% of the replies, and delays requests by
+    /// up to 30 ms.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -214,7 +222,8 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Delays about two thirds of the replies and one-way answers by 0.2 to 2.2 s while `on`.
+    /// Enables or disables long reordering. Long reordering delays about two thirds of the replies
+    /// and one-way answers by 0.2 to 2.2 s.
     pub fn long_reordering(&self, on: bool) {
         if on {
             self.lab().on_event(ClusterEvent::Reordering(true));
@@ -225,27 +234,30 @@ impl<S: Servers> Cluster<S> {
         }
     }
 
-    /// Client ends of random names from one life to every server, not enabled yet.
-    pub(super) fn fresh_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
-        let (ends, names): (_, Vec<_>) = self.servers().map(|to| self.fresh_end(from, to)).unzip();
-        // Nothing is sent to a client, so it neither answers nor is answered one way.
+    /// Creates a `ClientEnd` with a random name from the incarnation `from` to each server. Returns
+    /// the ends and their names. The ends are initially disabled.
+    pub(super) fn create_client_ends(&self, from: Incarnation) -> (Vec<ClientEnd>, Vec<Arc<str>>) {
+        let (ends, names): (_, Vec<_>) =
+            self.servers().map(|to| self.create_client_end(from, to)).unzip();
+        // Register the owner only if `from` is a server. The network uses the owner to detect
+        // one-way answers, and a client can neither send nor receive such answers.
         for end in names.iter().filter(|_| from.server < self.size()) {
             self.ctx().network().assign(end, self.name(from.server));
         }
         (ends, names)
     }
 
-    fn fresh_end(&self, from: Incarnation, to: ServerId) -> (ClientEnd, Arc<str>) {
+    fn create_client_end(&self, from: Incarnation, to: ServerId) -> (ClientEnd, Arc<str>) {
         let network = self.ctx().network();
         let name: Arc<str> = format!("{:016x}", labrt::rand::rng().random::<u64>()).into();
         let end = network.make_end(Arc::clone(&name)).sent_by(from.server);
         network.connect(&name, Arc::clone(&self.0.names[to]));
-        let link = Link {
+        let faults = FaultInterceptor {
             faults: Arc::clone(&self.0.faults),
             caller: from.server,
             server: to,
             is_between_servers: from.server < self.size(),
         };
-        (self.lab().tap(from, to, end.intercepted(Arc::new(link))), name)
+        (self.lab().tap(from, to, end.intercepted(Arc::new(faults))), name)
     }
 }

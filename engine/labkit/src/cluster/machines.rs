@@ -1,4 +1,4 @@
-//! The faults of a server's machine: it is paused, or its clock drifts.
+//! Implements the faults of a server's machine, which are pauses and clock drift.
 
 use labrt::{Clock, machine, world};
 
@@ -6,16 +6,17 @@ use super::faults::Fault;
 use super::{Cluster, Hold, Messages, ServerId, Servers};
 
 impl<S: Servers> Cluster<S> {
-    /// Stops every thread of `server` where it is, as a long garbage collection does, until it
-    /// [resumes](Self::resume) or crashes. Its clock goes on, and calls to it wait. So the test
-    /// must not call it without a time-out.
+    /// Suspends every thread of `server`, like a long garbage collection pause, until the server
+    /// [resumes](Self::resume) or crashes. The server's clock keeps running. Calls to a paused
+    /// server block, so the test must not call it without a timeout.
     ///
-    /// Real threads cannot be stopped. On the real clock its messages are held instead.
+    /// Real threads cannot be suspended, so on the real clock the server's messages are held back
+    /// instead.
     pub fn pause(&self, server: ServerId) {
         if !self.is_running(server) || self.is_paused(server) {
             return;
         }
-        Fault::Pause(server).begins(format_args!("pause {server}"));
+        Fault::Pause(server).trace_start(format_args!("pause {server}"));
         machine::pause(&self.name(server));
         let mut holds = Vec::new();
         if world::clock() == Clock::Real {
@@ -27,7 +28,7 @@ impl<S: Servers> Cluster<S> {
         self.0.faults.lock().paused.insert(server, holds);
     }
 
-    /// Lets `server` go on, if it is paused.
+    /// Resumes `server` if it is paused.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -40,7 +41,7 @@ impl<S: Servers> Cluster<S> {
     /// ```
     pub fn resume(&self, server: ServerId) {
         let Some(holds) = self.0.faults.lock().paused.remove(&server) else { return };
-        Fault::Pause(server).ends(format_args!("resume {server}"));
+        Fault::Pause(server).trace_end(format_args!("resume {server}"));
         machine::resume(&self.name(server));
         holds.iter().for_each(Hold::release);
     }
@@ -50,24 +51,26 @@ impl<S: Servers> Cluster<S> {
         self.0.faults.lock().paused.contains_key(&server)
     }
 
-    /// Returns the servers that run and are not paused.
+    /// Returns the servers that are running and not paused.
     pub fn responsive(&self) -> Vec<ServerId> {
         self.running().into_iter().filter(|server| !self.is_paused(*server)).collect()
     }
 
-    /// Lets the clock of `server` run `percent` fast, or slow if that is negative, now and after
-    /// restarts. 0 ends it. The real clock cannot drift.
+    /// Makes the clock of `server` run `percent` percent fast, or slow if `percent` is negative.
+    /// The drift continues after restarts. Pass 0 to end the drift. The real clock does not drift.
     ///
     /// # Panics
-    /// When `percent` is further from zero than [`labrt::time::MAX_DRIFT_PERCENT`].
+    /// If the absolute value of `percent` exceeds [`labrt::time::MAX_DRIFT_PERCENT`].
     #[track_caller]
     pub fn drift(&self, server: ServerId, percent: i32) {
         if percent != 0 {
             self.0.faults.lock().drifting.insert(server);
-            let (by, how) = (percent.abs(), if percent > 0 { "fast" } else { "slow" });
-            Fault::Drift(server).begins(format_args!("run the clock of {server} {by} % {how}"));
+            let (amount, pace) = (percent.abs(), if percent > 0 { "fast" } else { "slow" });
+            Fault::Drift(server)
+                .trace_start(format_args!("run the clock of {server} {amount} % {pace}"));
         } else if self.0.faults.lock().drifting.remove(&server) {
-            Fault::Drift(server).ends(format_args!("run the clock of {server} at its true rate"));
+            Fault::Drift(server)
+                .trace_end(format_args!("run the clock of {server} at its true rate"));
         } else {
             return;
         }

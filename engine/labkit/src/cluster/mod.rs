@@ -1,35 +1,35 @@
-//! Servers that crash, restart and lose their links.
+//! Runs a cluster of servers that a test can crash, restart and disconnect.
 //!
-//! A *server* is a place in the cluster, numbered from 0, with its storage. An *incarnation* lasts
-//! from a start of the server to its next crash, and an *instance* is the submission's object
-//! during that time. A server *runs* while it has an instance. It is *connected* while messages to
-//! and from it may pass.
+//! A *server* is a member of the cluster. It has an ID, starting at 0, and persistent storage. An
+//! *incarnation* lasts from a start of the server to its next crash. An *instance* is the
+//! submission's object during one incarnation. A server is *running* while it has an instance. It
+//! is *connected* while it can send and receive messages.
 //!
-//! A *client* is a place like a server, numbered after the servers. It calls them, and nobody calls
-//! it. Functions that take a `server` also take a client.
+//! A *client* is like a server, but it only sends RPCs and never receives any. Client IDs follow
+//! the server IDs. Functions that take a `server` also accept a client.
 //!
-//! Begin with [`Cluster`]. [`Topology`] adds groups and roles.
+//! Start with [`Cluster`]. [`Topology`] adds groups and roles.
 
-// | module | what |
+// | module | purpose |
 // | --- | --- |
-// | `topology` | names groups and roles |
+// | `topology` | defines groups and roles |
 // | `links` | connects and disconnects servers |
-// | `holds` | holds chosen messages, and releases them later |
-// | `faults` | duplicates requests, loses replies, and heals everything |
-// | `machines` | pauses a server, and lets its clock drift |
-// | `saves` | crashes one right after a save |
+// | `holds` | holds back selected messages, and releases them later |
+// | `faults` | duplicates requests, drops replies, and ends all faults |
+// | `machines` | pauses a server, and makes its clock drift |
+// | `saves` | crashes a server right after it persists its state |
 // | `servers` | the trait for servers of any kind |
-// | `objects` | servers that are the objects of a contract: what most labs need |
-// | `remarks` | writes their messages into the trace |
-// | `observer` | the checkers of another lab, on which those servers build |
+// | `objects` | implements that trait for the objects of a contract, which most labs use |
+// | `message_log` | writes the RPCs of those objects to the trace |
+// | `observer` | lets a lab reuse the checkers of another lab that it builds on |
 
 mod faults;
 mod holds;
 mod links;
 mod machines;
+mod message_log;
 mod objects;
 mod observer;
-mod remarks;
 mod saves;
 mod servers;
 mod topology;
@@ -48,9 +48,9 @@ use rand::RngExt;
 use self::faults::Faults;
 pub use self::holds::{Hold, Messages};
 pub use self::links::Sent;
+pub use self::message_log::MessageFormatter;
 pub use self::objects::Objects;
 pub use self::observer::Observer;
-pub use self::remarks::MessageFormatter;
 use self::saves::SaveCrash;
 pub use self::servers::{ClusterEvent, Servers, StartContext};
 pub use self::topology::Topology;
@@ -60,10 +60,10 @@ use crate::bookkeeping::Lock;
 pub use crate::deprecated::{Birth, Change, Life, Words};
 use crate::{Context, Result};
 
-/// The number of a server or a client within its cluster, from 0.
+/// The ID of a server or a client within its cluster. IDs start at 0.
 pub type ServerId = usize;
 
-/// Tells a server's instances apart.
+/// Identifies one lifetime of a server, from a start to the next crash.
 ///
 /// ```
 /// # labkit::doctest::run(|ctx| { let cluster = labkit::doctest::cluster(ctx, 3)?;
@@ -75,7 +75,7 @@ pub type ServerId = usize;
 ///
 #[doc(inline)]
 pub use protocol::cluster::Incarnation;
-/// Returns `servers` as words for a message.
+/// Formats a list of server IDs for use in a message.
 ///
 /// ```
 /// assert_eq!(labkit::cluster::name_servers(&[0, 2, 3]), "servers 0, 2 and 3");
@@ -84,11 +84,11 @@ pub use protocol::cluster::Incarnation;
 #[doc(inline)]
 pub use protocol::cluster::name_servers;
 
-/// Servers on the test's network, and the faults that a test can give them. `S` makes and watches
-/// the servers; for a lab with a contract `C` it is [`Objects<C>`].
+/// A set of servers on the test's network, with methods that inject faults. `S` creates and
+/// observes the servers. For a lab with the contract `C`, `S` is [`Objects<C>`].
 ///
-/// Clones drive the same cluster. Any thread may [call](Self::call) a server, but only the test's
-/// main thread may start, crash, connect and disconnect one.
+/// All clones control the same cluster. Any thread may [call](Self::call) a server, but only the
+/// test's main thread may start, crash, connect or disconnect servers.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -100,46 +100,47 @@ pub use protocol::cluster::name_servers;
 /// # Ok(()) });
 /// ```
 ///
-/// Two clusters in one test cannot reach each other, but share the columns of the log. For groups
-/// that work together, use one cluster with a [`Topology`].
-pub struct Cluster<S: Servers>(Arc<Shared<S>>);
+/// Two clusters in one test cannot reach each other, but they share the per-server columns of the
+/// log. For groups that must communicate, use one cluster with a [`Topology`].
+pub struct Cluster<S: Servers>(Arc<ClusterInner<S>>);
 
-struct Shared<S: Servers> {
+struct ClusterInner<S: Servers> {
     ctx: Context,
     topology: Topology,
-    /// The names of servers and clients on the network and on their threads: "server 2".
+    /// The name of each server and client, such as `server 2`. The network and the thread names use
+    /// it.
     names: Vec<Arc<str>>,
-    places: Lock<Vec<Place<S::Instance>>>,
+    members: Lock<Vec<Member<S::Instance>>>,
     faults: Arc<Lock<Faults>>,
     lab: S,
 }
 
-/// The part of a server that stays when its instance goes.
-struct Place<I> {
+/// The state of one server or client, which outlives its individual instances.
+struct Member<I> {
     instance: Option<I>,
-    /// The number of its last life; 0 before the first start.
-    life: u32,
-    /// Whether that life is off the network for good.
+    /// The number of the server's latest incarnation, or 0 before the first start.
+    incarnation: u32,
+    /// Whether the latest incarnation has been permanently removed from the network.
     is_cut_off: bool,
     connected: bool,
-    /// Servers that calls from here do not reach, although both are connected.
-    cut: BTreeSet<ServerId>,
+    /// The servers that this server's calls cannot reach, even if both sides are connected.
+    cut_targets: BTreeSet<ServerId>,
     persister: Persister,
     save_crash: SaveCrash,
-    /// Names of the client ends that lead from here to each server; empty before the first start.
-    ends: Vec<Arc<str>>,
+    /// The names of the `ClientEnd`s from this server to each server. Empty before the first start.
+    end_names: Vec<Arc<str>>,
 }
 
 impl<S: Servers> Cluster<S> {
-    /// Starts and connects `size` servers. `lab` returns what makes and watches them.
-    /// [`Cluster::of`] is the short form for [`Objects`].
+    /// Starts and connects `size` servers. `lab` returns the `Servers` implementation that creates
+    /// and observes them. For [`Objects`], [`Cluster::of`] is a shortcut.
     pub fn new(ctx: &Context, size: usize, lab: impl FnOnce() -> S) -> Result<Self> {
         Self::with_clients(ctx, size, 0, lab)
     }
 
-    /// Starts and connects `servers` servers and then `clients` clients. `lab` returns what makes
-    /// and watches them. A client is an object of the same contract, so its `Init` should say that
-    /// it is one.
+    /// Starts and connects `servers` servers and then `clients` clients. `lab` returns the
+    /// `Servers` implementation that creates and observes them. Clients implement the same contract
+    /// as servers, so the contract's `Init` should specify whether an object is a client.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -158,8 +159,9 @@ impl<S: Servers> Cluster<S> {
         Self::with_topology(ctx, &Topology::new().group("", servers).clients(clients), lab)
     }
 
-    /// Starts and connects the servers and clients of `topology`, whose page has an example. `lab`
-    /// returns what makes and watches them, usually [`Objects`].
+    /// Starts and connects the servers and clients of `topology`. `lab` returns the `Servers`
+    /// implementation that creates and observes them, usually [`Objects`]. See `Topology` for an
+    /// example.
     pub fn with_topology(
         ctx: &Context,
         topology: &Topology,
@@ -167,21 +169,25 @@ impl<S: Servers> Cluster<S> {
     ) -> Result<Self> {
         ctx.set_servers(topology.size() as u32);
         let nodes = 0..topology.size() + topology.clients;
-        let place = |shared: &Weak<Shared<S>>, server| Place {
+        let new_member = |shared: &Weak<ClusterInner<S>>, server| Member {
             instance: None,
-            life: 0,
+            incarnation: 0,
             is_cut_off: false,
             connected: false,
-            cut: BTreeSet::new(),
-            persister: saves::persister(shared, Incarnation { server, number: 1 }, Arc::default()),
+            cut_targets: BTreeSet::new(),
+            persister: saves::new_persister(
+                shared,
+                Incarnation { server, number: 1 },
+                Arc::default(),
+            ),
             save_crash: SaveCrash::Off,
-            ends: Vec::new(),
+            end_names: Vec::new(),
         };
-        let cluster = Self(Arc::new_cyclic(|shared| Shared {
+        let cluster = Self(Arc::new_cyclic(|shared| ClusterInner {
             ctx: ctx.clone(),
             topology: topology.clone(),
-            names: free_names(ctx, topology),
-            places: Lock::new(nodes.clone().map(|node| place(shared, node)).collect()),
+            names: unused_names(ctx, topology),
+            members: Lock::new(nodes.clone().map(|node| new_member(shared, node)).collect()),
             faults: Arc::default(),
             lab: lab(),
         }));
@@ -200,22 +206,22 @@ impl<S: Servers> Cluster<S> {
         &self.0.topology
     }
 
-    /// Returns the value that makes and watches the servers.
+    /// Returns the `Servers` implementation that creates and observes the servers.
     pub fn lab(&self) -> &S {
         &self.0.lab
     }
 
-    /// Returns the name of `server` on the network and on its threads, such as `server 2`.
+    /// Returns the name of `server`, such as `server 2`. The network and the thread names use it.
     pub fn name(&self, server: ServerId) -> Arc<str> {
         Arc::clone(&self.0.names[server])
     }
 
-    /// Begins the step `number` of the test, counted from 1; see [`Context::step`].
+    /// Begins step `number` (1-based) of the test. See [`Context::step`].
     pub fn step(&self, number: usize) {
         self.ctx().step(number);
     }
 
-    /// Returns the numbers of all servers, whether or not they run.
+    /// Returns the IDs of all servers, including crashed servers.
     pub fn servers(&self) -> std::ops::Range<ServerId> {
         0..self.size()
     }
@@ -225,61 +231,66 @@ impl<S: Servers> Cluster<S> {
         self.0.topology.size()
     }
 
-    /// Returns the numbers of all clients.
+    /// Returns the IDs of all clients.
     pub fn clients(&self) -> std::ops::Range<ServerId> {
         self.size()..self.0.names.len()
     }
 
-    /// Returns the size of what `server` has saved last, in bytes.
+    /// Returns the size in bytes of the state that `server` saved most recently.
     pub fn stored_bytes(&self, server: ServerId) -> usize {
-        let persister = self.0.places.lock()[server].persister.clone();
+        let persister = self.0.members.lock()[server].persister.clone();
         persister.size()
     }
 
-    /// Returns the server `distance` places after `server`. After the last comes the first.
+    /// Returns the ID that is `distance` higher than `server`, wrapping around after the last
+    /// server.
     pub fn after(&self, server: ServerId, distance: usize) -> ServerId {
         (server + distance) % self.size()
     }
 
-    /// Returns a server that is drawn from the run's seed. It may be crashed or disconnected.
+    /// Returns a random server, chosen from the run's seed. The server may be crashed or
+    /// disconnected.
     pub fn random_server(&self) -> ServerId {
         labrt::rand::rng().random_range(self.servers())
     }
 
     /// Returns the servers that are not crashed.
     pub fn running(&self) -> Vec<ServerId> {
-        self.servers_where(|place| place.instance.is_some())
+        self.servers_where(|member| member.instance.is_some())
     }
 
-    /// Returns whether `server` is not crashed.
+    /// Returns `true` if `server` is running, and `false` if it is crashed.
     pub fn is_running(&self, server: ServerId) -> bool {
-        self.0.places.lock()[server].instance.is_some()
+        self.0.members.lock()[server].instance.is_some()
     }
 
-    fn servers_where(&self, condition: impl Fn(&Place<S::Instance>) -> bool) -> Vec<ServerId> {
-        let places = self.0.places.lock();
-        self.servers().filter(|i| condition(&places[*i])).collect()
+    fn servers_where(&self, condition: impl Fn(&Member<S::Instance>) -> bool) -> Vec<ServerId> {
+        let members = self.0.members.lock();
+        self.servers().filter(|i| condition(&members[*i])).collect()
     }
 
-    /// Returns the instance that runs on `server`, and its incarnation; `None` if it is crashed.
+    /// Returns the current instance and incarnation of `server`, or `None` if the server is
+    /// crashed.
     pub fn instance(&self, server: ServerId) -> Option<(S::Instance, Incarnation)> {
-        let place = &self.0.places.lock()[server];
-        Some((place.instance.clone()?, Incarnation { server, number: place.life }))
+        let member = &self.0.members.lock()[server];
+        Some((member.instance.clone()?, Incarnation { server, number: member.incarnation }))
     }
 
-    /// Returns whether the incarnation `life` has begun and has not crashed.
-    pub fn is_alive(&self, life: Incarnation) -> bool {
-        let place = &self.0.places.lock()[life.server];
-        place.life == life.number && !place.is_cut_off
+    /// Returns whether `incarnation` has started and has not crashed.
+    pub fn is_alive(&self, incarnation: Incarnation) -> bool {
+        let member = &self.0.members.lock()[incarnation.server];
+        member.incarnation == incarnation.number && !member.is_cut_off
     }
 
-    /// Gives `server` a new instance, with what the last one had saved. A running instance is
-    /// crashed first. The server stays disconnected until you [connect](Self::connect) it.
+    /// Starts a new instance of `server` with the state that the previous instance saved. If the
+    /// server is running, it is crashed first. The server stays disconnected until you
+    /// [connect](Self::connect) it.
     pub fn start(&self, server: ServerId) -> Result {
         self.start_with(server, |start| S::start(self, start))
     }
 
-    /// Like [`start`](Self::start), with `make` in place of [`Servers::start`].
+    /// Starts `server` like [`start`](Self::start), but creates the instance with `make` instead of
+    /// [`Servers::start`].
     pub fn start_with(
         &self,
         server: ServerId,
@@ -288,27 +299,27 @@ impl<S: Servers> Cluster<S> {
         self.crash(server);
         let (is_client, name) = (server >= self.size(), &self.0.names[server]);
         assert!(!self.ctx().network().has_server(name), "a later cluster has taken {name}'s place");
-        let lane = self.0.topology.lane(server).unwrap_or_else(|| format!("start {name}"));
+        let lane = self.0.topology.lane_label(server).unwrap_or_else(|| format!("start {name}"));
         trace::emit(TraceEvent::Start, server as u32, is_client.into(), format_args!("{lane}"));
-        let life = {
-            let place = &mut self.0.places.lock()[server];
-            (place.life, place.is_cut_off) = (place.life + 1, false);
-            Incarnation { server, number: place.life }
+        let incarnation = {
+            let member = &mut self.0.members.lock()[server];
+            (member.incarnation, member.is_cut_off) = (member.incarnation + 1, false);
+            Incarnation { server, number: member.incarnation }
         };
-        let (peers, ends) = self.fresh_ends(life);
+        let (peers, ends) = self.create_client_ends(incarnation);
         let storage = {
-            let place = &mut self.0.places.lock()[server];
-            place.ends = ends;
-            place.persister.clone()
+            let member = &mut self.0.members.lock()[server];
+            member.end_names = ends;
+            member.persister.clone()
         };
-        let (instance, services) = make(StartContext { life, peers, storage })?;
-        self.0.places.lock()[server].instance = Some(instance);
+        let (instance, services) = make(StartContext { life: incarnation, peers, storage })?;
+        self.0.members.lock()[server].instance = Some(instance);
         self.ctx().network().add_server(self.name(server), services);
         Ok(())
     }
 
-    /// Stops `server` as if its machine had lost power. Only what it has saved stays. It does
-    /// nothing to a server that is crashed already.
+    /// Stops `server` as if its machine had lost power. Only its saved state survives. Does nothing
+    /// if the server is already crashed.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -321,50 +332,53 @@ impl<S: Servers> Cluster<S> {
     /// # Ok(()) });
     /// ```
     pub fn crash(&self, server: ServerId) {
-        self.end_life(server, TraceEvent::Crash, "crash");
+        self.end_incarnation(server, TraceEvent::Crash, "crash");
     }
 
-    /// Ends the life of `server`, if it has one, and records it as `event`.
-    fn end_life(&self, server: ServerId, event: TraceEvent, verb: &str) {
-        let Some((_, life)) = self.instance(server) else { return };
+    /// Stops the current incarnation of `server`, if there is any, and records `event` in the
+    /// trace.
+    fn end_incarnation(&self, server: ServerId, event: TraceEvent, verb: &str) {
+        let Some((_, incarnation)) = self.instance(server) else { return };
         self.disconnect(server);
-        trace(event, server, verb);
-        self.cut_off(life);
-        // Its threads must be able to end.
+        trace_action(event, server, verb);
+        self.cut_off(incarnation);
+        // Resume the server if it is paused, so that its threads can exit.
         self.resume(server);
-        self.lab().on_event(ClusterEvent::Ending(life));
+        self.lab().on_event(ClusterEvent::Ending(incarnation));
         let (persister, save_crash) = {
-            let place = &mut self.0.places.lock()[server];
-            (place.persister.clone(), std::mem::take(&mut place.save_crash))
+            let member = &mut self.0.members.lock()[server];
+            (member.persister.clone(), std::mem::take(&mut member.save_crash))
         };
-        // Before the stop: a late write of the old instance must not reach the new one.
+        // Replace the storage before stopping the old instance, so that a late write from the old
+        // instance cannot reach the next instance.
         let state = match save_crash {
-            SaveCrash::Struck(state) => state,
+            SaveCrash::Triggered(state) => state,
             SaveCrash::Off | SaveCrash::Armed(..) => persister.load(),
         };
-        let next = Incarnation { number: life.number + 1, ..life };
-        let persister = saves::persister(&Arc::downgrade(&self.0), next, state);
+        let next = Incarnation { number: incarnation.number + 1, ..incarnation };
+        let persister = saves::new_persister(&Arc::downgrade(&self.0), next, state);
         let instance = {
-            let place = &mut self.0.places.lock()[server];
-            place.persister = persister;
-            place.instance.take()
+            let member = &mut self.0.members.lock()[server];
+            member.persister = persister;
+            member.instance.take()
         };
         if let Some(instance) = instance {
-            S::stop(self, life, instance);
+            S::stop(self, incarnation, instance);
         }
         if event == TraceEvent::Crash {
             labrt::machine::crash(&self.name(server));
         }
     }
 
-    /// Takes a disconnected life off the network.
-    fn cut_off(&self, life: Incarnation) {
-        self.ctx().network().delete_server(&self.0.names[life.server]);
-        self.0.places.lock()[life.server].is_cut_off = true;
-        self.lab().on_event(ClusterEvent::CutOff(life));
+    /// Permanently removes an incarnation from the network. The server must already be
+    /// disconnected.
+    fn cut_off(&self, incarnation: Incarnation) {
+        self.ctx().network().delete_server(&self.0.names[incarnation.server]);
+        self.0.members.lock()[incarnation.server].is_cut_off = true;
+        self.lab().on_event(ClusterEvent::CutOff(incarnation));
     }
 
-    /// Crashes `server` if it runs, starts it, and connects it.
+    /// Crashes `server` if it is running, then starts and connects it again.
     pub fn restart(&self, server: ServerId) -> Result {
         self.disconnect(server);
         self.start(server)?;
@@ -372,9 +386,9 @@ impl<S: Servers> Cluster<S> {
         Ok(())
     }
 
-    /// Runs `f` on a new thread of the test, which logs call `name`. If `f` returns an error, the
-    /// run fails at once. The test must [join](crate::threads::join) the thread, or the run is
-    /// undetermined.
+    /// Runs `f` on a new test thread that appears in logs as `name`. If `f` returns an error, the
+    /// run fails immediately. The test must [join](crate::threads::join) the thread. Otherwise, the
+    /// run is undetermined.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -390,22 +404,23 @@ impl<S: Servers> Cluster<S> {
         name: String,
         f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
     ) -> JoinHandle<T> {
-        self.ctx().conduct().spawn_client(name, self.failing_at_once(f))
+        self.ctx().conduct().spawn_client(name, self.fail_run_on_error(f))
     }
 
-    /// Like [`client`](Self::client), for a thread that may still run when the test ends: a call
-    /// into a minority, say. What it has not checked by then is not checked.
+    /// Spawns a thread like [`client`](Self::client), but the thread may still be running when the
+    /// test ends. Use it, for example, for a call to a minority partition. Any checks that the
+    /// thread has not reached by the end of the test are skipped.
     #[track_caller]
     pub fn background<T: Send + 'static>(
         &self,
         name: String,
         f: impl FnOnce(&Self) -> Result<T> + Send + 'static,
     ) -> JoinHandle<T> {
-        thread::Builder::new().name(name).spawn(self.failing_at_once(f))
+        thread::Builder::new().name(name).spawn(self.fail_run_on_error(f))
     }
 
-    /// Makes `f` the body of a thread, which ends the run at an error.
-    fn failing_at_once<T, F>(&self, f: F) -> impl FnOnce() -> T + Send + use<S, T, F>
+    /// Wraps `f` in a thread body that fails the run immediately if `f` returns an error.
+    fn fail_run_on_error<T, F>(&self, f: F) -> impl FnOnce() -> T + Send + use<S, T, F>
     where
         F: FnOnce(&Self) -> Result<T> + Send,
     {
@@ -419,11 +434,12 @@ impl<S: Servers> Cluster<S> {
         self.0.names.iter().map(|name| network.rpc_count(name)).sum()
     }
 
-    /// Stops every instance at the end of a test. It does not wait for their threads to end.
+    /// Stops every instance at the end of a test, without waiting for the threads of the instances
+    /// to exit.
     pub fn stop(&self) {
         self.ctx().at("End: stop all servers");
         for server in self.servers().chain(self.clients()) {
-            self.end_life(server, TraceEvent::Stop, "stop");
+            self.end_incarnation(server, TraceEvent::Stop, "stop");
         }
     }
 }
@@ -443,21 +459,21 @@ impl<S: Servers> fmt::Debug for Cluster<S> {
     }
 }
 
-/// Returns names for servers and clients that no running cluster has.
-fn free_names(ctx: &Context, topology: &Topology) -> Vec<Arc<str>> {
+/// Returns names for the servers and clients of `topology` that no running cluster uses.
+fn unused_names(ctx: &Context, topology: &Topology) -> Vec<Arc<str>> {
     let names = |cluster| {
-        let of = if cluster == 1 { String::new() } else { format!(" of cluster {cluster}") };
-        let servers = (0..topology.size()).map(|it| format!("{}{of}", ServerName(it)));
+        let suffix = if cluster == 1 { String::new() } else { format!(" of cluster {cluster}") };
+        let servers = (0..topology.size()).map(|id| format!("{}{suffix}", ServerName(id)));
         let clients =
-            (topology.size()..).take(topology.clients).map(|it| format!("client {it}{of}"));
+            (topology.size()..).take(topology.clients).map(|id| format!("client {id}{suffix}"));
         servers.chain(clients).map(Arc::from).collect()
     };
-    let are_free = |names: &Vec<Arc<str>>| !names.iter().any(|it| ctx.network().has_server(it));
+    let are_free = |names: &Vec<Arc<str>>| !names.iter().any(|name| ctx.network().has_server(name));
     (1..u32::MAX).map(names).find(are_free).expect("there are fewer clusters")
 }
 
-/// Records what the driver does to a server.
-fn trace(event: TraceEvent, server: ServerId, verb: &str) {
+/// Records in the trace that the test performs an action, such as a crash, on `server`.
+fn trace_action(event: TraceEvent, server: ServerId, verb: &str) {
     trace::emit(event, server as u32, 0, format_args!("{verb} server {server}"));
 }
 

@@ -1,4 +1,5 @@
-//! Servers that are the objects of a contract, with their messages and events in the trace.
+//! Uses the submission's objects as the servers of a cluster, and writes their messages and events
+//! to the trace.
 
 use std::fmt;
 use std::ops::Range;
@@ -12,15 +13,16 @@ use labrt::time::Duration;
 use labrt::trace;
 use protocol::trace::TraceEvent;
 
-use super::remarks::{MessageFormatter, Recording, Remarks};
+use super::message_log::{MessageFormatter, MessageLogger, Recording};
 use super::{
-    Cluster, ClusterEvent, Incarnation, Observer, Sent, ServerId, Servers, Shared, StartContext,
+    Cluster, ClusterEvent, ClusterInner, Incarnation, Observer, Sent, ServerId, Servers,
+    StartContext,
 };
 use crate::bookkeeping::Lock;
 use crate::{Context, Result};
 
-/// Makes a cluster's servers from the submission's objects of the contract `C`, and checks their
-/// events.
+/// Creates the servers of a cluster from the submission's implementation of the contract `C`, and
+/// checks the events that they emit.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -35,40 +37,42 @@ use crate::{Context, Result};
 /// ```
 pub struct Objects<C: Contract> {
     init: Box<dyn Fn(ServerId) -> C::Init + Send + Sync>,
-    /// The last one that has a server gets its events.
+    /// The event checkers. An event goes to the last checker whose range contains the emitting
+    /// server.
     checkers: Vec<Checker<C::Event>>,
     formatter: MessageFormatter,
     observers: Vec<Box<dyn Observer<C::Event>>>,
-    /// Requests of clients while somebody records them.
-    recorded: Arc<Lock<Option<Recording>>>,
+    /// The client requests captured so far. `None` unless `Cluster::record_requests` is recording.
+    recording: Arc<Lock<Option<Recording>>>,
 }
 
 struct Checker<E> {
     servers: Range<ServerId>,
     check: Box<dyn Fn(ServerId, E) -> Result + Send + Sync>,
-    /// Where the suite has handed over `check`.
-    made_at: &'static Location<'static>,
+    /// The source location at which the suite registered this checker.
+    registered_at: &'static Location<'static>,
 }
 
 impl<C: Contract> Objects<C> {
-    /// `init` returns the contract's `Init` for a server or client, at each of its starts.
+    /// Creates an `Objects` from two callbacks. `init` returns the contract's `Init` value each
+    /// time a server or client starts.
     ///
-    /// `check` is the checker. It gets each event with the number of the server or client that
-    /// emits it. If it returns an error, the run fails at once. It must not wait, so keep its state
-    /// in a [`Lock`].
+    /// `check` is the checker. It receives each event, with the ID of the server or client that
+    /// emitted it. If `check` returns an error, the run fails immediately. `check` must not block,
+    /// so store its state in a [`Lock`].
     #[track_caller]
     pub fn new(
         init: impl Fn(ServerId) -> C::Init + Send + Sync + 'static,
         check: impl Fn(ServerId, C::Event) -> Result + Send + Sync + 'static,
     ) -> Self {
         let formatter = MessageFormatter { request: |_, _| None, reply: |_, _, _| None };
-        let (checkers, observers, recorded) = Default::default();
-        Self { init: Box::new(init), checkers, formatter, observers, recorded }
+        let (checkers, observers, recording) = Default::default();
+        Self { init: Box::new(init), checkers, formatter, observers, recording }
             .checked_by(0..ServerId::MAX, check)
     }
 
-    /// Gives the events of `servers` to `check`, in place of an earlier checker. So each group of a
-    /// [`Topology`](super::Topology) can have its own.
+    /// Sends the events of `servers` to `check` instead of any earlier checker. This lets each
+    /// group of a [`Topology`](super::Topology) have its own checker.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*, expect};
@@ -91,32 +95,40 @@ impl<C: Contract> Objects<C> {
         self.checkers.push(Checker {
             servers,
             check: Box::new(check),
-            made_at: Location::caller(),
+            registered_at: Location::caller(),
         });
         self
     }
 
-    /// Lets `formatter` write the RPCs that it knows into the trace.
+    /// Sets the `formatter` that converts RPCs to text for the trace. RPCs that the formatter does
+    /// not recognise keep their default description.
     #[must_use]
     pub fn with_formatter(self, formatter: MessageFormatter) -> Self {
         Self { formatter, ..self }
     }
 
-    /// Lets `observer` watch the servers, beside any earlier observers.
+    /// Adds an `observer` that watches the servers. Earlier observers stay active.
     #[must_use]
     pub fn observed_by(mut self, observer: impl Observer<C::Event> + 'static) -> Self {
         self.observers.push(Box::new(observer));
         self
     }
 
-    fn remarks<T>(&self, from: Incarnation, to: ServerId, next: Vec<T>) -> Arc<Remarks<T>> {
-        let (formatter, recorded) = (self.formatter, Arc::clone(&self.recorded));
-        Arc::new(Remarks { from, to, describe: C::describe, formatter, recorded, next })
+    fn logger<T>(&self, from: Incarnation, to: ServerId, next: Vec<T>) -> Arc<MessageLogger<T>> {
+        let (formatter, recording) = (self.formatter, Arc::clone(&self.recording));
+        Arc::new(MessageLogger {
+            from,
+            to,
+            describe: C::describe,
+            formatter,
+            recording,
+            observer_taps: next,
+        })
     }
 }
 
 impl<C: Contract> Cluster<Objects<C>> {
-    /// Starts and connects `size` servers. [`Objects::new`] explains `init` and `check`.
+    /// Starts and connects `size` servers. See [`Objects::new`] for `init` and `check`.
     #[track_caller]
     pub fn of(
         ctx: &Context,
@@ -128,18 +140,18 @@ impl<C: Contract> Cluster<Objects<C>> {
         Self::new(ctx, size, || objects)
     }
 
-    /// Runs `work`, and returns the requests that the cluster's clients have sent meanwhile.
-    /// [`Sent`] has an example.
+    /// Runs `work`, and returns the requests that the cluster's clients sent during that time. See
+    /// [`Sent`] for an example.
     pub fn record_requests(&self, work: impl FnOnce() -> Result) -> Result<Vec<Sent>> {
-        let recorded = &self.lab().recorded;
-        *recorded.lock() = Some(Recording { first_client: self.size(), requests: Vec::new() });
+        let recording = &self.lab().recording;
+        *recording.lock() = Some(Recording { first_client: self.size(), requests: Vec::new() });
         work()?;
-        Ok(recorded.lock().take().map_or_else(Vec::new, |recording| recording.requests))
+        Ok(recording.lock().take().map_or_else(Vec::new, |recording| recording.requests))
     }
 
-    /// Makes `call` on `server` and returns its answer. The call does not go over the network.
-    /// Returns `None` if the server is down, crashes meanwhile, or takes longer than `timeout`; the
-    /// call may still take effect then.
+    /// Invokes `call` directly on `server`, without using the network, and returns the answer.
+    /// Returns `None` if the server is down, crashes during the call, or takes longer than
+    /// `timeout`. In that case, the call may still take effect.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -148,21 +160,26 @@ impl<C: Contract> Cluster<Objects<C>> {
     /// # Ok(()) });
     /// ```
     pub fn call(&self, server: ServerId, call: &C::Call, timeout: Duration) -> Option<C::Answer> {
-        let (instance, life) = self.instance(server)?;
-        // A caller that waits must not keep a crashed node alive.
+        let (instance, incarnation) = self.instance(server)?;
+        // Use a borrowed handle, so that a blocked caller does not keep the process of a crashed
+        // server alive.
         let borrowed = instance.borrowed();
         drop(instance);
-        tell(server, 0, format_args!("called: {call:?}"));
-        let answer = borrowed.call_timeout(call, timeout).filter(|_| self.is_alive(life))?;
+        trace_text(server, 0, format_args!("called: {call:?}"));
+        let answer = borrowed.call_timeout(call, timeout).filter(|_| self.is_alive(incarnation))?;
         if size_of::<C::Answer>() > 0 {
-            tell(server, trace::payload_hash(&encode(&answer)), format_args!("returns {answer:?}"));
+            trace_text(
+                server,
+                trace::payload_hash(&encode(&answer)),
+                format_args!("returns {answer:?}"),
+            );
         }
         Some(answer)
     }
 }
 
-/// Writes into the column of `server`.
-fn tell(server: ServerId, hash: u64, text: fmt::Arguments<'_>) {
+/// Adds `text` to the trace. The log shows the text in the column of `server`.
+fn trace_text(server: ServerId, hash: u64, text: fmt::Arguments<'_>) {
     trace::emit(TraceEvent::Told, server as u32, hash, text);
 }
 
@@ -171,39 +188,44 @@ impl<C: Contract> Servers for Objects<C> {
 
     fn start(cluster: &Cluster<Self>, start: StartContext) -> Result<(Instance<C>, Server)> {
         let StartContext { life, peers, storage } = start;
-        let observed = cluster.lab().observers.iter().filter_map(|it| it.starts(life)).collect();
+        let taps =
+            cluster.lab().observers.iter().filter_map(|observer| observer.starts(life)).collect();
         cluster.lab().observers.iter().for_each(|observer| observer.restores(life, &storage));
         let shared = Arc::downgrade(&cluster.0);
         let events = Events::new(move |event: C::Event| {
-            // Beside the test, the threads of a crashed life go on.
-            let Some(cluster) = shared.upgrade().map(Cluster).filter(|it| it.is_alive(life)) else {
+            // Ignore events from a crashed incarnation. Its threads keep running if the submission
+            // runs in the test's process.
+            let Some(cluster) =
+                shared.upgrade().map(Cluster).filter(|cluster| cluster.is_alive(life))
+            else {
                 return;
             };
-            if cluster.lab().observers.iter().any(|it| it.takes(life, &event)) {
+            if cluster.lab().observers.iter().any(|observer| observer.takes(life, &event)) {
                 return;
             }
             let hash = trace::payload_hash(&encode(&event));
-            tell(life.server, hash, format_args!("{event:?}"));
+            trace_text(life.server, hash, format_args!("{event:?}"));
             let checker =
-                cluster.lab().checkers.iter().rfind(|it| it.servers.contains(&life.server));
-            let Checker { check, made_at, .. } = checker.expect("the first has all servers");
-            let checked = cluster.ctx().conduct().check(made_at, || check(life.server, event));
-            if let Err(failure) = checked {
+                cluster.lab().checkers.iter().rfind(|entry| entry.servers.contains(&life.server));
+            let Checker { check, registered_at: made_at, .. } =
+                checker.expect("the first has all servers");
+            let result = cluster.ctx().conduct().check(made_at, || check(life.server, event));
+            if let Err(failure) = result {
                 cluster.ctx().fail(failure);
             }
         });
         let (ctx, init) = (cluster.ctx(), (cluster.lab().init)(life.server));
-        let until_crash = |end: ClientEnd| {
+        let wrap_end = |end: ClientEnd| {
             let (name, cluster) = (end.name().to_owned(), Arc::downgrade(&cluster.0));
-            ClientEnd::over(name, Arc::new(UntilCrash { end, cluster, life }))
+            ClientEnd::over(name, Arc::new(CrashAwareEnd { end, cluster, incarnation: life }))
         };
-        let peers = peers.into_iter().map(until_crash).collect();
+        let peers = peers.into_iter().map(wrap_end).collect();
         let env = Env { peers, storage, events };
         let instance =
             ctx.submission().start_as::<C>(life.server, &cluster.name(life.server), &init, env);
         let instance = instance.ok_or_else(|| ctx.failure(format!("no `{}` is there", C::KIND)))?;
         let server = instance.services().into_iter().fold(Server::new(), Server::service);
-        let tap = cluster.lab().remarks(life, life.server, observed);
+        let tap = cluster.lab().logger(life, life.server, taps);
         Ok((instance, server.describing(C::DESCRIBED).tapped(tap)))
     }
 
@@ -214,8 +236,8 @@ impl<C: Contract> Servers for Objects<C> {
     }
 
     fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
-        let observed = self.observers.iter().filter_map(|it| it.link(from, to)).collect();
-        end.tapped(self.remarks(from, to, observed))
+        let taps = self.observers.iter().filter_map(|observer| observer.link(from, to)).collect();
+        end.tapped(self.logger(from, to, taps))
     }
 
     fn separate_saves(instance: &Instance<C>, count: u32) {
@@ -239,30 +261,33 @@ impl<C: Contract> fmt::Debug for Objects<C> {
     }
 }
 
-/// A way to a peer. Beside the test, the threads of a crashed life go on; here they stop for good,
-/// so that their retries count against no limit.
-struct UntilCrash<S: Servers> {
+/// A wrapper around a `ClientEnd` that blocks the calling thread forever once its incarnation has
+/// crashed.
+///
+/// If the submission runs in the test's process, the threads of a crashed incarnation keep running.
+/// Blocking them prevents their retries from counting against any limit.
+struct CrashAwareEnd<S: Servers> {
     end: ClientEnd,
-    cluster: Weak<Shared<S>>,
-    life: Incarnation,
+    cluster: Weak<ClusterInner<S>>,
+    incarnation: Incarnation,
 }
 
-impl<S: Servers> UntilCrash<S> {
-    fn end(&self) -> &ClientEnd {
-        if !self.cluster.upgrade().is_some_and(|it| Cluster(it).is_alive(self.life)) {
+impl<S: Servers> CrashAwareEnd<S> {
+    fn end_if_alive(&self) -> &ClientEnd {
+        if !self.cluster.upgrade().is_some_and(|inner| Cluster(inner).is_alive(self.incarnation)) {
             Slot::<()>::new().wait();
         }
         &self.end
     }
 }
 
-impl<S: Servers> Carrier for UntilCrash<S> {
+impl<S: Servers> Carrier for CrashAwareEnd<S> {
     fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
-        self.end().exchange(method, request)
+        self.end_if_alive().exchange(method, request)
     }
 
     fn post(&self, method: &str, request: Vec<u8>) -> Option<Vec<u8>> {
-        self.end().post(method, request);
+        self.end_if_alive().post(method, request);
         None
     }
 }

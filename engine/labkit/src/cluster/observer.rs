@@ -1,4 +1,4 @@
-//! The checkers of another lab, on which this one builds.
+//! Lets a lab reuse the checkers of another lab that it builds on.
 
 use std::sync::Arc;
 
@@ -7,8 +7,8 @@ use labrpc::tap::{HandleTap, SendTap};
 
 use super::{ClusterEvent, Incarnation, ServerId};
 
-/// Watches the messages, saves and crashes of a cluster of [`Objects`](super::Objects) whose events
-/// have the type `E`. Its functions must not wait, and by default watch nothing.
+/// Observes the messages, saves and crashes in a cluster of [`Objects`](super::Objects) that emit
+/// events of type `E`. The methods must not block. Their default implementations do nothing.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -29,33 +29,34 @@ use super::{ClusterEvent, Incarnation, ServerId};
 /// # Ok(()) });
 /// ```
 pub trait Observer<E>: Send + Sync {
-    /// Called before `life` of a server or client is made. Returns the tap for the requests that it
-    /// handles, if they are to be watched.
-    fn starts(&self, life: Incarnation) -> Option<Arc<dyn HandleTap>> {
-        let _ = life;
+    /// Called before a server or client starts a new `incarnation`. Returns a tap that observes the
+    /// requests which the incarnation handles, or `None` to not observe them.
+    fn starts(&self, incarnation: Incarnation) -> Option<Arc<dyn HandleTap>> {
+        let _ = incarnation;
         None
     }
 
-    /// Called after [`starts`](Self::starts), with the storage that `life` gets.
+    /// Called after [`starts`](Self::starts), with the storage that `incarnation` starts from.
     #[doc(hidden)]
-    fn restores(&self, life: Incarnation, storage: &Persister) {
-        let _ = (life, storage);
+    fn restores(&self, incarnation: Incarnation, storage: &Persister) {
+        let _ = (incarnation, storage);
     }
 
-    /// Returns the tap for the calls of `from` to the server `to`, if they are to be watched.
+    /// Returns a tap that observes the calls from the incarnation `from` to the server `to`, or
+    /// `None` to not observe them.
     fn link(&self, from: Incarnation, to: ServerId) -> Option<Arc<dyn SendTap>> {
         let _ = (from, to);
         None
     }
 
-    /// Called with each event of a living server. Returns whether the event was meant for this
-    /// observer; then neither the trace nor the lab's own check gets it.
-    fn takes(&self, life: Incarnation, event: &E) -> bool {
-        let _ = (life, event);
+    /// Called for each event that a running server emits. Returns `true` to consume the event. A
+    /// consumed event is neither written to the trace nor passed to the lab's checker.
+    fn takes(&self, incarnation: Incarnation, event: &E) -> bool {
+        let _ = (incarnation, event);
         false
     }
 
-    /// Called with each change of the cluster.
+    /// Called for each change in the cluster, such as a disconnect or a save.
     fn on_event(&self, event: ClusterEvent) {
         let _ = event;
     }

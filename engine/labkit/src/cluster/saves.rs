@@ -1,4 +1,5 @@
-//! The fault that crashes a server right after a save, before anything else that it does is seen.
+//! Implements the fault that crashes a server right after it saves its state, before any of its
+//! later actions become visible.
 
 use std::sync::{Arc, Weak};
 
@@ -6,38 +7,41 @@ use labapi::Persister;
 use labrt::sync::Slot;
 use labrt::time::Duration;
 
-use super::{Cluster, ClusterEvent, Incarnation, ServerId, Servers, Shared};
+use super::{Cluster, ClusterEvent, ClusterInner, Incarnation, ServerId, Servers};
 
-/// A crash that waits for a save of one server.
+/// The state of a crash that is triggered when a server saves its state.
 #[derive(Debug, Default)]
 pub(super) enum SaveCrash {
-    /// None is planned.
+    /// No crash is scheduled.
     #[default]
     Off,
-    /// It comes after so many more saves; the slot gets the server then.
+    /// The server crashes after this number of further saves. The slot then receives the server's
+    /// ID.
     Armed(u32, Slot<ServerId>),
-    /// It has come. The storage stays this, whatever the instance saves until it is killed.
-    Struck(Arc<[u8]>),
+    /// The crash was triggered with this saved state. Anything that the instance saves before it is
+    /// stopped is discarded.
+    Triggered(Arc<[u8]>),
 }
 
-/// The storage of `life`, which begins with `state`.
-pub(super) fn persister<S: Servers>(
-    cluster: &Weak<Shared<S>>,
-    life: Incarnation,
+/// Creates the storage for `incarnation`, with `state` as its initial content. The storage notifies
+/// the cluster of each save.
+pub(super) fn new_persister<S: Servers>(
+    cluster: &Weak<ClusterInner<S>>,
+    incarnation: Incarnation,
     state: Arc<[u8]>,
 ) -> Persister {
     let cluster = Weak::clone(cluster);
     Persister::forwarding(state, move |state| {
         if let Some(shared) = cluster.upgrade() {
-            Cluster(shared).saved(life, state);
+            Cluster(shared).on_save(incarnation, state);
         }
     })
 }
 
 impl<S: Servers> Cluster<S> {
-    /// Runs `cause`, and crashes the first of `servers` that saves for the `nth` time from now,
-    /// counted from 1. Returns that server, which stays down; `None` if there was none within
-    /// `timeout` after `cause`.
+    /// Runs `cause`, and crashes the first server in `servers` that performs its `nth` save
+    /// (1-based) after this call. Returns that server, which stays down. Returns `None` if no
+    /// server reaches that save within `timeout` after `cause` returns.
     ///
     /// ```
     /// # use labkit::{cluster::*, doctest::*};
@@ -53,17 +57,19 @@ impl<S: Servers> Cluster<S> {
         timeout: Duration,
         cause: impl FnOnce(),
     ) -> Option<ServerId> {
-        let struck = Slot::new();
+        let victim_slot = Slot::new();
         for &server in servers {
             let Some((instance, _)) = self.instance(server) else { continue };
             S::separate_saves(&instance, nth);
-            self.0.places.lock()[server].save_crash = SaveCrash::Armed(nth, struck.clone());
+            self.0.members.lock()[server].save_crash = SaveCrash::Armed(nth, victim_slot.clone());
         }
         cause();
-        struck.wait_timeout(timeout);
+        victim_slot.wait_timeout(timeout);
         self.disarm();
-        // On the real clock a second one may have been struck before it was disarmed.
-        let victims = self.servers_where(|place| matches!(place.save_crash, SaveCrash::Struck(_)));
+        // There may be several victims, because on the real clock a second server can trigger its
+        // crash before it is disarmed.
+        let victims =
+            self.servers_where(|member| matches!(member.save_crash, SaveCrash::Triggered(_)));
         for &server in &victims {
             self.crash(server);
         }
@@ -71,36 +77,38 @@ impl<S: Servers> Cluster<S> {
     }
 
     fn disarm(&self) {
-        for place in self.0.places.lock().iter_mut() {
-            if matches!(place.save_crash, SaveCrash::Armed(..)) {
-                place.save_crash = SaveCrash::Off;
+        for member in self.0.members.lock().iter_mut() {
+            if matches!(member.save_crash, SaveCrash::Armed(..)) {
+                member.save_crash = SaveCrash::Off;
             }
         }
     }
 
-    /// Runs on the thread that saves, which may hold the server's lock: it must not wait.
-    fn saved(&self, life: Incarnation, state: &[u8]) {
-        if self.is_alive(life) {
-            self.lab().on_event(ClusterEvent::Saved(life, state.len()));
+    /// Handles a save by `incarnation`, and triggers the scheduled crash if it is due. This
+    /// function must not block, because it runs on the saving thread, which may hold the server's
+    /// lock.
+    fn on_save(&self, incarnation: Incarnation, state: &[u8]) {
+        if self.is_alive(incarnation) {
+            self.lab().on_event(ClusterEvent::Saved(incarnation, state.len()));
         }
-        let struck = {
-            let place = &mut self.0.places.lock()[life.server];
-            let SaveCrash::Armed(left, struck) = &mut place.save_crash else { return };
-            if place.life != life.number {
+        let victim_slot = {
+            let member = &mut self.0.members.lock()[incarnation.server];
+            let SaveCrash::Armed(saves_left, victim_slot) = &mut member.save_crash else { return };
+            if member.incarnation != incarnation.number {
                 return;
             }
-            *left = left.saturating_sub(1);
-            if *left > 0 {
+            *saves_left = saves_left.saturating_sub(1);
+            if *saves_left > 0 {
                 return;
             }
-            let struck = struck.clone();
-            place.save_crash = SaveCrash::Struck(state.into());
-            struck
+            let victim_slot = victim_slot.clone();
+            member.save_crash = SaveCrash::Triggered(state.into());
+            victim_slot
         };
         self.disarm();
-        self.disconnect(life.server);
-        self.cut_off(life);
-        self.lab().on_event(ClusterEvent::CrashedAfterSave(life));
-        struck.set(life.server);
+        self.disconnect(incarnation.server);
+        self.cut_off(incarnation);
+        self.lab().on_event(ClusterEvent::CrashedAfterSave(incarnation));
+        victim_slot.set(incarnation.server);
     }
 }

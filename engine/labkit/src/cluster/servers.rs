@@ -1,4 +1,4 @@
-//! The trait that a lab implements to put servers of any kind into a cluster.
+//! Defines the trait that a lab implements to run servers of any kind in a cluster.
 
 use labapi::Persister;
 use labrpc::{ClientEnd, Server};
@@ -6,20 +6,20 @@ use labrpc::{ClientEnd, Server};
 use super::{Cluster, Incarnation, ServerId};
 use crate::Result;
 
-/// What a new instance is made from. [`Servers`] has an example.
+/// The inputs for creating a new server instance. See [`Servers`] for an example.
 #[derive(Debug)]
 pub struct StartContext {
-    /// The incarnation that begins.
+    /// The incarnation that is starting.
     pub life: Incarnation,
-    /// Client ends to all servers, indexed by server number.
+    /// The RPC endpoints for calling each server, indexed by server ID.
     pub peers: Vec<ClientEnd>,
-    /// The storage, with what the incarnation before had saved.
+    /// The server's storage, which contains the state that the previous incarnation saved.
     pub storage: Persister,
 }
 
-/// Makes and watches the instances of a cluster. Most labs use [`Objects`](super::Objects).
-/// Implement it for servers that are no objects of a contract, such as stand-ins that the test
-/// provides.
+/// Creates and observes the server instances of a cluster. Most labs use
+/// [`Objects`](super::Objects). Implement this trait for servers that do not implement a contract,
+/// such as mock servers that the test provides.
 ///
 /// ```
 /// # use labkit::{cluster::*, doctest::*};
@@ -47,27 +47,32 @@ pub struct StartContext {
 /// # Ok(()) });
 /// ```
 pub trait Servers: Sized + Send + Sync + 'static {
-    /// The test's handle on one incarnation.
+    /// The handle through which the test accesses one incarnation of a server.
     type Instance: Clone + Send + 'static;
 
-    /// Makes an instance of `cluster` from `start`. Returns it, and the RPC server for its peers.
+    /// Creates a server instance for `cluster` from `start`. Returns the instance and the RPC
+    /// server that handles calls from its peers.
     fn start(cluster: &Cluster<Self>, start: StartContext) -> Result<(Self::Instance, Server)>;
 
-    /// Ends `instance`, of the incarnation `life`. It is off the network and has no storage by
-    /// then. The default drops it.
-    fn stop(cluster: &Cluster<Self>, life: Incarnation, instance: Self::Instance) {
-        let _ = (cluster, life, instance);
+    /// Stops `instance`, which belongs to `incarnation`. At this point, the instance is already
+    /// detached from the network and from its storage. The default implementation drops the
+    /// instance.
+    fn stop(cluster: &Cluster<Self>, incarnation: Incarnation, instance: Self::Instance) {
+        let _ = (cluster, incarnation, instance);
     }
 
-    /// Returns `end`, which leads from the incarnation `from` to the server `to`, with any
-    /// [tap](labrpc::tap) that is to see its calls.
+    /// Attaches any [taps](labrpc::tap) that should observe the calls through `end`, and returns
+    /// `end`. The calls go from the incarnation `from` to the server `to`.
     fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd;
 
-    /// Lets each of the next `count` saves of `instance` reach its storage by itself.
+    /// Makes each of the next `count` saves of `instance` reach the storage separately, so that a
+    /// crash can happen between them. Otherwise, an instance in another process may merge
+    /// consecutive saves.
     fn separate_saves(instance: &Self::Instance, count: u32);
 
-    /// Is called before a crash or a cut, and after a start or a heal. So a checker never takes a
-    /// server for connected, or a network for reliable, that is not.
+    /// Called for each change in the cluster. The call comes before a crash or a disconnect, but
+    /// after a start or a heal. This order ensures that a checker never wrongly assumes that a
+    /// server is connected or that the network is reliable.
     fn on_event(&self, event: ClusterEvent) {
         #[expect(deprecated, reason = "an earlier suite implements only that")]
         self.changed(event.into());
@@ -81,7 +86,7 @@ pub trait Servers: Sized + Send + Sync + 'static {
     }
 }
 
-/// A change of a cluster. [`Observer`](super::Observer) has an example.
+/// A change in a cluster. See [`Observer`](super::Observer) for an example.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClusterEvent {
     /// The server is connected (`true`) or disconnected.
@@ -90,12 +95,13 @@ pub enum ClusterEvent {
     Reliable(bool),
     /// Long reordering is switched on (`true`) or off.
     Reordering(bool),
-    /// The incarnation has saved this many bytes.
+    /// The incarnation has saved its state. The second field is the size in bytes.
     Saved(Incarnation, usize),
-    /// The incarnation is off the network for good.
+    /// The incarnation has been permanently removed from the network.
     CutOff(Incarnation),
-    /// The incarnation has crashed right after a save. It is stopped a little later.
+    /// The incarnation has crashed right after a save. Its instance is stopped shortly afterwards.
     CrashedAfterSave(Incarnation),
-    /// The incarnation's storage is about to be copied for the next. Only here may a listener wait.
+    /// The incarnation's storage is about to be copied for the next incarnation. This is the only
+    /// event whose handler may block.
     Ending(Incarnation),
 }

@@ -1,4 +1,4 @@
-//! The groups of a cluster's servers, their fixed links, and the roles that they take.
+//! Defines the groups, fixed links and roles of the servers in a cluster.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,14 +10,15 @@ use protocol::trace::{Lane, TraceEvent};
 use super::ServerId;
 use crate::bookkeeping::Lock;
 
-/// Names the servers of a cluster, for the test, the log, the timeline and scenarios.
+/// Gives names to the servers of a cluster. Tests, logs, timelines and scenarios use these names.
 ///
-/// A *group* is a fixed run of servers, such as one replica set. A *role*, such as `backup`, moves
-/// between servers as the test [assigns](Self::assign) it. Clones share their roles, so a checker
-/// can keep them up to date.
+/// A *group* is a fixed range of servers, such as one replica set. A *role*, such as `backup`,
+/// moves between servers when the test [assigns](Self::assign) it. All clones of a topology share
+/// the role assignments, so a checker can keep them up to date.
 ///
-/// All groups are on one network. Servers are numbered across groups, and each server and client
-/// has all servers as its `peers`. Tell it in the contract's `Init` which of them are its own.
+/// All groups are on one network, and server IDs are unique across groups. Each server and client
+/// has all servers as its `peers`. Use the contract's `Init` to specify which peers belong to its
+/// group.
 ///
 /// ```
 /// # use labkit::doctest::Store;
@@ -41,7 +42,7 @@ pub struct Topology {
     groups: Vec<(String, Range<ServerId>)>,
     pub(super) clients: usize,
     roles: Vec<(String, Arc<Lock<Vec<ServerId>>>)>,
-    /// The pairs of servers that have a link; `None` if all have.
+    /// The pairs of servers that have a link, or `None` if all servers are linked to each other.
     links: Option<BTreeSet<(ServerId, ServerId)>>,
 }
 
@@ -51,23 +52,23 @@ impl Topology {
         Self::default()
     }
 
-    /// Adds the group `name` with `servers` servers. They get the next free numbers.
+    /// Adds a group called `name` with `servers` servers. The servers get the next free IDs.
     ///
     /// # Panics
-    /// If a group or a role has that name already.
+    /// If a group or a role already has that name.
     #[track_caller]
     pub fn group(mut self, name: &str, servers: usize) -> Self {
-        self.groups.push((self.unused(name), self.size()..self.size() + servers));
+        self.groups.push((self.validate_new_name(name), self.size()..self.size() + servers));
         self
     }
 
-    /// Sets the number of clients. They are numbered after all servers.
+    /// Sets the number of clients. Client IDs follow the server IDs.
     pub fn clients(self, clients: usize) -> Self {
         Self { clients, ..self }
     }
 
-    /// Gives the servers only these links, each in both directions. Faults may cut a link, but
-    /// neither healing nor a restart adds one. Clients still reach every server.
+    /// Restricts the servers to the given bidirectional links. Faults may cut a link, but healing
+    /// and restarts never add other links. Clients can still reach every server.
     ///
     /// ```
     /// # use labkit::cluster::Topology;
@@ -76,34 +77,36 @@ impl Topology {
     /// ```
     ///
     /// # Panics
-    /// If a number is not that of a server. Add the groups first.
+    /// If an ID does not belong to a server. Add the groups first.
     #[track_caller]
     pub fn links(self, pairs: impl IntoIterator<Item = (ServerId, ServerId)>) -> Self {
         let links: BTreeSet<_> = pairs.into_iter().collect();
-        if let Some((one, other)) = links.iter().find(|(a, b)| *a.max(b) >= self.size()) {
+        if let Some((first, second)) = links.iter().find(|(a, b)| *a.max(b) >= self.size()) {
             let size = self.size();
-            panic!("cannot link {one} and {other} among {size} servers; add the groups first");
+            panic!("cannot link {first} and {second} among {size} servers; add the groups first");
         }
         Self { links: Some(links), ..self }
     }
 
-    /// Returns whether `one` and `other` have a [link](Self::links), even if a fault has cut it.
-    /// A server has one to itself, and a client to every server.
-    pub fn has_link(&self, one: ServerId, other: ServerId) -> bool {
+    /// Returns whether the topology has a [link](Self::links) between `first` and `second`, even if
+    /// a fault has cut that link. A server always has a link to itself, and a client has a link to
+    /// every server.
+    pub fn has_link(&self, first: ServerId, second: ServerId) -> bool {
         let Some(links) = &self.links else { return true };
-        one == other
-            || one.max(other) >= self.size()
-            || links.contains(&(one, other))
-            || links.contains(&(other, one))
+        first == second
+            || first.max(second) >= self.size()
+            || links.contains(&(first, second))
+            || links.contains(&(second, first))
     }
 
-    /// Adds the role `name`, which no server has yet. Add roles before you clone the topology.
+    /// Adds a role called `name`, which is not yet assigned to any server. Add roles before you
+    /// clone the topology.
     ///
     /// # Panics
-    /// If a group or a role has that name already.
+    /// If a group or a role already has that name.
     #[track_caller]
     pub fn role(mut self, name: &str) -> Self {
-        self.roles.push((self.unused(name), Arc::default()));
+        self.roles.push((self.validate_new_name(name), Arc::default()));
         self
     }
 
@@ -124,48 +127,49 @@ impl Topology {
         servers.clone()
     }
 
-    /// Returns the name of the group that `server` is in; `None` for a client.
+    /// Returns the name of the group that contains `server`, or `None` for a client.
     pub fn group_of(&self, server: ServerId) -> Option<&str> {
         let (name, _) = self.groups.iter().find(|(_, servers)| servers.contains(&server))?;
         Some(name)
     }
 
-    /// Returns the servers that have the role `name` now, or else those of the group `name`.
-    /// Crashed servers are among them.
+    /// Returns the servers that currently have the role `name`, or the members of the group `name`.
+    /// The result includes crashed servers.
     ///
     /// # Panics
     /// If there is no such role or group.
     #[track_caller]
     pub fn servers(&self, name: &str) -> Vec<ServerId> {
-        match self.holders(name) {
+        match self.role_holders(name) {
             Some(holders) => holders.lock().clone(),
             None => self.members(name).collect(),
         }
     }
 
-    /// Gives `role` to exactly `servers`, and takes it from all others. It never waits, so a
-    /// checker may call it. Numbers that are no server's are ignored, since they may come from a
-    /// faulty solution.
+    /// Assigns `role` to `servers`, and removes it from all other servers. This method never
+    /// blocks, so a checker may call it. Invalid server IDs are ignored, because they may come from
+    /// a faulty solution.
     ///
     /// # Panics
     /// If there is no such role.
     #[track_caller]
     pub fn assign(&self, role: &str, servers: impl IntoIterator<Item = ServerId>) {
-        let Some(holders) = self.holders(role) else {
+        let Some(holders) = self.role_holders(role) else {
             panic!("the cluster has no role `{role}`; add it with `Topology::role`");
         };
-        let named: Vec<ServerId> = servers.into_iter().collect();
-        let now = (0..self.size()).filter(|server| named.contains(server)).collect();
-        let before = std::mem::replace(&mut *holders.lock(), now);
-        for server in (0..self.size()).filter(|it| before.contains(it) != named.contains(it)) {
+        let assigned: Vec<ServerId> = servers.into_iter().collect();
+        let current = (0..self.size()).filter(|server| assigned.contains(server)).collect();
+        let previous = std::mem::replace(&mut *holders.lock(), current);
+        for server in (0..self.size()).filter(|id| previous.contains(id) != assigned.contains(id)) {
             let roles = self.roles.iter().filter(|(_, holders)| holders.lock().contains(&server));
             let roles = roles.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
             trace::remark(TraceEvent::Roles, server as u32, 0, format_args!("{roles}"));
         }
     }
 
-    /// Returns the text that gives `server` its lane in a trace; `None` if it has no name.
-    pub(super) fn lane(&self, server: ServerId) -> Option<String> {
+    /// Returns the trace text that labels the timeline lane of `server`. Returns `None` if `server`
+    /// is not in a named group.
+    pub(super) fn lane_label(&self, server: ServerId) -> Option<String> {
         let group = self.groups.iter().position(|(_, servers)| servers.contains(&server))?;
         let name = match &self.groups[group] {
             (name, _) if name.is_empty() => return None,
@@ -175,13 +179,14 @@ impl Topology {
         Some(Lane { group, name: &name }.to_string())
     }
 
-    fn holders(&self, role: &str) -> Option<&Lock<Vec<ServerId>>> {
+    fn role_holders(&self, role: &str) -> Option<&Lock<Vec<ServerId>>> {
         self.roles.iter().find(|(name, _)| name == role).map(|(_, holders)| &**holders)
     }
 
     #[track_caller]
-    fn unused(&self, name: &str) -> String {
-        let is_used = self.holders(name).is_some() || self.groups.iter().any(|it| it.0 == name);
+    fn validate_new_name(&self, name: &str) -> String {
+        let is_used =
+            self.role_holders(name).is_some() || self.groups.iter().any(|group| group.0 == name);
         assert!(!is_used, "the topology has `{name}` already; take another name");
         name.to_owned()
     }

@@ -1,9 +1,11 @@
-//! Calls on a network that does nothing to them.
+//! Tests RPCs on a network without faults.
 
 use labrpc::RpcError;
 use labrt::thread;
 
-use super::probe::{Kind, LENGTH, NAME, Record, TEXT, TURN, add, connect, name};
+use super::probe::{
+    Kind, LENGTH_RPC, NAME_RPC, REVERSE_RPC, Record, TEXT_RPC, add_probe, connect, name_reply,
+};
 use super::test;
 use crate::expect::{check, equal};
 use crate::threads::join;
@@ -24,15 +26,15 @@ pub(super) const BASIC: Test = test(
 
 fn basic(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
-    equal("reply", end.call(NAME, &111_u64), Ok(name(111)))?;
+    equal("reply", end.call(NAME_RPC, &111_u64), Ok(name_reply(111)))?;
     equal("numbers handled", probe.log(), vec![111])?;
 
     ctx.step(2);
-    equal("reply", end.call(LENGTH, &"four"), Ok(4_u64))?;
+    equal("reply", end.call(LENGTH_RPC, &"four"), Ok(4_u64))?;
 
     ctx.step(3);
     let reply = end.call::<_, u64>("Probe.Missing", &1_u64);
@@ -41,7 +43,7 @@ fn basic(ctx: &Context) -> Result<(), Failure> {
     })?;
 
     ctx.step(4);
-    let reply = end.call::<_, u64>(LENGTH, &[200_u8, 1]);
+    let reply = end.call::<_, u64>(LENGTH_RPC, &[200_u8, 1]);
     check(matches!(reply, Err(RpcError::Codec(_))), || {
         format!("expected a decoding error, saw {reply:?}")
     })
@@ -57,7 +59,7 @@ pub(super) const TYPES: Test = test(
 
 fn types(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let _probe = add(network, "server");
+    let _probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
@@ -69,13 +71,13 @@ fn types(ctx: &Context) -> Result<(), Failure> {
     };
     let empty = Record { number: 0, text: String::new(), list: Vec::new(), kind: Kind::Empty };
     for record in [full, empty] {
-        let reply = end.call(TURN, &record);
-        equal("reply", reply, Ok(record.turned()))?;
+        let reply = end.call(REVERSE_RPC, &record);
+        equal("reply", reply, Ok(record.reversed()))?;
     }
 
     ctx.step(2);
     let text = "x".repeat(1_000_000);
-    equal("length", end.call(LENGTH, &text), Ok(1_000_000_u64))
+    equal("length", end.call(LENGTH_RPC, &text), Ok(1_000_000_u64))
 }
 
 pub(super) const COUNTS: Test = test(
@@ -91,10 +93,10 @@ fn counts(ctx: &Context) -> Result<(), Failure> {
     ctx.set_servers(2);
     ctx.step(1);
     for (server, calls) in [("server 0", 17), ("server 1", 5)] {
-        let _probe = add(network, server);
+        let _probe = add_probe(network, server);
         let end = connect(network, &format!("to {server}"), server);
         for number in 0..calls {
-            equal("reply", end.call(NAME, &number), Ok(name(number)))?;
+            equal("reply", end.call(NAME_RPC, &number), Ok(name_reply(number)))?;
         }
         equal(server, network.rpc_count(server), calls)?;
     }
@@ -110,27 +112,28 @@ pub(super) const BYTES: Test = test(
 );
 
 fn bytes(ctx: &Context) -> Result<(), Failure> {
-    const LARGE: u64 = 128 * 1024;
+    const PAYLOAD_BYTES: u64 = 128 * 1024;
     const CALLS: u64 = 17;
-    /// The encoding may add this much to a text: its length and a small number the other way.
-    const OVERHEAD: u64 = 16;
+    /// Maximum number of bytes per call in addition to the string itself. This covers the length
+    /// prefix and the small number that is sent in the opposite direction.
+    const MAX_OVERHEAD: u64 = 16;
     let network = ctx.network();
-    let _probe = add(network, "server");
+    let _probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
-    let text = "x".repeat(LARGE as usize);
+    let text = "x".repeat(PAYLOAD_BYTES as usize);
 
     for (step, large_reply) in [(1, false), (2, true)] {
         ctx.step(step);
         let before = network.total_bytes();
         for _ in 0..CALLS {
             if large_reply {
-                equal("reply", end.call(TEXT, &LARGE), Ok(text.clone()))?;
+                equal("reply", end.call(TEXT_RPC, &PAYLOAD_BYTES), Ok(text.clone()))?;
             } else {
-                equal("reply", end.call(LENGTH, &text), Ok(LARGE))?;
+                equal("reply", end.call(LENGTH_RPC, &text), Ok(PAYLOAD_BYTES))?;
             }
         }
         let counted = network.total_bytes() - before;
-        let range = CALLS * LARGE..=CALLS * (LARGE + OVERHEAD);
+        let range = CALLS * PAYLOAD_BYTES..=CALLS * (PAYLOAD_BYTES + MAX_OVERHEAD);
         check(range.contains(&counted), || format!("bytes: expected {range:?}, saw {counted}"))?;
     }
     Ok(())
@@ -148,7 +151,7 @@ fn concurrent_many(ctx: &Context) -> Result<(), Failure> {
     const CLIENTS: u64 = 20;
     const CALLS: u64 = 10;
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
 
     ctx.step(1);
     let clients: Vec<_> = (0..CLIENTS)
@@ -156,7 +159,7 @@ fn concurrent_many(ctx: &Context) -> Result<(), Failure> {
             let end = connect(network, &format!("client {client}"), "server");
             thread::spawn(move || {
                 (client * 100..client * 100 + CALLS)
-                    .try_for_each(|n| equal("reply", end.call(NAME, &n), Ok(name(n))))
+                    .try_for_each(|n| equal("reply", end.call(NAME_RPC, &n), Ok(name_reply(n))))
             })
         })
         .collect();
@@ -180,12 +183,12 @@ pub(super) const SERIAL: Test = test(
 fn serial(ctx: &Context) -> Result<(), Failure> {
     const CALLS: u64 = 10_000;
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
     for number in 0..CALLS {
-        equal("reply", end.call(NAME, &number), Ok(name(number)))?;
+        equal("reply", end.call(NAME_RPC, &number), Ok(name_reply(number)))?;
     }
 
     ctx.step(2);

@@ -1,10 +1,10 @@
-//! Losses, delays and reordering.
+//! Tests how the network drops, delays and reorders messages.
 
 use labrpc::{ClientEnd, RpcError};
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 
-use super::probe::{NAME, add, call_at_once, connect, name, slack};
+use super::probe::{NAME_RPC, add_probe, call_concurrently, connect, name_reply, tolerance};
 use super::test;
 use crate::expect::{check, equal};
 use crate::threads::join;
@@ -24,20 +24,20 @@ pub(super) const UNRELIABLE: Test = test(
 fn unreliable(ctx: &Context) -> Result<(), Failure> {
     const CALLS: u64 = 300;
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
     network.reliable(false);
     let mut replies = 0;
-    for (number, reply) in (0..).zip(call_at_once(&end, CALLS, Duration::ZERO)) {
+    for (number, reply) in (0..).zip(call_concurrently(&end, CALLS, Duration::ZERO)) {
         if reply != Err(RpcError::Failed) {
-            equal("reply", reply, Ok(name(number)))?;
+            equal("reply", reply, Ok(name_reply(number)))?;
             replies += 1;
         }
     }
-    // 81 % are expected to succeed and 90 % to be handled. The bounds are loose: chance alone
-    // breaks them less than once in a hundred million runs.
+    // On average, 81% of the calls succeed and 90% reach the handler. The bounds below are loose,
+    // so they fail by chance less than once in a hundred million runs.
     let handled = probe.log().len() as u64;
     check((CALLS / 2..CALLS).contains(&replies), || {
         format!("expected between half and all of {CALLS} calls to succeed, saw {replies}")
@@ -52,7 +52,7 @@ fn unreliable(ctx: &Context) -> Result<(), Failure> {
 
     ctx.step(2);
     network.reliable(true);
-    let replies = call_at_once(&end, 50, Duration::ZERO);
+    let replies = call_concurrently(&end, 50, Duration::ZERO);
     let lost = replies.iter().filter(|reply| reply.is_err()).count();
     equal("calls lost on a reliable network", lost, 0)
 }
@@ -67,22 +67,22 @@ pub(super) const CONCURRENT_ONE: Test = test(
 
 fn concurrent_one(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
     network.reliable(false);
-    call_at_once(&end, 50, Duration::from_millis(1));
+    call_concurrently(&end, 50, Duration::from_millis(1));
 
     ctx.step(2);
     let log = probe.log();
     check(!log.is_empty() && !log.is_sorted(), || {
         format!("expected calls to overtake each other, saw them handled as {log:?}")
     })?;
-    let mut each = log.clone();
-    each.sort_unstable();
-    each.dedup();
-    equal("calls handled twice", log.len() - each.len(), 0)
+    let mut distinct = log.clone();
+    distinct.sort_unstable();
+    distinct.dedup();
+    equal("calls handled twice", log.len() - distinct.len(), 0)
 }
 
 pub(super) const LONG_DELAYS: Test = test(
@@ -96,12 +96,12 @@ pub(super) const LONG_DELAYS: Test = test(
 fn long_delays(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
     let end = connect(network, "client", "nobody");
-    for (step, on, longest, usual) in [(1, true, 7.0, 2.0), (2, false, 0.1, 0.02)] {
+    for (step, on, max_s, min_s) in [(1, true, 7.0, 2.0), (2, false, 0.1, 0.02)] {
         ctx.step(step);
         network.long_delays(on);
-        let waits = times_of(&end, 40, &Err(RpcError::Failed))?;
+        let waits = time_calls(&end, 40, &Err(RpcError::Failed))?;
         let slowest = waits.iter().max().copied().unwrap_or_default();
-        let range = Duration::from_secs_f64(usual)..=Duration::from_secs_f64(longest) + slack();
+        let range = Duration::from_secs_f64(min_s)..=Duration::from_secs_f64(max_s) + tolerance();
         check(range.contains(&slowest), || {
             format!("expected the slowest call to fail after {range:?}, it did after {slowest:?}")
         })?;
@@ -118,33 +118,34 @@ pub(super) const LONG_REORDERING: Test = test(
 );
 
 fn long_reordering(ctx: &Context) -> Result<(), Failure> {
-    const LEAST: Duration = Duration::from_millis(200);
-    const MOST: Duration = Duration::from_millis(2200);
+    const MIN_DELAY: Duration = Duration::from_millis(200);
+    const MAX_DELAY: Duration = Duration::from_millis(2200);
     let network = ctx.network();
-    let _probe = add(network, "server");
+    let _probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
     network.long_reordering(true);
-    let times = times_of(&end, 100, &Ok(name(0)))?;
-    let late = times.iter().filter(|time| **time >= LEAST).count();
+    let times = time_calls(&end, 100, &Ok(name_reply(0)))?;
+    let late = times.iter().filter(|time| **time >= MIN_DELAY).count();
     check((40..=90).contains(&late), || {
         format!("expected 40 to 90 of 100 replies to be late, saw {late}")
     })?;
     let slowest = times.iter().max().copied().unwrap_or_default();
-    check(slowest <= MOST + slack(), || {
-        format!("expected no reply to be later than {MOST:?}, one came after {slowest:?}")
+    check(slowest <= MAX_DELAY + tolerance(), || {
+        format!("expected no reply to be later than {MAX_DELAY:?}, one came after {slowest:?}")
     })?;
 
     ctx.step(2);
     network.long_reordering(false);
-    let times = times_of(&end, 100, &Ok(name(0)))?;
+    let times = time_calls(&end, 100, &Ok(name_reply(0)))?;
     let slowest = times.iter().max().copied().unwrap_or_default();
-    check(slowest <= slack(), || format!("expected prompt replies, one came after {slowest:?}"))
+    check(slowest <= tolerance(), || format!("expected prompt replies, one came after {slowest:?}"))
 }
 
-/// Makes `calls` calls at once, each of which must end as `expected`; how long each took.
-fn times_of(
+/// Makes `calls` concurrent calls, and returns the duration of each. Fails if the result of any
+/// call differs from `expected`.
+fn time_calls(
     end: &ClientEnd,
     calls: usize,
     expected: &Result<String, RpcError>,
@@ -154,7 +155,7 @@ fn times_of(
             let (end, expected) = (end.clone(), expected.clone());
             thread::spawn(move || {
                 let start = Instant::now();
-                equal("call", end.call(NAME, &0_u64), expected)?;
+                equal("call", end.call(NAME_RPC, &0_u64), expected)?;
                 Ok(start.elapsed())
             })
         })

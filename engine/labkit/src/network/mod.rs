@@ -1,14 +1,14 @@
-//! The suite `labrpc`: the toolkit's own network, tested like a lab.
+//! Defines the suite `labrpc`, which tests the toolkit's simulated network like a lab.
 //!
-//! The tests are those of the courses' network tester, and some for what clusters rely on.
-//! They need nothing of a submission: when one fails, the toolkit is at fault.
+//! The suite contains the network tests of the original courses, plus tests for behaviour that
+//! clusters rely on. The tests do not use a submission, so a failure means a bug in the toolkit.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `calls` | calls on a network that does nothing to them |
-//! | `faults` | losses, delays and reordering |
-//! | `outages` | ends that are disabled and servers that go away |
-//! | `probe` | the server that the tests call, and helpers for their checks |
+//! | `calls` | calls on a network without faults |
+//! | `faults` | message loss, delays and reordering |
+//! | `outages` | disabled client ends and removed servers |
+//! | `probe` | the server that the tests call, and shared test helpers |
 
 mod calls;
 mod faults;
@@ -18,7 +18,7 @@ mod probe;
 use crate::Suite;
 use crate::suite::test;
 
-/// The suite.
+/// The `labrpc` suite, which tests the simulated network.
 pub const SUITE: Suite = Suite {
     id: "labrpc",
     title: "The simulated network",

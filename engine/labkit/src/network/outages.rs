@@ -1,17 +1,17 @@
-//! Ends that are disabled, and servers that go away.
+//! Tests calls through disabled client ends, and calls to servers that are removed or replaced.
 
 use labrpc::{ClientEnd, Network, RpcError};
 use labrt::thread::{self, JoinHandle};
 use labrt::time::{Duration, Instant};
 
-use super::probe::{HANG, NAME, Probe, add, connect, name, slack};
+use super::probe::{HANG_RPC, NAME_RPC, Probe, add_probe, connect, name_reply, tolerance};
 use super::test;
 use crate::expect::{check, equal};
 use crate::threads::join;
 use crate::{Context, Failure, Test};
 
 fn call(end: &ClientEnd) -> Result<String, RpcError> {
-    end.call(NAME, &1_u64)
+    end.call(NAME_RPC, &1_u64)
 }
 
 pub(super) const DISCONNECT: Test = test(
@@ -25,7 +25,7 @@ pub(super) const DISCONNECT: Test = test(
 fn disconnect(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
     network.long_delays(false);
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = network.make_end("client");
     network.connect("client", "server");
 
@@ -33,7 +33,7 @@ fn disconnect(ctx: &Context) -> Result<(), Failure> {
     equal("call", call(&end), Err(RpcError::Failed))?;
     ctx.step(2);
     network.enable("client", true);
-    equal("call", call(&end), Ok(name(1)))?;
+    equal("call", call(&end), Ok(name_reply(1)))?;
     ctx.step(3);
     network.enable("client", false);
     equal("call", call(&end), Err(RpcError::Failed))?;
@@ -55,7 +55,7 @@ pub(super) const REGRESSION_1: Test = test(
 fn regression_1(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
     network.long_delays(true);
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
@@ -73,9 +73,9 @@ fn regression_1(ctx: &Context) -> Result<(), Failure> {
     ctx.step(2);
     network.enable("client", true);
     let start = Instant::now();
-    equal("call", call(&end), Ok(name(1)))?;
+    equal("call", call(&end), Ok(name_reply(1)))?;
     let took = start.elapsed();
-    check(took <= slack(), || format!("expected the call to take no time, it took {took:?}"))?;
+    check(took <= tolerance(), || format!("expected the call to take no time, it took {took:?}"))?;
 
     ctx.step(3);
     for waiting in calls {
@@ -84,38 +84,39 @@ fn regression_1(ctx: &Context) -> Result<(), Failure> {
     equal("calls handled", probe.log().len(), 1)
 }
 
-/// A call whose handler hangs, in a thread of its own, which tells the call's end.
-struct Hanging(JoinHandle<(Result<String, RpcError>, Instant)>);
+/// A call to a blocking handler, made on a separate thread. The thread returns the call's result
+/// and the time at which the call returned.
+struct HangingCall(JoinHandle<(Result<String, RpcError>, Instant)>);
 
-impl Hanging {
-    /// Calls, and returns when the handler has started.
+impl HangingCall {
+    /// Starts the call, and returns once the handler is running.
     fn start(end: &ClientEnd, probe: &Probe) -> Result<Self, Failure> {
         let end = end.clone();
-        let caller = thread::spawn(move || (end.call(HANG, &()), Instant::now()));
+        let caller = thread::spawn(move || (end.call(HANG_RPC, &()), Instant::now()));
         probe.wait_for_hanging()?;
         Ok(Self(caller))
     }
 
-    /// Fails unless it still waits.
-    fn still_waits(&self) -> Result<(), Failure> {
+    /// Fails if the call has already returned.
+    fn expect_pending(&self) -> Result<(), Failure> {
         check(!self.0.is_finished(), || {
             "expected the call to wait for its handler, it has ended".into()
         })
     }
 
-    /// Fails unless the call failed promptly after `since`.
-    fn failed_promptly(self, since: Instant) -> Result<(), Failure> {
-        let (reply, ended) = join(self.0);
+    /// Waits for the call to return, and checks that it failed shortly after `since`.
+    fn expect_prompt_failure(self, since: Instant) -> Result<(), Failure> {
+        let (reply, ended_at) = join(self.0);
         equal("call in flight", reply, Err(RpcError::Failed))?;
-        let took = ended.duration_since(since);
-        check(took <= slack(), || {
+        let took = ended_at.duration_since(since);
+        check(took <= tolerance(), || {
             format!("expected the waiting call to fail promptly, it took {took:?}")
         })
     }
 }
 
-/// Fails if one of ten calls succeeds.
-fn no_call_succeeds(network: &Network, end: &ClientEnd) -> Result<(), Failure> {
+/// Makes ten calls through `end`, and checks that all of them fail.
+fn expect_calls_fail(network: &Network, end: &ClientEnd) -> Result<(), Failure> {
     network.long_delays(false);
     (0..10).try_for_each(|_| equal("call", call(end), Err(RpcError::Failed)))
 }
@@ -135,20 +136,20 @@ pub(super) const KILLED: Test = test(
 
 fn killed(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client", "server");
 
     ctx.step(1);
-    let hanging = Hanging::start(&end, &probe)?;
+    let hanging = HangingCall::start(&end, &probe)?;
     ctx.step(2);
     thread::sleep(Duration::from_secs(1));
-    hanging.still_waits()?;
+    hanging.expect_pending()?;
     ctx.step(3);
-    let removed = Instant::now();
+    let removed_at = Instant::now();
     network.delete_server("server");
-    hanging.failed_promptly(removed)?;
+    hanging.expect_prompt_failure(removed_at)?;
     ctx.step(4);
-    no_call_succeeds(network, &end)
+    expect_calls_fail(network, &end)
 }
 
 pub(super) const DISCONNECT_WAITING: Test = test(
@@ -166,24 +167,24 @@ pub(super) const DISCONNECT_WAITING: Test = test(
 
 fn disconnect_waiting(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let probe = add(network, "server");
+    let probe = add_probe(network, "server");
     let end = connect(network, "client 0", "server");
     let other = connect(network, "client 1", "server");
 
     ctx.step(1);
-    let cut_off = Hanging::start(&end, &probe)?;
-    let kept = Hanging::start(&other, &probe)?;
+    let interrupted = HangingCall::start(&end, &probe)?;
+    let unaffected = HangingCall::start(&other, &probe)?;
     ctx.step(2);
-    let disabled = Instant::now();
+    let disabled_at = Instant::now();
     network.enable("client 0", false);
-    cut_off.failed_promptly(disabled)?;
+    interrupted.expect_prompt_failure(disabled_at)?;
     ctx.step(3);
     thread::sleep(Duration::from_secs(1));
-    kept.still_waits()?;
-    equal("call through the other end", call(&other), Ok(name(1)))?;
+    unaffected.expect_pending()?;
+    equal("call through the other end", call(&other), Ok(name_reply(1)))?;
     ctx.step(4);
     network.enable("client 0", true);
-    equal("call", call(&end), Ok(name(1)))
+    equal("call", call(&end), Ok(name_reply(1)))
 }
 
 pub(super) const RESTART: Test = test(
@@ -201,16 +202,16 @@ pub(super) const RESTART: Test = test(
 
 fn restart(ctx: &Context) -> Result<(), Failure> {
     let network = ctx.network();
-    let old = add(network, "server");
+    let old = add_probe(network, "server");
     let end = connect(network, "client", "server");
-    equal("call", call(&end), Ok(name(1)))?;
+    equal("call", call(&end), Ok(name_reply(1)))?;
 
     ctx.step(1);
-    let hanging = Hanging::start(&end, &old)?;
+    let hanging = HangingCall::start(&end, &old)?;
     ctx.step(2);
-    let replaced = Instant::now();
-    let new = add(network, "server");
-    hanging.failed_promptly(replaced)?;
+    let replaced_at = Instant::now();
+    let new = add_probe(network, "server");
+    hanging.expect_prompt_failure(replaced_at)?;
     ctx.step(3);
     let (bytes, handled) = (network.total_bytes(), old.log().len());
     drop(old);
@@ -218,7 +219,7 @@ fn restart(ctx: &Context) -> Result<(), Failure> {
     equal("bytes after a late reply", network.total_bytes(), bytes)?;
     equal("calls the old server handled", handled, 1)?;
     ctx.step(4);
-    equal("call", call(&end), Ok(name(1)))?;
+    equal("call", call(&end), Ok(name_reply(1)))?;
     equal("calls the successor handled", new.log().len(), 1)?;
     equal("calls that arrived", network.rpc_count("server"), 3)
 }

@@ -1,4 +1,4 @@
-//! The server that the tests call, and helpers for their checks.
+//! Provides the RPC server that the network tests call, and shared test helpers.
 
 use std::sync::Arc;
 
@@ -13,18 +13,19 @@ use serde::{Deserialize, Serialize};
 use crate::Failure;
 use crate::threads::join;
 
-/// Takes a number, answers `name-` and the number; the probe logs the number.
-pub(super) const NAME: &str = "Probe.Name";
-/// Takes a text, answers its number of bytes.
-pub(super) const LENGTH: &str = "Probe.Length";
-/// Takes a length, answers a text of that many bytes.
-pub(super) const TEXT: &str = "Probe.Text";
-/// Takes a [`Record`], answers with one in which everything is turned round.
-pub(super) const TURN: &str = "Probe.Turn";
-/// Says that it has started, then hangs until the probe lets it go; answers with a text.
-pub(super) const HANG: &str = "Probe.Hang";
+/// The RPC that takes a number, logs it, and returns `name-` followed by the number.
+pub(super) const NAME_RPC: &str = "Probe.Name";
+/// The RPC that takes a string and returns its length in bytes.
+pub(super) const LENGTH_RPC: &str = "Probe.Length";
+/// The RPC that takes a length and returns a string of that many bytes.
+pub(super) const TEXT_RPC: &str = "Probe.Text";
+/// The RPC that takes a [`Record`] and returns it with every field reversed or negated.
+pub(super) const REVERSE_RPC: &str = "Probe.Turn";
+/// The RPC whose handler signals that it has started, blocks until the `Probe` is dropped, and then
+/// returns a string.
+pub(super) const HANG_RPC: &str = "Probe.Hang";
 
-/// Arguments with a bit of everything.
+/// An RPC argument with fields of several types, for testing serialization.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) number: i64,
@@ -33,7 +34,7 @@ pub(super) struct Record {
     pub(super) kind: Kind,
 }
 
-/// An enum with data.
+/// An enum with a unit variant and a struct variant, for testing serialization.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Kind {
     Empty,
@@ -41,7 +42,7 @@ pub(super) enum Kind {
 }
 
 impl Record {
-    pub(super) fn turned(mut self) -> Self {
+    pub(super) fn reversed(mut self) -> Self {
         self.number = -self.number;
         self.text = self.text.chars().rev().collect();
         self.list.reverse();
@@ -53,70 +54,72 @@ impl Record {
     }
 }
 
-/// A server's memory and its brake.
+/// The state of a test server: a log of the numbers that it received, and the channels that control
+/// its blocking handler.
 pub(super) struct Probe {
     log: Arc<Mutex<Vec<u64>>>,
-    started: Receiver<()>,
-    starting: Sender<()>,
-    brake: Receiver<()>,
-    /// Hanging handlers go on once this is dropped.
-    _let_go: Sender<()>,
+    started_rx: Receiver<()>,
+    started_tx: Sender<()>,
+    release_rx: Receiver<()>,
+    /// Dropping this sender unblocks all handlers of `HANG_RPC`.
+    _release_tx: Sender<()>,
 }
 
 impl Probe {
     pub(super) fn new() -> Self {
-        let (starting, started) = unbounded();
-        let (let_go, brake) = unbounded();
-        Self { log: Arc::default(), started, starting, brake, _let_go: let_go }
+        let (started_tx, started_rx) = unbounded();
+        let (release_tx, release_rx) = unbounded();
+        Self { log: Arc::default(), started_rx, started_tx, release_rx, _release_tx: release_tx }
     }
 
-    /// The server, to be added to a network.
+    /// Builds the RPC server for this probe, which can be added to a network.
     pub(super) fn server(&self) -> Server {
         let log = self.log.clone();
-        let (starting, brake) = (self.starting.clone(), self.brake.clone());
+        let (started_tx, release_rx) = (self.started_tx.clone(), self.release_rx.clone());
         let service = Service::new("Probe")
             .method("Name", move |number: u64| {
                 log.lock().push(number);
-                name(number)
+                name_reply(number)
             })
             .method("Length", |text: String| text.len() as u64)
             .method("Text", |length: u64| "x".repeat(length as usize))
-            .method("Turn", |record: Record| record.turned())
+            .method("Turn", |record: Record| record.reversed())
             .method("Hang", move |(): ()| {
-                // Either end may be gone already: the test is over then.
-                let _ = starting.send(());
-                let _ = brake.recv();
+                // Ignore channel errors, because a closed channel only means that the probe was
+                // dropped.
+                let _ = started_tx.send(());
+                let _ = release_rx.recv();
                 "late".to_owned()
             });
         Server::new().service(service)
     }
 
-    /// The numbers that [`NAME`] was called with, in the order in which its handlers ran.
+    /// Returns the arguments of all [`NAME_RPC`] calls, in the order in which the handlers ran.
     pub(super) fn log(&self) -> Vec<u64> {
         self.log.lock().clone()
     }
 
-    /// Waits until one more handler of [`HANG`] hangs.
+    /// Waits until one more handler of [`HANG_RPC`] has started. Fails after 10 s.
     pub(super) fn wait_for_hanging(&self) -> Result<(), Failure> {
         let limit = Duration::from_secs(10);
-        let started = self.started.recv_timeout(limit);
+        let started = self.started_rx.recv_timeout(limit);
         started.map_err(|_| Failure::check("expected the handler to start within 10 s, it did not"))
     }
 }
 
-/// The answer of [`NAME`].
-pub(super) fn name(number: u64) -> String {
+/// Returns the reply of [`NAME_RPC`] for `number`.
+pub(super) fn name_reply(number: u64) -> String {
     format!("name-{number}")
 }
 
-/// Adds a new probe to the network under the name `server`.
-pub(super) fn add(network: &Network, server: &str) -> Probe {
+/// Adds a new `Probe` server to the network under the name `server`.
+pub(super) fn add_probe(network: &Network, server: &str) -> Probe {
     let probe = Probe::new();
     network.add_server(server, probe.server());
     probe
 }
 
-/// A new, enabled end that leads to `server`.
+/// Creates an enabled `ClientEnd` with the name `end` that is connected to `server`.
 pub(super) fn connect(network: &Network, end: &str, server: &str) -> ClientEnd {
     let client = network.make_end(end);
     network.connect(end, server);
@@ -124,25 +127,25 @@ pub(super) fn connect(network: &Network, end: &str, server: &str) -> ClientEnd {
     client
 }
 
-/// Calls [`NAME`] once with each of `0..calls`, all at once, one thread a call, started `apart`
-/// from each other. The replies in the order of the numbers.
-pub(super) fn call_at_once(
+/// Calls [`NAME_RPC`] concurrently with each number in `0..calls`. Each call runs on its own
+/// thread, and the threads start `interval` apart. Returns the replies in the order of the numbers.
+pub(super) fn call_concurrently(
     end: &ClientEnd,
     calls: u64,
-    apart: Duration,
+    interval: Duration,
 ) -> Vec<Result<String, RpcError>> {
     let mut callers = Vec::new();
     for number in 0..calls {
         let end = end.clone();
-        callers.push(thread::spawn(move || end.call(NAME, &number)));
-        thread::sleep(apart);
+        callers.push(thread::spawn(move || end.call(NAME_RPC, &number)));
+        thread::sleep(interval);
     }
     callers.into_iter().map(join).collect()
 }
 
-/// Time that may pass on top of what a network is told to take: on the real clock, that of a busy
-/// machine.
-pub(super) fn slack() -> Duration {
+/// Returns the tolerance that timing checks add to the configured network delays. The tolerance is
+/// larger on the real clock, because the machine may be busy.
+pub(super) fn tolerance() -> Duration {
     match labrt::world::clock() {
         Clock::Sim => Duration::from_millis(100),
         Clock::Real => Duration::from_secs(2),

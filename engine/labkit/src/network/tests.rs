@@ -1,4 +1,5 @@
-//! The suite passes on our network in both worlds, and fails on networks that do less.
+//! Checks that the `labrpc` suite passes on both the simulated and the real clock, and that it
+//! fails on deliberately misconfigured networks.
 
 use labapi::Submission;
 use labrpc::Network;
@@ -12,8 +13,8 @@ use crate::{Context, Failure, Test};
 const NEVER: Chance = Chance { num: 0, den: 1 };
 const ALWAYS: Chance = Chance { num: 1, den: 1 };
 
-/// Runs one test on a network with `knobs`; its failure, if it fails.
-fn failure(test: &Test, knobs: Knobs, config: Config) -> Option<Failure> {
+/// Runs one test on a network with `knobs`. Returns the failure, or `None` if the test passes.
+fn run_test(test: &Test, knobs: Knobs, config: Config) -> Option<Failure> {
     let context = Context::new(Submission::new("none"), Network::with_knobs(knobs));
     let body = test.run;
     match run(config, move || body(&context)).end {
@@ -22,7 +23,7 @@ fn failure(test: &Test, knobs: Knobs, config: Config) -> Option<Failure> {
     }
 }
 
-/// The beginnings of the failure messages that a stalled thread can cause on the real clock.
+/// Prefixes of the failure messages that a delayed thread can cause on the real clock.
 const TIMING_FAILURES: &[&str] = &[
     "expected the call to take no time",
     "expected the waiting call to fail promptly",
@@ -32,15 +33,15 @@ const TIMING_FAILURES: &[&str] = &[
     "expected prompt replies",
 ];
 
-/// Runs all tests at once, since they mostly wait on the real clock. Ignores failures whose message
-/// begins with one of `ignored`.
-fn passes(config: &Config, ignored: &[&str]) {
+/// Asserts that all tests pass, ignoring failures whose message starts with a prefix in `ignored`.
+/// The tests run concurrently, because on the real clock they mostly sleep.
+fn assert_suite_passes(config: &Config, ignored: &[&str]) {
     std::thread::scope(|scope| {
         for test in SUITE.tests {
             for knobs in [Knobs::comp385(), Knobs::cs350()] {
                 scope.spawn(move || {
-                    let failure = failure(test, knobs, config.clone()).filter(|failure| {
-                        !ignored.iter().any(|start| failure.message.starts_with(start))
+                    let failure = run_test(test, knobs, config.clone()).filter(|failure| {
+                        !ignored.iter().any(|prefix| failure.message.starts_with(prefix))
                     });
                     assert_eq!(failure, None, "{} with {config:?}", test.id);
                 });
@@ -51,12 +52,12 @@ fn passes(config: &Config, ignored: &[&str]) {
 
 #[test]
 fn passes_in_a_simulated_world() {
-    (0..5).for_each(|seed| passes(&Config::sim(seed), &[]));
+    (0..5).for_each(|seed| assert_suite_passes(&Config::sim(seed), &[]));
 }
 
 #[test]
 fn passes_in_a_real_world() {
-    passes(&Config::real(0), TIMING_FAILURES);
+    assert_suite_passes(&Config::real(0), TIMING_FAILURES);
 }
 
 #[test]
@@ -69,7 +70,7 @@ fn fails_on_networks_that_do_less() {
     let in_order = Knobs { request_delay: Duration::ZERO, ..full };
     let prompt = Knobs { late_reply: NEVER, ..full };
     let too_late = Knobs { late_reply_extra: Duration::from_secs(20), ..full };
-    let planted = [
+    let broken_networks = [
         (faults::LONG_DELAYS, short_waits),
         (faults::LONG_DELAYS, long_waits),
         (faults::UNRELIABLE, keeps_replies),
@@ -78,19 +79,20 @@ fn fails_on_networks_that_do_less() {
         (faults::LONG_REORDERING, prompt),
         (faults::LONG_REORDERING, too_late),
     ];
-    // The random policy delays threads and so reorders calls by itself.
-    let in_turn = Config { policy: Policy::Fifo, ..Config::sim(0) };
-    for (test, knobs) in planted {
-        let failure = failure(&test, knobs, in_turn.clone());
+    // Use the FIFO policy, because the random policy delays threads and would reorder calls even if
+    // the network did not.
+    let fifo_config = Config { policy: Policy::Fifo, ..Config::sim(0) };
+    for (test, knobs) in broken_networks {
+        let failure = run_test(&test, knobs, fifo_config.clone());
         assert!(failure.is_some(), "{} passes with {knobs:?}", test.id);
     }
 }
 
 #[test]
 fn ids_and_course_names_are_unique_and_steps_are_named() {
-    for (place, test) in SUITE.tests.iter().enumerate() {
+    for (index, test) in SUITE.tests.iter().enumerate() {
         assert!(!test.steps.is_empty(), "{} has no steps", test.id);
-        for other in &SUITE.tests[place + 1..] {
+        for other in &SUITE.tests[index + 1..] {
             assert_ne!(test.id, other.id);
             assert_ne!(test.course_name, other.course_name);
         }

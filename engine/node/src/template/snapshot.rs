@@ -1,6 +1,6 @@
-//! A copy of this process's memory, by which all of it is put back as it was.
+//! Takes a snapshot of this process's memory, and restores the memory from that snapshot.
 //!
-//! Putting it back allocates nothing: a run may have left the heap in any state.
+//! Restoring does not allocate, because a run may have left the heap in any state.
 
 use std::fs::{self, File};
 use std::io::Read;
@@ -11,161 +11,206 @@ use std::{ptr, slice};
 use libc::{MAP_ANONYMOUS, MAP_FAILED, MAP_FIXED, MAP_NORESERVE, MAP_PRIVATE};
 use libc::{PROT_NONE, PROT_READ, PROT_WRITE};
 
-/// Before Linux 6.13, each prepared stack is two mappings.
-const MOST_MAPPINGS: usize = 512;
+/// Maximum number of memory mappings in a snapshot. Before Linux 6.13, each prepared stack needs
+/// two mappings.
+const MAX_MAPPINGS: usize = 512;
 
-/// A server gives up when runs have left it with more memory, which counts against the next one.
-const MOST_KILOBYTES: usize = 32 << 10;
+/// Maximum resident memory of a fork server, in KiB. The server exits if runs leave it with more,
+/// because that memory would count toward the next run's limit.
+const MAX_RESIDENT_KIB: usize = 32 << 10;
 
-/// Free addresses of less than this are a guard, which no run changes.
+/// A reserved address range that is smaller than this size is treated as a guard area, which runs
+/// do not modify.
 const GUARD_BYTES: usize = 1 << 20;
 
-/// The memory of this process at one moment, except for the stack of its first thread.
+/// A copy of this process's memory at one point in time, except for the main thread's stack.
 pub(super) struct Snapshot {
-    mappings: [Mapping; MOST_MAPPINGS],
-    count: usize,
-    /// The end of the heap, as `brk` has it.
+    mappings: [Mapping; MAX_MAPPINGS],
+    mapping_count: usize,
+    /// The end of the heap, as returned by `brk`.
     heap_end: libc::c_long,
-    page: usize,
-    /// The pages of all writable mappings, one after the other.
-    copy: *mut u8,
-    /// For each of these pages, whether anybody has used it so far. The others are still zero.
-    used: &'static mut [u8],
+    page_size: usize,
+    /// A buffer with the saved pages of all writable mappings, stored consecutively.
+    saved_pages: *mut u8,
+    /// One flag per writable page, which is 1 if the page has ever been used. Unused pages still
+    /// contain only zeros.
+    used_flags: &'static mut [u8],
 }
 
 #[derive(Clone, Copy)]
 struct Mapping {
     start: usize,
     end: usize,
-    kind: Kind,
+    kind: MappingKind,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    /// Variables that begin with what a file holds.
+enum MappingKind {
+    /// Writable memory that is initialized from a file, such as global variables.
     Data,
-    /// Writable memory that begins as zeros.
+    /// Writable memory that is initialized with zeros.
     Anonymous,
-    /// Addresses that are kept free, such as those into which a thread's heap grows.
+    /// A reserved address range without access permissions, such as the range into which a thread's
+    /// heap grows.
     Reserved,
-    /// Code, constants, and the snapshot's own memory.
-    Kept,
-    /// The stack of the first thread. No run maps anything above it.
+    /// Memory that is not restored, such as code, constants and the snapshot's own buffer.
+    NotRestored,
+    /// The stack of the main thread. Runs do not map anything above this stack.
     Stack,
 }
 
 impl Snapshot {
-    /// Takes the snapshot, in a process that has one thread. It leaves out `stacks`, on which
-    /// nothing lives yet. `None` if the system does not tell enough.
+    /// Takes a snapshot of this process, which must be single-threaded. The address range `stacks`
+    /// must be unused, and is excluded. Returns `None` if the snapshot cannot be taken, for example
+    /// because the system does not report the memory mappings.
     pub(super) fn take(stacks: Range<usize>) -> Option<Self> {
-        // SAFETY: both calls take and return numbers. `brk` refuses 0, and returns the end.
-        let (page, heap_end) = unsafe {
+        // SAFETY: Both calls take and return only integers. `brk(0)` changes nothing and returns
+        // the current end of the heap.
+        let (page_size, heap_end) = unsafe {
             (libc::sysconf(libc::_SC_PAGESIZE) as usize, || libc::syscall(libc::SYS_brk, 0))
         };
-        let mappings = [Mapping { start: 0, end: 0, kind: Kind::Kept }; MOST_MAPPINGS];
+        let mappings = [Mapping { start: 0, end: 0, kind: MappingKind::NotRestored }; MAX_MAPPINGS];
         let (copy, used) = (ptr::null_mut(), &mut []);
-        let mut this = Self { mappings, count: 0, heap_end: heap_end(), page, copy, used };
+        let mut snapshot = Self {
+            mappings,
+            mapping_count: 0,
+            heap_end: heap_end(),
+            page_size,
+            saved_pages: copy,
+            used_flags: used,
+        };
 
-        this.read_mappings(slice::from_ref(&stacks))?;
-        let bytes: usize = writable(this.mappings()).map(Mapping::bytes).sum();
-        let all = bytes + (bytes / page).next_multiple_of(page);
-        this.copy = map_far_away(all)?;
-        // SAFETY: these bytes of the new mapping are zero, and nothing else points at them.
-        this.used = unsafe { slice::from_raw_parts_mut(this.copy.add(bytes), bytes / page) };
-        this.read_mappings(&[stacks, this.copy.addr()..this.copy.addr() + all])?;
-        // The lists were read into the heap, which must not have grown by that.
-        let is_same = writable(this.mappings()).map(Mapping::bytes).sum::<usize>() == bytes;
-        (is_same && heap_end() == this.heap_end).then_some(())?;
+        snapshot.read_mappings(slice::from_ref(&stacks))?;
+        let bytes: usize = writable_mappings(snapshot.mappings()).map(Mapping::bytes).sum();
+        let total_bytes = bytes + (bytes / page_size).next_multiple_of(page_size);
+        snapshot.saved_pages = map_far_away(total_bytes)?;
+        // SAFETY: These bytes of the new mapping are initialized to zero, and no other reference
+        // points to them.
+        snapshot.used_flags = unsafe {
+            slice::from_raw_parts_mut(snapshot.saved_pages.add(bytes), bytes / page_size)
+        };
+        snapshot.read_mappings(&[
+            stacks,
+            snapshot.saved_pages.addr()..snapshot.saved_pages.addr() + total_bytes,
+        ])?;
+        // Reading `/proc/self/maps` allocates, so check that the heap and the writable mappings
+        // have not grown.
+        let is_same =
+            writable_mappings(snapshot.mappings()).map(Mapping::bytes).sum::<usize>() == bytes;
+        (is_same && heap_end() == snapshot.heap_end).then_some(())?;
 
-        // SAFETY: both are whole pages that nobody else uses, in a process with one thread.
-        this.for_used_pages(|live, copy| unsafe { ptr::copy_nonoverlapping(live, copy, page) })?;
-        Some(this)
+        // SAFETY: Both pointers refer to whole pages. Nothing accesses the pages concurrently,
+        // because the process is single-threaded.
+        snapshot.for_each_used_page(|live, copy| unsafe {
+            ptr::copy_nonoverlapping(live, copy, page_size);
+        })?;
+        Some(snapshot)
     }
 
-    /// Puts the memory back: what was mapped since is gone, and each byte is what it was. `None`
-    /// if that is not certain; the process can then only end.
+    /// Restores the memory to the state of the snapshot, and unmaps everything that was mapped
+    /// since then. Returns `None` if the restore may be incomplete. The process must then exit.
     ///
     /// # Safety
-    /// Nobody else may use this memory, and the caller may hold nothing that it got from the heap
-    /// after the snapshot.
+    /// No other thread or process may be using this memory. The caller must not hold any heap
+    /// allocation that was made after the snapshot.
     pub(super) unsafe fn restore(&mut self) -> Option<()> {
-        // SAFETY: nobody uses what lies beyond the heap's old end.
+        // SAFETY: The memory beyond the saved end of the heap is not in use.
         (unsafe { libc::syscall(libc::SYS_brk, self.heap_end) } == self.heap_end).then_some(())?;
         for pair in self.mappings().windows(2) {
             let [Mapping { start, end, kind }, next] = [pair[0], pair[1]];
-            // The stack may have grown since.
-            let room = if next.kind == Kind::Stack { GUARD_BYTES } else { 0 };
-            let gap = next.start.saturating_sub(end + room);
-            // SAFETY: nothing was there at the snapshot, so only the run knew of it.
-            let is_free = gap == 0 || unsafe { libc::munmap(address(end).cast(), gap) } == 0;
-            let is_reserved = kind != Kind::Reserved || end - start < GUARD_BYTES || {
+            // Leave a margin below the stack, because the stack may have grown since the snapshot.
+            let margin = if next.kind == MappingKind::Stack { GUARD_BYTES } else { 0 };
+            let gap = next.start.saturating_sub(end + margin);
+            // SAFETY: This address range was unmapped at the time of the snapshot, so only the
+            // finished run could have used it.
+            let is_free = gap == 0 || unsafe { libc::munmap(pointer_at(end).cast(), gap) } == 0;
+            let is_reserved = kind != MappingKind::Reserved || end - start < GUARD_BYTES || {
                 let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED;
-                // SAFETY: nothing could be stored there at the snapshot.
+                // SAFETY: This address range was inaccessible at the time of the snapshot, so it
+                // contains no live data.
                 MAP_FAILED
                     != unsafe {
-                        libc::mmap(address(start).cast(), end - start, PROT_NONE, flags, -1, 0)
+                        libc::mmap(pointer_at(start).cast(), end - start, PROT_NONE, flags, -1, 0)
                     }
             };
             (is_free && is_reserved).then_some(())?;
         }
-        let page = self.page;
-        // SAFETY: both are whole pages, and the caller says that nobody else uses them.
-        self.for_used_pages(|live, copy| unsafe {
-            // A short run leaves most pages alone, and reading is faster than writing.
-            if slice::from_raw_parts(live, page) != slice::from_raw_parts(copy, page) {
-                ptr::copy_nonoverlapping(copy, live, page);
+        let page_size = self.page_size;
+        // SAFETY: Both pointers refer to whole pages, and the caller guarantees that nothing else
+        // uses them.
+        self.for_each_used_page(|live, copy| unsafe {
+            // Copy only the pages that have changed, because a short run modifies few pages and
+            // reading is faster than writing.
+            if slice::from_raw_parts(live, page_size) != slice::from_raw_parts(copy, page_size) {
+                ptr::copy_nonoverlapping(copy, live, page_size);
             }
         })
     }
 
     fn mappings(&self) -> &[Mapping] {
-        &self.mappings[..self.count]
+        &self.mappings[..self.mapping_count]
     }
 
-    /// Calls `each` with every writable page that was ever used, and with the place of its copy.
-    fn for_used_pages(&mut self, each: impl Fn(*mut u8, *mut u8)) -> Option<()> {
-        const PAGES_AT_ONCE: usize = 4096;
-        let (page, mut number) = (self.page, 0);
-        for mapping in writable(&self.mappings[..self.count]) {
-            for start in (mapping.start..mapping.end).step_by(PAGES_AT_ONCE * page) {
-                let pages = PAGES_AT_ONCE.min((mapping.end - start) / page);
-                let mut resident = [1; PAGES_AT_ONCE];
-                if mapping.kind == Kind::Anonymous {
-                    let (start, answer) = (address(start).cast(), resident.as_mut_ptr());
-                    // SAFETY: the kernel writes one byte for each page.
-                    (unsafe { libc::mincore(start, pages * page, answer) } == 0).then_some(())?;
+    /// Calls `visit` for every writable page that has ever been used, with the page's address and
+    /// the address of its saved copy. Returns `None` if the used pages cannot be determined
+    /// reliably, or if the process uses too much memory.
+    fn for_each_used_page(&mut self, visit: impl Fn(*mut u8, *mut u8)) -> Option<()> {
+        const PAGES_PER_BATCH: usize = 4096;
+        let (page_size, mut first_page) = (self.page_size, 0);
+        for mapping in writable_mappings(&self.mappings[..self.mapping_count]) {
+            for start in (mapping.start..mapping.end).step_by(PAGES_PER_BATCH * page_size) {
+                let pages = PAGES_PER_BATCH.min((mapping.end - start) / page_size);
+                let mut resident = [1; PAGES_PER_BATCH];
+                if mapping.kind == MappingKind::Anonymous {
+                    let (start, resident_ptr) = (pointer_at(start).cast(), resident.as_mut_ptr());
+                    // SAFETY: `mincore` writes one byte per page, and `resident` has room for at
+                    // least `pages` bytes.
+                    (unsafe { libc::mincore(start, pages * page_size, resident_ptr) } == 0)
+                        .then_some(())?;
                 }
-                let used = &mut self.used[number..number + pages];
-                used.iter_mut().zip(resident).for_each(|(used, now)| *used |= now & 1);
-                for at in memchr::memchr_iter(1, used) {
-                    each(address(start + at * page), self.copy.wrapping_add((number + at) * page));
+                let used = &mut self.used_flags[first_page..first_page + pages];
+                used.iter_mut()
+                    .zip(resident)
+                    .for_each(|(used, is_resident)| *used |= is_resident & 1);
+                for index in memchr::memchr_iter(1, used) {
+                    visit(
+                        pointer_at(start + index * page_size),
+                        self.saved_pages.wrapping_add((first_page + index) * page_size),
+                    );
                 }
-                number += pages;
+                first_page += pages;
             }
         }
-        // A page in swap looks like one that was never used.
+        // Fail if any memory is swapped out, because `mincore` cannot distinguish a swapped page
+        // from an unused page.
         let mut status = [0; 8 << 10];
-        let status = read("/proc/self/status", &mut status)?;
+        let status = read_into_buffer("/proc/self/status", &mut status)?;
         let kilobytes = |name| -> Option<usize> {
             status.split_once(name)?.1.split_whitespace().next()?.parse().ok()
         };
-        (kilobytes("VmSwap:")? == 0 && kilobytes("RssAnon:")? < MOST_KILOBYTES).then_some(())
+        (kilobytes("VmSwap:")? == 0 && kilobytes("RssAnon:")? < MAX_RESIDENT_KIB).then_some(())
     }
 
-    /// Lists the mappings up to the first thread's stack. The addresses `kept` are not put back.
-    fn read_mappings(&mut self, kept: &[Range<usize>]) -> Option<()> {
-        self.count = 0;
+    /// Reads the memory mappings of this process, up to the main thread's stack. The address ranges
+    /// in `excluded` are marked as not restored.
+    fn read_mappings(&mut self, excluded: &[Range<usize>]) -> Option<()> {
+        self.mapping_count = 0;
         for line in fs::read_to_string("/proc/self/maps").ok()?.lines() {
             let Mapping { mut start, end: last, kind } = Mapping::parse(line)?;
-            // The kernel joins neighbours, so a line may reach into what is kept.
+            // Split each mapping at the borders of the excluded ranges, because the kernel merges
+            // adjacent mappings.
             while start < last {
-                let borders = kept.iter().flat_map(|range| [range.start, range.end]);
+                let borders = excluded.iter().flat_map(|range| [range.start, range.end]);
                 let end = borders.filter(|&border| border > start).fold(last, usize::min);
-                let is_kept = kept.iter().any(|range| range.contains(&start));
-                self.push(Mapping { start, end, kind: if is_kept { Kind::Kept } else { kind } })?;
+                let is_excluded = excluded.iter().any(|range| range.contains(&start));
+                self.push(Mapping {
+                    start,
+                    end,
+                    kind: if is_excluded { MappingKind::NotRestored } else { kind },
+                })?;
                 start = end;
             }
-            if kind == Kind::Stack {
+            if kind == MappingKind::Stack {
                 return Some(());
             }
         }
@@ -173,11 +218,11 @@ impl Snapshot {
     }
 
     fn push(&mut self, next: Mapping) -> Option<()> {
-        match self.mappings[..self.count].last_mut() {
+        match self.mappings[..self.mapping_count].last_mut() {
             Some(last) if (last.end, last.kind) == (next.start, next.kind) => last.end = next.end,
             _ => {
-                *self.mappings.get_mut(self.count)? = next;
-                self.count += 1;
+                *self.mappings.get_mut(self.mapping_count)? = next;
+                self.mapping_count += 1;
             }
         }
         Some(())
@@ -185,18 +230,19 @@ impl Snapshot {
 }
 
 impl Mapping {
-    /// Reads a line of `/proc/self/maps`. `None` for shared memory, which cannot be put back.
+    /// Parses one line of `/proc/self/maps`. Returns `None` for a malformed line, and for writable
+    /// shared memory, which cannot be restored.
     fn parse(line: &str) -> Option<Self> {
         let mut words = line.split_whitespace();
         let (start, end) = words.next()?.split_once('-')?;
         let (access, is_file) = (words.next()?, words.nth(2)? != "0");
         let kind = match access.as_bytes() {
-            _ if words.next() == Some("[stack]") => Kind::Stack,
+            _ if words.next() == Some("[stack]") => MappingKind::Stack,
             [_, b'w', _, b's'] => return None,
-            [_, b'w', ..] if is_file => Kind::Data,
-            [_, b'w', ..] => Kind::Anonymous,
-            b"---p" if !is_file => Kind::Reserved,
-            _ => Kind::Kept,
+            [_, b'w', ..] if is_file => MappingKind::Data,
+            [_, b'w', ..] => MappingKind::Anonymous,
+            b"---p" if !is_file => MappingKind::Reserved,
+            _ => MappingKind::NotRestored,
         };
         let number = |text| usize::from_str_radix(text, 16).ok();
         Some(Self { start: number(start)?, end: number(end)?, kind })
@@ -207,16 +253,19 @@ impl Mapping {
     }
 }
 
-fn writable(all: &[Mapping]) -> impl Iterator<Item = &Mapping> {
-    all.iter().filter(|it| matches!(it.kind, Kind::Data | Kind::Anonymous))
+fn writable_mappings(mappings: &[Mapping]) -> impl Iterator<Item = &Mapping> {
+    mappings
+        .iter()
+        .filter(|mapping| matches!(mapping.kind, MappingKind::Data | MappingKind::Anonymous))
 }
 
-fn address(number: usize) -> *mut u8 {
-    ptr::with_exposed_provenance_mut(number)
+fn pointer_at(address: usize) -> *mut u8 {
+    ptr::with_exposed_provenance_mut(address)
 }
 
-/// Reads a whole file into `buffer`; `None` if it does not fit.
-fn read<'a>(path: &str, buffer: &'a mut [u8]) -> Option<&'a str> {
+/// Reads a whole file into `buffer` without allocating. Returns `None` if the file cannot be read
+/// or does not fit.
+fn read_into_buffer<'a>(path: &str, buffer: &'a mut [u8]) -> Option<&'a str> {
     let (mut file, mut length) = (File::open(path).ok()?, 0);
     while length < buffer.len() {
         match file.read(&mut buffer[length..]).ok()? {
@@ -227,23 +276,27 @@ fn read<'a>(path: &str, buffer: &'a mut [u8]) -> Option<&'a str> {
     None
 }
 
-/// Maps `bytes` of zeros between two guards, away from where the kernel puts mappings. So a run
-/// gets the addresses that it gets in a process without them, such as that of a replay.
+/// Maps `bytes` bytes of zeroed memory between two guard areas, far from the addresses that the
+/// kernel normally uses. A run then gets the same addresses as in a process without these mappings,
+/// such as a replay.
 pub(super) fn map_far_away(bytes: usize) -> Option<*mut u8> {
-    /// At least a page on each system.
-    const GUARD: usize = 128 << 10;
-    static NEXT: AtomicUsize = AtomicUsize::new(0);
-    let all = bytes + 2 * GUARD;
-    // Mappings go down from the stack, or up from a third of the way to it. Only the first call
-    // looks at the stack: from another depth, the next area would overlap the last one.
-    let first = ((&raw const all).addr() / 4).next_multiple_of(GUARD);
-    let _ = NEXT.compare_exchange(0, first, Ordering::Relaxed, Ordering::Relaxed);
-    let hint = NEXT.fetch_add(all.next_multiple_of(GUARD), Ordering::Relaxed);
+    /// Size of each guard area. It is at least one page on every system.
+    const GUARD_AREA_BYTES: usize = 128 << 10;
+    static NEXT_ADDRESS: AtomicUsize = AtomicUsize::new(0);
+    let total_bytes = bytes + 2 * GUARD_AREA_BYTES;
+    // Start at a quarter of the stack's address, because the kernel places mappings downward from
+    // the stack or upward from a third of its address. Only the first call uses the stack's
+    // address. At a different stack depth, the next area could overlap the previous area.
+    let first = ((&raw const total_bytes).addr() / 4).next_multiple_of(GUARD_AREA_BYTES);
+    let _ = NEXT_ADDRESS.compare_exchange(0, first, Ordering::Relaxed, Ordering::Relaxed);
+    let hint =
+        NEXT_ADDRESS.fetch_add(total_bytes.next_multiple_of(GUARD_AREA_BYTES), Ordering::Relaxed);
     let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
-    // SAFETY: without `MAP_FIXED` the kernel chooses a free place, and only that is opened.
+    // SAFETY: Without `MAP_FIXED`, the kernel chooses an unused address range. `mprotect` changes
+    // only that new range.
     unsafe {
-        let area = libc::mmap(address(hint).cast(), all, PROT_NONE, flags, -1, 0);
-        let inside = area.wrapping_byte_add(GUARD);
+        let area = libc::mmap(pointer_at(hint).cast(), total_bytes, PROT_NONE, flags, -1, 0);
+        let inside = area.wrapping_byte_add(GUARD_AREA_BYTES);
         let is_mapped =
             area != MAP_FAILED && libc::mprotect(inside, bytes, PROT_READ | PROT_WRITE) == 0;
         is_mapped.then_some(inside.cast())

@@ -1,40 +1,43 @@
-//! Messages as bytes: their length in four bytes, little-endian, and then postcard's encoding.
+//! Sends and receives messages as frames. A frame is a 4-byte little-endian length, followed by the
+//! postcard encoding of the message.
 
 use std::io::{self, Read, Write};
 
 use serde::{Serialize, de::DeserializeOwned};
 use thiserror::Error;
 
-/// The longest frame, in bytes, without its length. A longer one is refused before it is read.
+/// Maximum size of a frame in bytes, excluding the length prefix. A larger frame is rejected before
+/// its body is read.
 pub const MOST_BYTES: usize = 64 << 20;
 
-/// Bytes that say how long a frame is.
-const PREFIX: usize = 4;
+/// Size of a frame's length prefix, in bytes.
+const PREFIX_BYTES: usize = 4;
 
-/// Why no message came.
+/// An error in sending or receiving a message between the judge and a node.
 #[derive(Debug, Error)]
 pub enum Broken {
-    /// The other side has closed its pipe, between two frames or in one.
+    /// The other process closed its end of the pipe, either between frames or in the middle of a
+    /// frame.
     #[error("the pipe was closed")]
     Closed,
-    /// The pipe failed.
+    /// Reading from or writing to the pipe failed with an I/O error.
     #[error("the pipe failed: {0}")]
     Pipe(io::Error),
-    /// The frame is too long.
+    /// The frame exceeds the maximum size. The field is the frame's length in bytes.
     #[error("a frame of {0} bytes came, and {MOST_BYTES} are the most")]
     TooLong(usize),
-    /// The ticket of a report is not that of its turn.
+    /// The `ticket` in a node's report does not match the `ticket` of the current turn.
     #[error("a report came that does not belong to its turn")]
     Unasked,
-    /// The node was asked where it is stuck, and goes on without an answer.
+    /// The node was asked where it is stuck, but kept running without responding.
     #[error("it was busy for seconds without a call into labrt, and did not say where")]
     Unanswered,
-    /// The frame is no message, or holds more than one.
+    /// The frame does not contain exactly one valid message.
     #[error("a frame came that is no message: {0}")]
     Malformed(postcard::Error),
 }
 
-/// One end of a conversation: a pipe to write to and one to read from.
+/// One end of a bidirectional message channel, with one pipe for reading and one for writing.
 #[derive(Debug)]
 pub struct Channel<R, W> {
     receiver: Receiver<R>,
@@ -42,111 +45,115 @@ pub struct Channel<R, W> {
 }
 
 impl<R: Read, W: Write> Channel<R, W> {
-    /// A conversation over these pipes.
-    pub fn new(from: R, to: W) -> Self {
-        Self { receiver: Receiver::new(from), sender: Sender::new(to) }
+    /// Creates a channel that receives from `reader` and sends to `writer`.
+    pub fn new(reader: R, writer: W) -> Self {
+        Self { receiver: Receiver::new(reader), sender: Sender::new(writer) }
     }
 
-    /// As [`Sender::send`].
+    /// Sends a message. See [`Sender::send`].
     ///
     /// # Errors
-    /// Those of [`Sender::send`].
+    /// Returns the same errors as [`Sender::send`].
     pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
         self.sender.send(message)
     }
 
-    /// As [`Receiver::receive`].
+    /// Blocks until the next message arrives. See [`Receiver::receive`].
     ///
     /// # Errors
-    /// Those of [`Receiver::receive`].
+    /// Returns the same errors as [`Receiver::receive`].
     pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, Broken> {
         self.receiver.receive()
     }
 
-    /// Both directions by themselves, for a conversation in which nobody waits for his turn.
+    /// Splits the channel into its receiving and sending halves, so that both can be used
+    /// concurrently.
     pub fn split(self) -> (Receiver<R>, Sender<W>) {
         (self.receiver, self.sender)
     }
 }
 
-/// The pipe to write to, and a buffer that is used again.
+/// The sending half of a channel. It reuses one buffer for all messages.
 #[derive(Debug)]
 pub struct Sender<W> {
-    to: W,
-    written: Vec<u8>,
+    writer: W,
+    buffer: Vec<u8>,
 }
 
 impl<W: Write> Sender<W> {
-    fn new(to: W) -> Self {
-        Self { to, written: Vec::with_capacity(4096) }
+    fn new(writer: W) -> Self {
+        Self { writer, buffer: Vec::with_capacity(4096) }
     }
 
-    /// Sends a message, in one write where the pipe takes it whole.
+    /// Sends a message. The frame is sent with a single write if the pipe accepts all of it.
     ///
     /// # Errors
-    /// When the other side is gone, or the message is longer than a frame may be.
+    /// Fails if the other process has closed the pipe, or if the message exceeds the maximum frame
+    /// size.
     pub fn send(&mut self, message: &impl Serialize) -> Result<(), Broken> {
-        self.written.clear();
-        self.written.extend([0; PREFIX]);
-        let buffer = std::mem::take(&mut self.written);
-        self.written = postcard::to_extend(message, buffer).map_err(Broken::Malformed)?;
-        let length = self.written.len() - PREFIX;
+        self.buffer.clear();
+        self.buffer.extend([0; PREFIX_BYTES]);
+        let buffer = std::mem::take(&mut self.buffer);
+        self.buffer = postcard::to_extend(message, buffer).map_err(Broken::Malformed)?;
+        let length = self.buffer.len() - PREFIX_BYTES;
         if length > MOST_BYTES {
             return Err(Broken::TooLong(length));
         }
-        self.written[..PREFIX].copy_from_slice(&(length as u32).to_le_bytes());
-        self.to.write_all(&self.written).map_err(|error| match error.kind() {
+        self.buffer[..PREFIX_BYTES].copy_from_slice(&(length as u32).to_le_bytes());
+        self.writer.write_all(&self.buffer).map_err(|error| match error.kind() {
             io::ErrorKind::BrokenPipe => Broken::Closed,
             _ => Broken::Pipe(error),
         })
     }
 }
 
-/// The pipe to read from, and a buffer that is used again.
+/// The receiving half of a channel. It reuses one buffer for all messages.
 #[derive(Debug)]
 pub struct Receiver<R> {
-    from: R,
-    read: Vec<u8>,
-    /// Number of bytes that have been read of frames to come.
+    reader: R,
+    buffer: Vec<u8>,
+    /// Number of bytes in the buffer that have been read but not yet decoded.
     filled: usize,
 }
 
 impl<R: Read> Receiver<R> {
-    fn new(from: R) -> Self {
-        Self { from, read: vec![0; 4096], filled: 0 }
+    fn new(reader: R) -> Self {
+        Self { reader, buffer: vec![0; 4096], filled: 0 }
     }
 
-    /// Waits for the next message.
+    /// Blocks until the next message arrives, and decodes it.
     ///
     /// # Errors
-    /// When none comes, or something else does.
+    /// Fails if the pipe is closed or fails, or if the frame is too long or malformed.
     pub fn receive<T: DeserializeOwned>(&mut self) -> Result<T, Broken> {
-        self.fill(PREFIX)?;
-        let prefix = self.read[..PREFIX].try_into().expect("four bytes");
+        self.fill(PREFIX_BYTES)?;
+        let prefix = self.buffer[..PREFIX_BYTES].try_into().expect("four bytes");
         let length = u32::from_le_bytes(prefix) as usize;
         if length > MOST_BYTES {
             return Err(Broken::TooLong(length));
         }
-        let end = PREFIX + length;
+        let end = PREFIX_BYTES + length;
         self.fill(end)?;
-        let message = decode(&self.read[PREFIX..end]);
-        self.read.copy_within(end..self.filled, 0);
+        let message = decode(&self.buffer[PREFIX_BYTES..end]);
+        self.buffer.copy_within(end..self.filled, 0);
         self.filled -= end;
         message
     }
 
-    /// Reads until there are `wanted` bytes. Room is made as they come, not as they are announced.
-    fn fill(&mut self, wanted: usize) -> Result<(), Broken> {
-        while self.filled < wanted {
-            if self.filled == self.read.len() {
-                self.read.resize(2 * self.filled, 0);
+    /// Reads until the buffer contains at least `min_bytes` bytes. The buffer grows only as data
+    /// arrives, so a false length prefix cannot cause a large allocation.
+    fn fill(&mut self, min_bytes: usize) -> Result<(), Broken> {
+        while self.filled < min_bytes {
+            if self.filled == self.buffer.len() {
+                self.buffer.resize(2 * self.filled, 0);
             }
-            match self.from.read(&mut self.read[self.filled..]) {
+            match self.reader.read(&mut self.buffer[self.filled..]) {
                 Ok(0) => return Err(Broken::Closed),
-                Ok(read) => self.filled += read,
+                Ok(count) => self.filled += count,
                 Err(error) => match error.kind() {
                     io::ErrorKind::Interrupted => {}
-                    // So says a socket whose other end was closed before all was read there.
+                    // A socket returns this error if the peer closed its end while it still had
+                    // unread data.
                     io::ErrorKind::ConnectionReset => return Err(Broken::Closed),
                     _ => return Err(Broken::Pipe(error)),
                 },
@@ -156,7 +163,7 @@ impl<R: Read> Receiver<R> {
     }
 }
 
-/// The message that `frame` holds.
+/// Decodes `frame`, which must contain exactly one message.
 fn decode<T: DeserializeOwned>(frame: &[u8]) -> Result<T, Broken> {
     match postcard::take_from_bytes(frame) {
         Ok((message, [])) => Ok(message),
@@ -186,7 +193,7 @@ mod tests {
     fn a_frame_of_two_messages_is_none() {
         let mut sender = channel(&[]);
         sender.send(&(report(&[]), report(&[]))).unwrap();
-        let mut receiver = channel(&sender.sender.to);
+        let mut receiver = channel(&sender.sender.writer);
         assert!(matches!(receiver.receive::<Report>(), Err(Broken::Malformed(_))));
     }
 
@@ -194,7 +201,7 @@ mod tests {
     fn a_frame_that_is_too_long_is_refused_unread() {
         let mut receiver = channel(&[0xff; 100]);
         assert!(matches!(receiver.receive::<Report>(), Err(Broken::TooLong(_))));
-        assert!(receiver.receiver.read.len() <= 4096);
+        assert!(receiver.receiver.buffer.len() <= 4096);
     }
 
     #[test]
@@ -202,16 +209,16 @@ mod tests {
         let length = (MOST_BYTES as u32).to_le_bytes();
         let mut receiver = channel(&length);
         assert!(matches!(receiver.receive::<Report>(), Err(Broken::Closed)));
-        assert!(receiver.receiver.read.len() <= 8192);
+        assert!(receiver.receiver.buffer.len() <= 8192);
     }
 
-    /// Gives as many bytes at a time as it is told, over and over.
+    /// A reader that limits each read to the next size in a repeating list.
     struct ShortReads<'a>(&'a [u8], std::iter::Cycle<std::vec::IntoIter<usize>>);
 
     impl Read for ShortReads<'_> {
-        fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
-            let most = self.1.next().unwrap_or(1).min(to.len());
-            self.0.read(&mut to[..most])
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            let limit = self.1.next().unwrap_or(1).min(buffer.len());
+            self.0.read(&mut buffer[..limit])
         }
     }
 
@@ -225,7 +232,7 @@ mod tests {
             for sizes in &sizes {
                 sender.send(&report(sizes)).unwrap();
             }
-            let bytes = ShortReads(&sender.sender.to, pieces.into_iter().cycle());
+            let bytes = ShortReads(&sender.sender.writer, pieces.into_iter().cycle());
             let mut receiver = Channel::new(bytes, Vec::new());
             for sizes in &sizes {
                 prop_assert_eq!(receiver.receive::<Report>().unwrap(), report(sizes));
@@ -256,6 +263,6 @@ mod tests {
         };
         let mut sender = channel(&[]);
         sender.send(&turn).unwrap();
-        assert_eq!(channel(&sender.sender.to).receive::<Turn>().unwrap(), turn);
+        assert_eq!(channel(&sender.sender.writer).receive::<Turn>().unwrap(), turn);
     }
 }

@@ -1,27 +1,27 @@
-//! Messages between a *judge* and a *node*.
+//! Defines the messages between a *judge* and a *node*.
 //!
-//! The judge is the trusted process of one run: it has the test, the network, the clock and the
-//! checkers. A node is a process that nobody trusts, and hosts one life of one server. They share
-//! nothing but two pipes, one each way, and speak in turns:
+//! The judge is the trusted process of a run. It contains the test, the network, the clock and the
+//! checkers. A node is an untrusted process that hosts one incarnation of one server. The two
+//! processes share only a pair of pipes, one in each direction, and take turns sending messages:
 //!
 //! ```text
 //! judge  ── Turn   { now, until, quiet, events }   ─►  node
 //! judge  ◄─ Report { now, wakes, waited, events }   ──  node
 //! ```
 //!
-//! A [`Turn`] says what time it is and what has come for the node. The node works until all of its
-//! threads wait, or its time is up, and answers with a [`Report`] of what it did. Meanwhile the
-//! judge waits, so virtual time stands still for everybody else, and nothing ever arrives in a
-//! node's past. On the real clock time stands still for nobody, and each side speaks when it has
-//! something to say.
+//! A [`Turn`] gives the node the current time and its incoming events. The node runs until all of
+//! its threads are blocked or its time is up, and then responds with a [`Report`] of what it did.
+//! The judge waits during the turn, so simulated time does not advance for the other nodes, and no
+//! event can arrive in a node's past. On the real clock there are no turns, and each side sends a
+//! message whenever it has events.
 //!
-//! `docs/trust.md` in the toolkit says what the judge believes of a node.
+//! `docs/trust.md` in the toolkit describes which information from a node the judge trusts.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | [`turn`] | the two messages, and the events that they carry |
-//! | [`object`] | the object that a node hosts, and the calls that it takes |
-//! | [`frame`] | messages as bytes, bounded |
+//! | [`turn`] | the `Turn` and `Report` messages, and the events that they carry |
+//! | [`object`] | the object that a node hosts, and the calls that it accepts |
+//! | [`frame`] | encodes messages as size-limited frames |
 //! | [`thread`] | the state of a thread |
 
 pub mod frame;
@@ -34,5 +34,5 @@ pub use serde_bytes::ByteBuf;
 pub use thread::{Held, Thread, Wait};
 pub use turn::{Answer, CallError, Event, MAKING, Output, Report, Start, Turn};
 
-/// The version of this protocol. Judge and node must agree on it.
+/// Version of the protocol between the judge and a node. Both must use the same version.
 pub const VERSION: u32 = 9;

@@ -1,55 +1,59 @@
-//! The object that a node hosts, and the calls that it takes. What its lab defines is bytes here.
+//! Describes the object that a node hosts, and the calls that the node accepts. Lab-specific values
+//! are passed as encoded bytes.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
 use super::Thread;
 
-/// The object that a node hosts.
+/// The parameters from which a node creates the object that it hosts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Object {
-    /// The kind of its contract.
+    /// The kind of the contract that the object implements.
     pub kind: String,
-    /// The encoded arguments that the object is made from.
+    /// The encoded arguments for the object's constructor.
     pub init: ByteBuf,
-    /// How many peers it can call.
+    /// Number of peers that the object can call.
     pub peers: usize,
-    /// Data that the life before it had saved when it crashed; empty on the first start.
+    /// The state that the previous incarnation had saved before it crashed. Empty on the first
+    /// start.
     pub saved: ByteBuf,
 }
 
-/// A call into a node. Calls that come at the same time overlap.
+/// A call from the judge to a node. Calls that arrive at the same time run concurrently.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Call {
-    /// A call of the object's contract. Answered by [`Value::Answer`].
+    /// An encoded call of the object's contract. The response is [`Value::Answer`].
     Object(ByteBuf),
-    /// The threads that the object has started and that still live. Answered by [`Value::Threads`].
+    /// Requests the live threads that the object has started. The response is [`Value::Threads`].
     Threads,
-    /// Pauses the thread that comes to the object's point of choice of this number, counted from
-    /// now and from 0. Answered by [`Value::Done`].
+    /// Pauses the thread that reaches the object's scheduling point with this index. Indices count
+    /// from 0, starting at this call. The response is [`Value::Done`].
     PauseAt(u64),
-    /// Where a thread is paused. Answered by [`Value::Place`].
+    /// Requests the source location of the thread that `PauseAt` paused. The response is
+    /// [`Value::Place`].
     PausedAt,
-    /// The thread that is paused goes on. Answered by [`Value::Done`].
+    /// Resumes the thread that `PauseAt` paused. The response is [`Value::Done`].
     Resume,
-    /// How many lines the submission has logged. Answered by [`Value::Count`].
+    /// Requests the number of lines that the submission has logged. The response is
+    /// [`Value::Count`].
     LoggedLines,
-    /// Each of the next so many saves is reported, even if a later one follows in the same turn.
-    /// Answered by [`Value::Done`].
+    /// Makes the node report this number of upcoming saves individually, instead of merging them
+    /// with later saves in the same turn. The response is [`Value::Done`].
     SeparateSaves(u32),
 }
 
-/// The answer to a [`Call`].
+/// A node's response to a [`Call`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Value {
-    /// Nothing but that it is over.
+    /// The call has completed and has no result.
     Done,
-    /// The object's answer.
+    /// The object's encoded answer to a call of its contract.
     Answer(ByteBuf),
-    /// The living threads, and what each is doing.
+    /// The state of each live thread.
     Threads(Vec<Thread>),
-    /// A place in the source, if there is one.
+    /// The source location of the paused thread, or `None` if no thread is paused.
     Place(Option<String>),
-    /// A number; none where it is not known.
+    /// The requested count, or `None` if it is unknown.
     Count(Option<u64>),
 }

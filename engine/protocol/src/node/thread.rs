@@ -1,38 +1,41 @@
-//! State of a thread at one moment.
+//! Defines snapshots of the state of threads.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A thread at one moment.
+/// A snapshot of the state of one thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thread {
-    /// The thread's name for people: `server 2/ticker`; empty where it is not known.
+    /// The thread's display name, such as `server 2/ticker`. Empty if the name is unknown.
     pub name: String,
-    /// The thread's wait; none when it could run, or when that is not known.
+    /// Describes why the thread is blocked. `None` if the thread is runnable or its state is
+    /// unknown.
     pub wait: Option<Wait>,
-    /// Where it was last seen, as `file:line:column`; none where that is no place of its author's.
+    /// The thread's last known source location, as `file:line:column`. `None` if that location is
+    /// not in the user's own code.
     pub at: Option<String>,
-    /// The locks that it holds.
+    /// The locks that the thread holds.
     pub holds: Vec<Held>,
 }
 
-/// The wait of a thread.
+/// Describes why a thread is blocked, and since when.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wait {
-    /// The thing that the thread waits for, in words: `a reply`.
+    /// A description of the thing that the thread is waiting for, such as `a reply`.
     pub what: String,
-    /// The number of the lock that it waits for, where it is known who holds it.
+    /// The ID of the lock that the thread is waiting for, if the lock's holder is known.
     pub lock: Option<u32>,
-    /// When it began to wait, on the clock of its world; none where that is not known.
+    /// The time at which the thread started waiting, on the clock of the thread's process. `None`
+    /// if unknown.
     pub since: Option<Duration>,
 }
 
 /// A lock that a thread holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
-    /// The lock's number in its world.
+    /// The lock's ID, which is unique within one instance of the `labrt` runtime.
     pub lock: u32,
-    /// Where it was taken, as `file:line:column`.
+    /// The source location at which the lock was acquired, as `file:line:column`.
     pub at: String,
 }

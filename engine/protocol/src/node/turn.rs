@@ -1,7 +1,8 @@
-//! The two messages, and the events that they carry.
+//! Defines the `Turn` and `Report` messages between the judge and a node, and the events that they
+//! carry.
 //!
-//! On the real clock nobody waits for his turn: each side sends a message whenever it has events,
-//! and the times in it are 0.
+//! On the real clock, the two sides do not take turns. Each side sends a message whenever it has
+//! events, and the times in the message are 0.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -11,200 +12,211 @@ use crate::clue::Clue;
 use crate::probe::{Probe, ThreadStep};
 use crate::{Clock, Policy};
 
-/// Message of the judge: the node may work until a given moment, and these events have come for it.
+/// A message from the judge that delivers events to a node and lets the node run until a given
+/// time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Turn {
-    /// Virtual nanoseconds since the run began.
+    /// The current time, in simulated nanoseconds since the start of the run.
     pub now: u64,
-    /// The virtual nanosecond at which the node pauses, whether or not its threads wait; later
-    /// than `now`.
+    /// The simulated time in nanoseconds at which the node must pause, even if it still has
+    /// runnable threads. This time is later than `now`.
     pub until: u64,
-    /// Whether nobody else wants to run before that. Then a node whose threads all wait may let
-    /// time pass by itself. Otherwise, and once it has done something that others can see, it does
-    /// so for 50 µs at most.
+    /// Whether nothing else needs to run before `until`. If so, the node may advance its own clock
+    /// while all of its threads are blocked. Otherwise, or after any externally visible action, the
+    /// node advances its clock by at most 50 µs.
     pub quiet: bool,
-    /// A number that nobody can guess. The node's report repeats it, so it cannot have been written
-    /// before the turn. On the real clock it is 0.
+    /// An unguessable number that the node must echo in its report. This proves that the report was
+    /// not written before the turn. The value is 0 on the real clock.
     pub ticket: u32,
-    /// Events that have come for the node, in order. The first event of a life is [`Event::Start`],
-    /// and comes once.
+    /// The incoming events for the node, in order. The first event of an incarnation is
+    /// [`Event::Start`], which is sent only once.
     pub events: Vec<Event>,
-    /// The run's probe. Each turn has it anew, since the node's clock may drift.
+    /// The `Probe` of this run, if any. It is resent in every turn, because the node's clock may
+    /// drift.
     #[doc(hidden)]
     pub probe: Option<Probe>,
 }
 
-/// Message of a node at the end of its turn.
+/// The message that a node sends to the judge at the end of its turn.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
-    /// Virtual nanoseconds since the run began: the turn's `now`, and what the node's own steps
-    /// took.
+    /// The time at the end of the turn, in simulated nanoseconds since the start of the run. This
+    /// is the turn's `now` plus the time that the node's steps took.
     pub now: u64,
-    /// When the node wants its next turn, if nothing comes before; none when only an event can
-    /// wake it. Not before `now`.
+    /// The simulated time at which the node needs its next turn, unless an event arrives earlier.
+    /// It is not earlier than `now`. `None` if only an event can wake the node.
     pub wakes: Option<u64>,
-    /// For how many of the turn's nanoseconds all of its threads have waited.
+    /// Simulated nanoseconds of this turn during which all threads of the node were blocked.
     pub waited: u64,
-    /// The turn's ticket.
+    /// The `ticket` number, echoed from the `Turn`.
     pub ticket: u32,
-    /// The things that the node did, in order.
+    /// The outputs that the node produced during the turn, in order.
     pub events: Vec<Output>,
 }
 
-/// Something that comes to a node.
+/// An event that the judge delivers to a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
-    /// The life begins.
+    /// Starts the incarnation that the node hosts.
     Start(Box<Start>),
-    /// A call into the hosted object; answered by [`Output::Returned`] with the same number.
+    /// A call to the hosted object. The node responds with an [`Output::Returned`] that has the
+    /// same ID.
     Call {
-        /// The call's number.
+        /// The ID that matches this call with its result.
         id: u32,
-        /// The call.
+        /// The operation that the node should perform.
         call: Call,
     },
-    /// A peer's request; answered by [`Output::Answer`] with the same number.
+    /// An RPC request from a peer. The node responds with an [`Output::Answer`] that has the same
+    /// ID.
     Request {
-        /// The request's number.
+        /// The ID that matches this request with its reply.
         id: u32,
-        /// The number of the server or client that has sent it; none outside a cluster.
+        /// The ID of the server or client that sent the request, or `None` if the test has no
+        /// cluster.
         from: Option<u32>,
-        /// The full name of the method: `Service.Method`.
+        /// The full name of the RPC method, in the form `Service.Method`.
         method: String,
         /// The encoded arguments.
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
     },
-    /// The result of the [`Output::Send`] of this number.
+    /// The result of an RPC that the node sent with [`Output::Send`].
     Reply {
-        /// The request's number.
+        /// The ID of the request that this result belongs to.
         id: u32,
-        /// The encoded reply, or why there is none.
+        /// The encoded reply, or the error if the RPC failed.
         result: Answer,
     },
-    /// Asks what the node's threads are doing. Answered at once by [`Output::Threads`], and nothing
-    /// else: no thread takes a step. It comes alone in its turn.
+    /// Requests the state of the node's threads. The node responds immediately with only
+    /// [`Output::Threads`], without running any thread. A turn with this event contains no other
+    /// events.
     Look,
 }
 
-/// How a life begins.
+/// The parameters with which a node starts an incarnation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {
-    /// [`VERSION`](super::VERSION) of the judge.
+    /// The judge's protocol [`VERSION`](super::VERSION).
     pub version: u32,
-    /// The node's name for people: `server 2`.
+    /// The node's display name, such as `server 2`.
     pub name: String,
-    /// The clock that the node lives on.
+    /// The clock that the node uses.
     pub clock: Clock,
-    /// Seed of all its random choices: another for each server and each life.
+    /// The seed for all random choices of the node. Each incarnation of each server gets a
+    /// different seed.
     pub seed: u64,
-    /// The policy for which of its threads runs next, where it has a say in that.
+    /// The scheduling policy for the node's threads. It applies only if the node schedules its
+    /// threads itself.
     #[serde(with = "crate::text::as_text")]
     pub policy: Policy,
-    /// How much of its log is to be seen: 0 nothing, 1 info, 2 debug, 3 and more trace.
+    /// The log verbosity of the node. 0 is silent, 1 is info, 2 is debug, and 3 or more is trace.
     pub verbosity: u8,
-    /// Whether the judge wants each line of its log as [`Output::Log`].
+    /// Whether the node should send each log line to the judge as an [`Output::Log`].
     pub logs: bool,
-    /// The object that the node is to host.
+    /// The object that the node should create and host.
     pub object: Object,
 }
 
-/// Stands for the number of a call while a node makes its object.
+/// The placeholder call ID that a node uses while it is constructing its object.
 pub const MAKING: u32 = u32::MAX;
 
-/// Something that a node did.
+/// An action or result that a node reports to the judge.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Output {
-    /// The hosted object has been made: the first event, and once.
+    /// The node has created its object. This output is sent once, as the first event.
     Ready {
-        /// Full names of the methods that peers can call.
+        /// Full names of the RPC methods that peers can call.
         methods: Vec<String>,
-        /// The optional parts of its contract that it implements.
+        /// The optional parts of the contract that the object implements.
         features: Vec<String>,
     },
-    /// The node cannot host what was asked for: it has no such thing.
+    /// The node cannot create the requested object, because the submission does not provide it.
     Absent,
-    /// The result of the call of this number.
+    /// The result of an `Event::Call`.
     Returned {
-        /// The call's number.
+        /// The ID of the call that returned.
         id: u32,
-        /// The returned value.
+        /// The value that the call returned.
         value: Value,
     },
-    /// A request to a peer; answered by [`Event::Reply`] with the same number.
+    /// An RPC request to a peer. The judge responds with an [`Event::Reply`] that has the same ID.
     Send {
-        /// The request's number.
+        /// The ID that matches this request with its reply.
         id: u32,
-        /// The peer.
+        /// The index of the peer that receives the request.
         to: usize,
-        /// The full name of the method.
+        /// The full name of the RPC method.
         method: String,
         /// The encoded arguments.
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
-        /// The number of the judge's call whose own thread sends it, and waits for the reply
-        /// before it returns; [`MAKING`] while the object is being made.
+        /// The ID of the `Event::Call` whose thread sends this request, if any. That call cannot
+        /// return before the reply arrives. The ID is [`MAKING`] while the object is being
+        /// constructed.
         within: Option<u32>,
     },
-    /// The answer to the request of this number.
+    /// The node's reply to an `Event::Request` from a peer.
     Answer {
-        /// The request's number.
+        /// The ID of the request that this reply belongs to.
         id: u32,
-        /// The encoded reply, or why there is none.
+        /// The encoded reply, or the error if the RPC failed.
         result: Answer,
     },
-    /// Replaces the data that the next life is given. It is durable before any later event is seen.
+    /// Replaces the persistent state that the next incarnation starts with. The state becomes
+    /// durable before any later output is visible.
     Save(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// An event of the object's contract.
+    /// An encoded event that the object emitted, as defined by its contract.
     Event(ByteBuf),
-    /// A line of its log.
+    /// A log line from the node.
     Log {
-        /// Virtual nanoseconds since the run began.
+        /// The time of the log line, in simulated nanoseconds since the start of the run.
         at: u64,
-        /// The thread, in words.
+        /// The display name of the thread that logged the line.
         thread: String,
-        /// 1 for an error, 2 for a warning, 3 info, 4 debug, 5 trace.
+        /// The log level. 1 is error, 2 is warning, 3 is info, 4 is debug, and 5 is trace.
         severity: u8,
-        /// The line.
+        /// The text of the log line.
         text: String,
     },
-    /// The node's threads and what each is doing, except for those that have nothing to do with the
-    /// hosted object.
+    /// The state of the node's threads, excluding the threads that are unrelated to the hosted
+    /// object.
     Threads(Vec<Thread>),
-    /// Something worth knowing that is no failure.
+    /// An informational note for the user. A note does not fail the run.
     Note(String),
-    /// The node has found something wrong with itself, and ends with this.
+    /// The node has detected a fatal problem, such as a panic or a deadlock. This is its last
+    /// output.
     Verdict {
-        /// The kind; none for a report that was too long to send.
+        /// The kind of the problem, or `None` if the problem is that a report was too long to send.
         kind: Option<crate::trace::VerdictKind>,
-        /// The problem, in words.
+        /// A description of the problem.
         message: String,
-        /// The place in the source that it points to.
+        /// The source location of the problem, if known.
         location: Option<String>,
-        /// Further lines.
+        /// Additional lines that explain the problem.
         details: Vec<String>,
     },
-    /// One of its threads looks again and again instead of waiting.
+    /// A thread of the node is busy-waiting instead of blocking.
     Busy {
-        /// The thread's name; empty for one without.
+        /// The thread's name, or an empty string if the thread has no name.
         thread: String,
-        /// The place in the source, as `file:line:column`.
+        /// The source location of the busy wait, as `file:line:column`.
         at: String,
     },
-    /// Something is wrong with the node, and it does nothing more. Finding out what it is takes a
-    /// while; it comes next, as a [`Verdict`](Self::Verdict).
+    /// The node has hit a fatal problem and has stopped working. Diagnosing the problem takes some
+    /// time, so the details follow in a separate [`Verdict`](Self::Verdict).
     Ends,
-    /// A message to a peer that wants no reply.
+    /// A one-way message to a peer, which gets no reply.
     Post {
-        /// The peer.
+        /// The index of the peer that receives the message.
         to: usize,
-        /// The full name of the method.
+        /// The full name of the RPC method.
         method: String,
         /// The encoded arguments.
         #[serde(with = "serde_bytes")]
         body: Vec<u8>,
     },
-    /// A step that the run's probe watches.
+    /// A thread step that was recorded for a `Probe::Watch`.
     #[doc(hidden)]
     Step(ThreadStep),
     /// A mistake that may explain a later failure.
@@ -212,16 +224,16 @@ pub enum Output {
     Clue(Clue),
 }
 
-/// The encoded reply to a request, or why there is none.
+/// The result of an RPC, which is either the encoded reply or an error.
 pub type Answer = Result<ByteBuf, CallError>;
 
-/// Why a request has no reply.
+/// The reason why an RPC has no reply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CallError {
-    /// None came. The handler may have run or not.
+    /// No reply arrived. The handler may or may not have run.
     Failed,
-    /// The peer has no such method; in words.
+    /// The peer does not have the requested method. The field is the error message.
     NoMethod(String),
-    /// Arguments or reply do not decode; in words.
+    /// The arguments or the reply could not be decoded. The field is the error message.
     Malformed(String),
 }

@@ -1,40 +1,44 @@
-//! Which events there are.
+//! Defines the kinds of trace events.
 
-/// A kind of event.
+/// The numeric code and the name of a kind of trace event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Kind {
-    /// Number of the event, which is unique in the program. The runtime has 1–99, and a
-    /// [`TraceEvent`] has its own; a submission that emits events of its own takes 1000 and above.
+    /// The code of this kind of event, which is unique within the program. The runtime uses 1 to
+    /// 99, and each [`TraceEvent`] has a fixed code. A submission that emits custom events uses
+    /// 1000 and above.
     pub code: u16,
-    /// Name for people.
+    /// The display name of this kind of event.
     pub name: &'static str,
 }
 
 impl Kind {
-    /// The last [`code`](Self::code) of the runtime's own events, those of threads and locks.
+    /// The highest [`code`](Self::code) that is reserved for the runtime's own events, such as
+    /// thread and lock events.
     pub const LAST_OF_THE_RUNTIME: u16 = 99;
 }
 
 macro_rules! events {
     ($($(#[$doc:meta])* $event:ident = $code:literal, $name:literal;)*) => {
-        /// An event that is written outside the runtime.
+        /// A kind of trace event that is emitted outside the runtime, for example by the network or
+        /// by a test.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum TraceEvent {
             $($(#[$doc])* $event,)*
         }
 
         impl TraceEvent {
-            /// All of them.
+            /// All variants of `TraceEvent`.
             pub const ALL: &[Self] = &[$(Self::$event),*];
 
-            /// Returns the event's number and name.
+            /// Returns the event's code and name.
             pub const fn kind(self) -> Kind {
                 match self {
                     $(Self::$event => Kind { code: $code, name: $name },)*
                 }
             }
 
-            /// The event of this number; none when it is another crate's or a submission's.
+            /// Returns the event with the given `code`, or `None` if the code belongs to another
+            /// crate or to a submission.
             pub const fn of(code: u16) -> Option<Self> {
                 match code {
                     $($code => Some(Self::$event),)*
@@ -45,122 +49,134 @@ macro_rules! events {
     };
 }
 
-// Of the network: the object of a message's events is the number of its call, from 0; of the
-// others, the number of the end or server, in order of creation.
+// In a network event about a message, the `object` field is the zero-based ID of the call. In the
+// other network events, it is the ID of the client end or server, assigned in order of creation.
 events! {
-    /// A caller sends a request. Data: hash of the encoded arguments.
+    /// A caller sends a request. `data` is the hash of the encoded arguments.
     Send = 100, "send";
-    /// A call fails because its request reached nobody. Data: 0.
+    /// A call fails because the server is unreachable. `data` is 0.
     Unreachable = 101, "unreachable";
-    /// A call fails because its request was lost. Data: 0.
+    /// A call fails because its request was lost. `data` is 0.
     RequestLost = 102, "request lost";
-    /// A handler starts. Data: the server's number.
+    /// An RPC handler starts. `data` is the server's ID.
     Handle = 103, "handle";
-    /// A handler has ended and its reply is on its way. Data: hash of the encoded reply; 0 for an
-    /// error.
+    /// An RPC handler has returned, and its reply is sent. `data` is the hash of the encoded reply,
+    /// or 0 for an error.
     Reply = 104, "reply";
-    /// A handler has ended whose call had failed before; the reply is discarded. Data: as for a
-    /// reply.
+    /// An RPC handler has returned after its call had already failed, so the reply is discarded.
+    /// `data` is the hash of the encoded reply, or 0 for an error.
     ReplyDiscarded = 105, "reply discarded";
-    /// A call fails because its reply was lost. Data: 0.
+    /// A call fails because its reply was lost. `data` is 0.
     ReplyLost = 106, "reply lost";
-    /// A reply reaches its caller. Data: 0.
+    /// A reply reaches its caller. `data` is 0.
     Receive = 107, "receive";
-    /// A call fails because its server was removed or its end disabled before the handler ended.
-    /// Data: 0.
+    /// A call fails because its server was removed or its client end was disabled before the
+    /// handler returned. `data` is 0.
     CutOff = 108, "cut off";
-    /// A call fails because the network holds its request. Data: 0.
+    /// A call fails because the network is holding back its request. `data` is 0.
     RequestHeld = 109, "request held";
-    /// A client end is made. Data: 0.
+    /// A client end (`ClientEnd`) is created. `data` is 0.
     MakeEnd = 110, "make end";
-    /// An end is led to a server. Data: the server's number.
+    /// A client end is connected to a server. `data` is the server's ID.
     ConnectEnd = 111, "connect";
-    /// An end is enabled. Data: 0.
+    /// A client end is enabled. `data` is 0.
     Enable = 112, "enable";
-    /// An end is disabled. Data: how many calls that cut off.
+    /// A client end is disabled. `data` is the number of pending calls that fail as a result.
     Disable = 113, "disable";
-    /// A server is added or replaced. Data: how many calls that cut off.
+    /// A server is added or replaced. `data` is the number of pending calls that fail as a result.
     AddServer = 114, "add server";
-    /// A server is removed. Data: how many calls that cut off.
+    /// A server is removed. `data` is the number of pending calls that fail as a result.
     DeleteServer = 115, "delete server";
-    /// The network becomes reliable (1) or unreliable (0). Object: 0.
+    /// The network becomes reliable (`data` is 1) or unreliable (`data` is 0). `object` is 0.
     Reliable = 116, "reliable";
-    /// Long delays are switched on (1) or off (0). Object: 0.
+    /// Long delays are enabled (`data` is 1) or disabled (`data` is 0). `object` is 0.
     LongDelays = 117, "long delays";
-    /// Long reordering is switched on (1) or off (0). Object: 0.
+    /// Long reordering is enabled (`data` is 1) or disabled (`data` is 0). `object` is 0.
     LongReordering = 118, "long reordering";
-    /// A held request arrives, as a new call that nobody waits for. Data: its first call's number.
+    /// A held request is delivered as a new call whose reply is discarded. `data` is the ID of the
+    /// original call.
     Released = 119, "released";
-    /// A request arrives once more, as a new call that nobody waits for. Data: its first call's
-    /// number.
+    /// A duplicate of a request is delivered as a new call whose reply is discarded. `data` is the
+    /// ID of the original call.
     Duplicate = 120, "duplicate";
-    /// The request that was just sent wants no reply. Data: 0.
+    /// The request that was just sent is a one-way message, which gets no reply. `data` is 0.
     OneWay = 121, "one way";
 
-    /// A test has reached a step. Object: the number of steps before it, text:
+    /// A test has reached a step. `object` is the step's zero-based index, and `text` is a
     /// [`Step`](super::Step).
     Step = 200, "step";
-    /// A test starts a server. Object: the server, data: 1 if it is a client, else 0. The text
-    /// may be a [`Lane`](super::Lane).
+    /// A test starts a server or a client. `object` is its ID, and `data` is 1 for a client or 0
+    /// for a server. `text` may be a [`Lane`](super::Lane).
     Start = 201, "start server";
-    /// A test crashes a server. Object: the server.
+    /// A test crashes a server. `object` is the server's ID.
     Crash = 202, "crash server";
-    /// A test connects a server. Object: the server.
+    /// A test connects a server. `object` is the server's ID.
     Connect = 203, "connect server";
-    /// A test disconnects a server. Object: the server.
+    /// A test disconnects a server. `object` is the server's ID.
     Disconnect = 204, "disconnect server";
-    /// A server has applied a command. Object: the server, data: a hash of command and index, text:
-    /// [`Applied`](super::Applied).
+    /// A server has applied a command. `object` is the server's ID, `data` is a hash of the command
+    /// and its index, and `text` is an [`Applied`](super::Applied).
     Apply = 205, "apply";
-    /// A server has accepted a command. Object: the server, data: a hash of command and index,
-    /// text: [`Accepted`](super::Accepted).
+    /// A server has accepted a command. `object` is the server's ID, `data` is a hash of the
+    /// command and its index, and `text` is an [`Accepted`](super::Accepted).
     Accept = 206, "accept";
-    /// Enough servers agree on a command. Object: how many, data: a hash of command and index.
+    /// Enough servers agree on a command. `object` is the number of those servers, and `data` is a
+    /// hash of the command and its index.
     Agree = 207, "agree";
-    /// A server was seen as leader of a term for the first time. Object: the server, data: the
-    /// term.
+    /// A server was observed as the leader of a term for the first time. `object` is the server's
+    /// ID, and `data` is the term.
     Leader = 208, "leader";
-    /// Calls of a server no longer reach another. Object: the server, data: the other.
+    /// The link from one server to another is cut. `object` is the caller's ID, and `data` is the
+    /// receiver's ID.
     Cut = 209, "cut link";
-    /// Nothing is cut any more.
+    /// All cut links are restored.
     Mend = 210, "mend links";
-    /// A server sends a request. Not hashed. Object: the sender, data: the number of the call,
-    /// text: the message, as its lab writes it.
+    /// A server sends a request. `object` is the sender's ID, `data` is the call's ID, and `text`
+    /// is the message as formatted by the lab. This event is not part of the trace hash.
     Request = 211, "request";
-    /// A server has handled a request. Not hashed. Object: the server, data: the number of the
-    /// call, text: the message, as its lab writes it.
+    /// A server has handled a request. `object` is the server's ID, `data` is the call's ID, and
+    /// `text` is the reply as formatted by the lab. This event is not part of the trace hash.
     Answer = 212, "answer";
-    /// A test is over and stops a server. Object: the server.
+    /// A test has finished and stops a server. `object` is the server's ID.
     Stop = 213, "stop server";
-    /// A server has told its test something. Object: the server, data: a hash of the event.
+    /// A server has reported something to the test, such as an event or an answer. `object` is the
+    /// server's ID, and `data` is a hash of the reported value.
     Told = 214, "event";
-    /// A state machine takes or restores a snapshot. Object: the server, data: the index.
+    /// A state machine takes or restores a snapshot. `object` is the server's ID, and `data` is the
+    /// snapshot's log index.
     Snapshot = 215, "snapshot";
-    /// A client begins an operation. Object: the client, data: the operation's number, from 0.
+    /// A client starts an operation. `object` is the client's ID, and `data` is the operation's
+    /// zero-based index.
     Invoke = 216, "invoke";
-    /// An operation returns. Object and data: as when it began.
+    /// A client's operation returns. `object` is the client's ID, and `data` is the operation's
+    /// zero-based index.
     Return = 217, "return";
-    /// An operation is one of those that show a violation. Not hashed. Data: its number.
+    /// Marks a client operation as evidence of a violation. `data` is the operation's index. This
+    /// event is not part of the trace hash.
     Blame = 218, "blame";
-    /// A test begins a fault that lasts (data 1), or ends it (0). Object: a number that both events
-    /// share, text: what is done.
+    /// A test starts (`data` is 1) or ends (`data` is 0) a lasting fault. `object` is an ID that
+    /// the start and end events share, and `text` describes the action.
     Fault = 219, "fault";
-    /// The roles that a lab gives a server have changed. Not hashed. Object: the server, text: its
-    /// roles now, or nothing.
+    /// The lab-defined roles of a server have changed. `object` is the server's ID, and `text`
+    /// lists its current roles, if any. This event is not part of the trace hash.
     Roles = 220, "roles";
 
-    /// A server writes to its stable storage. Not hashed. Object: the server, text: how much.
+    /// A server writes to its persistent storage. `object` is the server's ID, and `text` gives the
+    /// size. This event is not part of the trace hash.
     Save = 250, "save";
 
-    /// A line of the submission's log. Not hashed. Object: its [`Level`](super::log::Level), text:
-    /// its [`Target`](super::log::Target), the message and the fields.
+    /// A line of the submission's log. `object` is the [`Level`](super::log::Level). `text`
+    /// contains the [`Target`](super::log::Target), the message and the fields. This event is not
+    /// part of the trace hash.
     Log = 300, "log";
 
-    /// A thread passes a line of the submission. Not hashed, and written only for a probe. Object:
-    /// the microseconds for which it is delayed there, text: `file:line`.
+    /// A thread passes a line of the submission's code. `object` is the injected delay in
+    /// microseconds, and `text` is `file:line`. This event is only written for a `Probe`, and is
+    /// not part of the trace hash.
     ThreadStep = 251, "thread step";
-    /// No handler takes a request: its method is unknown, or its arguments have another type. Not
-    /// hashed. Object: the number of the call, text: why.
+    /// A request is rejected because its method is unknown or its arguments have the wrong type.
+    /// `object` is the call's ID, and `text` is the reason. This event is not part of the trace
+    /// hash.
     Rejected = 122, "rejected request";
 }
 
@@ -175,14 +191,14 @@ impl From<TraceEvent> for Kind {
 pub enum NetworkMode {
     /// No message is lost or delayed.
     Reliable,
-    /// A call to a server that cannot be reached takes long to fail.
+    /// A call to an unreachable server takes a long time to fail.
     LongDelays,
-    /// Some replies come very late.
+    /// Some replies are delayed by a long time.
     LongReordering,
 }
 
 impl NetworkMode {
-    /// The event with which it is switched.
+    /// Returns the trace event that records a change of this mode.
     pub const fn event(self) -> TraceEvent {
         match self {
             Self::Reliable => TraceEvent::Reliable,
@@ -191,13 +207,13 @@ impl NetworkMode {
         }
     }
 
-    /// The mode that `event` switches, if any.
+    /// Returns the mode whose change `event` records, if any.
     pub fn of(event: TraceEvent) -> Option<Self> {
-        let all = [Self::Reliable, Self::LongDelays, Self::LongReordering];
-        all.into_iter().find(|mode| mode.event() == event)
+        let modes = [Self::Reliable, Self::LongDelays, Self::LongReordering];
+        modes.into_iter().find(|mode| mode.event() == event)
     }
 
-    /// Its name for people.
+    /// Returns the display name of this mode.
     pub const fn name(self) -> &'static str {
         self.event().kind().name
     }

@@ -1,10 +1,11 @@
-//! Texts of events that are fields, `index=5 term=3 command=103`: the value of the last may hold
-//! spaces.
+//! Formats and parses event texts that consist of `name=value` fields, such as
+//! `index=5 term=3 command=103`. Only the value of the last field may contain spaces.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// The value of a field, and all that comes after it.
+/// Returns everything after `name=` in `text`, or `None` if there is no such field. Use this for
+/// the last field, whose value may contain spaces.
 pub fn rest<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     let mut text = text;
     loop {
@@ -16,7 +17,8 @@ pub fn rest<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     }
 }
 
-/// The value of a field that holds no spaces.
+/// Parses the value of the field `name`, up to the next space. Returns `None` if the field is
+/// missing or invalid.
 pub fn value<T: FromStr>(text: &str, name: &str) -> Option<T> {
     rest(text, name)?.split(' ').next()?.parse().ok()
 }
@@ -24,11 +26,11 @@ pub fn value<T: FromStr>(text: &str, name: &str) -> Option<T> {
 /// A command that a leader has accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Accepted<C> {
-    /// Place of the command in the log, from 1.
+    /// The command's index in the log, starting at 1.
     pub index: u64,
     /// The leader's term.
     pub term: u64,
-    /// The command.
+    /// The command that the leader accepted.
     pub command: C,
 }
 
@@ -39,7 +41,7 @@ impl<C: fmt::Display> fmt::Display for Accepted<C> {
 }
 
 impl<'a> Accepted<&'a str> {
-    /// Reads the text of an event; none when a field is missing.
+    /// Parses the text of an `Accept` event. Returns `None` if a field is missing or invalid.
     pub fn read(text: &'a str) -> Option<Self> {
         let (index, term) = (value(text, "index")?, value(text, "term")?);
         Some(Self { index, term, command: rest(text, "command")? })
@@ -49,9 +51,9 @@ impl<'a> Accepted<&'a str> {
 /// A command that a server has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Applied<C> {
-    /// Place of the command in the log, from 1.
+    /// The command's index in the log, starting at 1.
     pub index: u64,
-    /// The command.
+    /// The command that the server applied.
     pub command: C,
 }
 
@@ -62,18 +64,19 @@ impl<C: fmt::Display> fmt::Display for Applied<C> {
 }
 
 impl<'a> Applied<&'a str> {
-    /// Reads the text of an event; none when a field is missing.
+    /// Parses the text of an `Apply` event. Returns `None` if a field is missing or invalid.
     pub fn read(text: &'a str) -> Option<Self> {
         Some(Self { index: value(text, "index")?, command: rest(text, "command")? })
     }
 }
 
-/// A request: `to=2`, and then the message as its lab writes it.
+/// The text of a `Request` event. It consists of the receiver, such as `to=2`, followed by the
+/// message as formatted by the lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request<M> {
-    /// The server that is asked, from 0.
+    /// The zero-based ID of the server that receives the request.
     pub to: usize,
-    /// For what.
+    /// The content of the request.
     pub message: M,
 }
 
@@ -84,13 +87,13 @@ impl<M: fmt::Display> fmt::Display for Request<M> {
 }
 
 impl<M: FromStr> Request<M> {
-    /// Reads the text of an event; none when a field is missing.
+    /// Parses the text of a `Request` event. Returns `None` if a field is missing or invalid.
     pub fn read(text: &str) -> Option<Self> {
         Some(Self { to: value(text, "to")?, message: text.split_once(' ')?.1.parse().ok()? })
     }
 }
 
-/// A request or a reply that is shown as it is.
+/// The text of a request or reply that has no structured format and is displayed verbatim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Text<'a>(pub &'a str);
 
@@ -101,18 +104,19 @@ impl fmt::Display for Text<'_> {
 }
 
 impl<'a> Text<'a> {
-    /// Reads such a message; none for any other.
+    /// Parses a message that starts with `rpc=other text=`. Returns `None` for any other message.
     pub fn read(text: &'a str) -> Option<Self> {
         text.strip_prefix("rpc=other text=").map(Self)
     }
 }
 
-/// The name and the group of a server or client, in the event that starts it.
+/// The name and the group of a server or client, as written in the text of its `Start` event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lane<'a> {
-    /// Servers with the same number replicate one log. It is 0 where there is only one group.
+    /// The index of the server's group. Servers in the same group replicate the same log. The index
+    /// is 0 if there is only one group.
     pub group: usize,
-    /// What people call it: `server 100/2`, `Coordinator`.
+    /// The display name of the server or client, such as `server 100/2` or `Coordinator`.
     pub name: &'a str,
 }
 
@@ -123,7 +127,7 @@ impl fmt::Display for Lane<'_> {
 }
 
 impl<'a> Lane<'a> {
-    /// Reads the text of an event; none when a field is missing.
+    /// Parses the text of a `Start` event. Returns `None` if a field is missing or invalid.
     pub fn read(text: &'a str) -> Option<Self> {
         Some(Self { group: value(text, "group")?, name: rest(text, "name")? })
     }
@@ -140,13 +144,14 @@ impl fmt::Display for Step<'_> {
 }
 
 impl<'a> Step<'a> {
-    /// Reads the text of an event.
+    /// Parses the text of a `Step` event.
     pub fn read(text: &'a str) -> Self {
         Self(text.strip_prefix("step ").unwrap_or(text))
     }
 }
 
-/// The name of the server with this number, from 0. The labels of its threads begin with it.
+/// Formats a zero-based server ID as a name, such as `server 2`. The labels of the server's threads
+/// start with this name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ServerName(pub usize);
 
@@ -157,10 +162,11 @@ impl fmt::Display for ServerName {
 }
 
 impl ServerName {
-    /// The server or client of the thread with this label, `server 2/ticker`; none for a thread of
-    /// the test.
+    /// Parses the server or client ID from a thread label such as `server 2/ticker`. Returns `None`
+    /// for a thread of the test.
     pub fn of_thread(label: &str) -> Option<Self> {
-        // A test's own thread may be called `client 2`.
+        // Require a `/` after a client's name, because a thread of the test may also be called
+        // `client 2`.
         let client = || label.split_once('/')?.0.strip_prefix("client ");
         label.split('/').next()?.strip_prefix("server ").or_else(client)?.parse().ok().map(Self)
     }

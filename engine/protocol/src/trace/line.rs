@@ -1,4 +1,4 @@
-//! A line of a trace file: one event, as an object of JSON.
+//! Defines the format of a trace file. Each line contains one event as a JSON object.
 
 use std::fmt::{self, Display, Write as _};
 use std::io::Write as _;
@@ -8,92 +8,98 @@ use serde::{Deserialize, Deserializer};
 
 use super::Kind;
 
-/// Bytes of a label or a text; a longer one is cut. Nothing that is told to people needs more.
+/// Maximum length of a label or text in a trace line, in bytes. Longer strings are truncated. No
+/// message for users needs more space.
 pub const MOST_TEXT: usize = 4096;
 
-/// One event. It is [written](Self::write) with texts of any type that can be displayed, and read
-/// with serde as a `Line<String>`.
+/// One event in a trace file. It can be [written](Self::write) with any `Text` type that implements
+/// `Display`, and is deserialized with serde as a `Line<String>`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Line<Text> {
-    /// Virtual nanoseconds since the run began.
+    /// The time of the event, in simulated nanoseconds since the start of the run.
     pub ns: u64,
-    /// Number of the thread, in order of creation.
+    /// The ID of the thread that emitted the event. IDs are assigned in order of creation.
     pub thread: u32,
-    /// Name of the thread: `server 2/ticker`.
+    /// The name of the thread, such as `server 2/ticker`.
     pub label: Text,
     /// [`Kind::code`] of the event.
     pub code: u16,
     /// [`Kind::name`] of the event.
     pub kind: Text,
-    /// Number of the thing that the event is about.
+    /// The ID of the event's subject, such as a call or a server. Its meaning depends on the kind
+    /// of event.
     pub object: u32,
-    /// A number whose meaning depends on the kind; sixteen hexadecimal digits in the file.
-    #[serde(deserialize_with = "hexadecimal")]
+    /// A value whose meaning depends on the kind of event. The file stores it as 16 hexadecimal
+    /// digits.
+    #[serde(deserialize_with = "deserialize_hex")]
     pub data: u64,
-    /// Words for people, or fields.
+    /// A human-readable description of the event, or a list of `name=value` fields.
     pub text: Text,
 }
 
 impl<Text: Display> Line<Text> {
-    /// Appends the line and a line break to `to`. It allocates nothing else, so a trace does not
-    /// move the memory that a submission gets.
-    pub fn write(&self, to: &mut Vec<u8>) {
+    /// Appends this event as JSON to `buffer`, followed by a newline. This method makes no
+    /// temporary allocations, so tracing does not change the addresses of the submission's
+    /// allocations.
+    pub fn write(&self, buffer: &mut Vec<u8>) {
         let Self { ns, thread, label, code, kind, object, data, text } = self;
-        // A vector takes all that is written to it.
-        let _ = write!(to, r#"{{"ns":{ns},"thread":{thread},"label":"#);
-        quote(to, label);
-        let _ = write!(to, r#","code":{code},"kind":"#);
-        quote(to, kind);
-        let _ = write!(to, r#","object":{object},"data":"{data:016x}","text":"#);
-        quote(to, text);
-        to.extend_from_slice(b"}\n");
+        // Ignore the results of `write!`, because writing to a `Vec` cannot fail.
+        let _ = write!(buffer, r#"{{"ns":{ns},"thread":{thread},"label":"#);
+        write_json_string(buffer, label);
+        let _ = write!(buffer, r#","code":{code},"kind":"#);
+        write_json_string(buffer, kind);
+        let _ = write!(buffer, r#","object":{object},"data":"{data:016x}","text":"#);
+        write_json_string(buffer, text);
+        buffer.extend_from_slice(b"}\n");
     }
 }
 
-/// Whether the line is an event of the runtime, as most are. This is much faster than reading it.
+/// Returns whether `line` is an event of the runtime, as most lines are. This check is much faster
+/// than parsing the line.
 pub fn is_of_the_runtime(line: &[u8]) -> bool {
-    // A quote within a text is escaped, so the key stands nowhere else.
-    const KEY: &[u8] = br#""code":"#;
+    // A plain search for the key is safe, because quotes inside string values are escaped.
+    const CODE_KEY: &[u8] = br#""code":"#;
     let code = || {
-        let at = line.windows(KEY.len()).position(|bytes| bytes == KEY)?;
-        let digits = line[at + KEY.len()..].split(|byte| !byte.is_ascii_digit()).next()?;
+        let offset = line.windows(CODE_KEY.len()).position(|bytes| bytes == CODE_KEY)?;
+        let digits = line[offset + CODE_KEY.len()..].split(|byte| !byte.is_ascii_digit()).next()?;
         str::from_utf8(digits).ok()?.parse::<u16>().ok()
     };
     code().is_some_and(|code| code <= Kind::LAST_OF_THE_RUNTIME)
 }
 
-fn hexadecimal<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
-    u64::from_str_radix(&String::deserialize(from)?, 16).map_err(D::Error::custom)
+fn deserialize_hex<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    u64::from_str_radix(&String::deserialize(deserializer)?, 16).map_err(D::Error::custom)
 }
 
-fn quote(to: &mut Vec<u8>, text: impl Display) {
-    to.push(b'"');
-    // A text that fails to format, or is too long, shows what it had by then.
-    let _ = write!(Escaped { to, room: MOST_TEXT }, "{text}");
-    to.push(b'"');
+fn write_json_string(buffer: &mut Vec<u8>, text: impl Display) {
+    buffer.push(b'"');
+    // Ignore errors. If the text fails to format or is too long, the part that was already written
+    // is kept.
+    let _ = write!(JsonEscaper { buffer, bytes_left: MOST_TEXT }, "{text}");
+    buffer.push(b'"');
 }
 
-/// Escapes what a JSON string must not hold as it is, and takes no more than there is room for.
-struct Escaped<'a> {
-    to: &'a mut Vec<u8>,
-    room: usize,
+/// A writer that escapes text for a JSON string, and stops after a maximum number of input bytes.
+struct JsonEscaper<'a> {
+    buffer: &'a mut Vec<u8>,
+    bytes_left: usize,
 }
 
-impl fmt::Write for Escaped<'_> {
+impl fmt::Write for JsonEscaper<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let kept = &text[..text.floor_char_boundary(self.room)];
-        for byte in kept.bytes() {
+        let prefix = &text[..text.floor_char_boundary(self.bytes_left)];
+        for byte in prefix.bytes() {
             match byte {
-                b'"' => self.to.extend_from_slice(b"\\\""),
-                b'\\' => self.to.extend_from_slice(b"\\\\"),
-                b'\n' => self.to.extend_from_slice(b"\\n"),
-                0..0x20 => write!(self.to, "\\u{byte:04x}").map_err(|_| fmt::Error)?,
-                _ => self.to.push(byte),
+                b'"' => self.buffer.extend_from_slice(b"\\\""),
+                b'\\' => self.buffer.extend_from_slice(b"\\\\"),
+                b'\n' => self.buffer.extend_from_slice(b"\\n"),
+                0..0x20 => write!(self.buffer, "\\u{byte:04x}").map_err(|_| fmt::Error)?,
+                _ => self.buffer.push(byte),
             }
         }
-        self.room -= kept.len();
-        // What else the text would say is not even asked for.
-        if kept.len() < text.len() { Err(fmt::Error) } else { Ok(()) }
+        self.bytes_left -= prefix.len();
+        // Return an error after truncating, so that the rest of the value is not formatted at all.
+        if prefix.len() < text.len() { Err(fmt::Error) } else { Ok(()) }
     }
 }
 
@@ -103,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    fn written(line: &Line<impl Display>) -> Vec<u8> {
+    fn to_bytes(line: &Line<impl Display>) -> Vec<u8> {
         let mut bytes = Vec::new();
         line.write(&mut bytes);
         bytes
@@ -117,7 +123,7 @@ mod tests {
             [label, kind, text] in prop::array::uniform3(r#"(.|\n|\x01|\\|"code":7){0,20}"#),
         ) {
             let line = Line { ns, thread, label, code, kind, object, data, text };
-            let bytes = written(&line);
+            let bytes = to_bytes(&line);
             prop_assert_eq!(bytes.iter().position(|byte| *byte == b'\n'), Some(bytes.len() - 1));
             prop_assert_eq!(is_of_the_runtime(&bytes), code < 100);
             prop_assert_eq!(serde_json::from_slice::<Line<String>>(&bytes).unwrap(), line);
@@ -126,14 +132,14 @@ mod tests {
 
     #[test]
     fn a_text_without_an_end_is_cut() {
-        // A value of a submission may format like this.
+        // A submission's value may have a formatting implementation that never ends.
         let endless = fmt::from_fn(|f| {
             loop {
                 f.write_str("no end ä\n")?;
             }
         });
         let mut bytes = Vec::new();
-        quote(&mut bytes, endless);
+        write_json_string(&mut bytes, endless);
         let text: String = serde_json::from_slice(&bytes).unwrap();
         assert!(text.len() <= MOST_TEXT && text.starts_with("no end ä\nno end"), "{text}");
     }

@@ -1,20 +1,20 @@
-//! A line of a submission's log, as the event [`Log`](super::TraceEvent::Log) holds it.
+//! Defines how a [`Log`](super::TraceEvent::Log) event stores a line of a submission's log.
 
 use std::fmt;
 
-/// How severe a line of a log is, most severe first.
+/// The severity of a log line. The variants are ordered from most to least severe.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// `tracing::error!`.
+    /// The level of `tracing::error!`.
     Error = 1,
-    /// `tracing::warn!`.
+    /// The level of `tracing::warn!`.
     Warn,
-    /// `tracing::info!`.
+    /// The level of `tracing::info!`.
     Info,
-    /// `tracing::debug!`.
+    /// The level of `tracing::debug!`.
     #[default]
     Debug,
-    /// `tracing::trace!`.
+    /// The level of `tracing::trace!`.
     Trace,
 }
 
@@ -28,20 +28,21 @@ impl Level {
         ("trace", Self::Trace),
     ];
 
-    /// The number that stands for it in events, from 1 for an error to 5 for trace.
+    /// Returns the number that represents this level in trace events, from 1 (error) to 5 (trace).
     pub const fn number(self) -> u8 {
         self as u8
     }
 
-    /// The level with this [`number`](Self::number).
+    /// Returns the level with the given [`number`](Self::number), or `None` if the number is out of
+    /// range.
     pub fn of(number: u32) -> Option<Self> {
         let mut levels = Self::NAMES.into_iter().map(|(_, level)| level);
         levels.find(|level| u32::from(level.number()) == number)
     }
 }
 
-/// The beginning of the text, which names the module that logs. A space follows before the message,
-/// and before each field.
+/// The name of the module that logged a line. The target comes first in the text of a `Log` event.
+/// The message and the fields follow, separated by spaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Target<'a>(pub &'a str);
 
@@ -52,7 +53,8 @@ impl fmt::Display for Target<'_> {
 }
 
 impl<'a> Target<'a> {
-    /// The target of a text, and the message and fields after it; none when it lacks either.
+    /// Splits the text of a `Log` event into the target and the rest, which is the message and the
+    /// fields. Returns `None` if either part is missing.
     pub fn read(text: &'a str) -> Option<(Self, &'a str)> {
         text.split_once(": ").map(|(target, message)| (Self(target), message))
     }

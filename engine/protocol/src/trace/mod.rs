@@ -1,17 +1,17 @@
-//! The events that the network, the tests and the harness leave in the trace of a run, and the
-//! [lines](stderr) that the runtime leaves on standard error.
+//! Defines the events that the network, the tests and the harness write to the trace of a run. Also
+//! defines the [lines](stderr) that the runtime prints to standard error.
 //!
-//! The network and the suites write them, the pages and the log of a run are drawn from them. Each
-//! type here has its writer and its reader side by side.
+//! The HTML pages and the log of a run are generated from these events. The code that writes each
+//! format is next to the code that parses it.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `event` | which events there are, and what their object and data mean |
+//! | `event` | the kinds of events, and the meaning of their `object` and `data` fields |
 //! | [`mod@line`] | an event as a line of a trace file |
-//! | [`fields`] | the texts of steps, commands and messages, and the name of a server |
-//! | [`log`] | the level and the target of a line of a submission's log |
-//! | [`stderr`] | what the runtime prints when something goes wrong |
-//! | `verdict` | the kinds of problems with which the runtime ends a run |
+//! | [`fields`] | the text formats of steps, commands, messages and server names |
+//! | [`log`] | the level and the target of a line in a submission's log |
+//! | [`stderr`] | the error messages that the runtime prints |
+//! | `verdict` | the kinds of problems for which the runtime ends a run |
 
 mod event;
 pub mod fields;

@@ -1,29 +1,30 @@
-//! What the runtime prints on standard error when something goes wrong in a process, for the code
-//! that prints it and the code that looks for it there.
+//! Defines the error messages that the runtime prints to standard error. The code that prints them
+//! and the code that parses them share these definitions.
 
 use std::fmt;
 
-/// How each line of the runtime begins.
+/// The prefix of every line that the runtime prints.
 pub const PREFIX: &str = "labrt: ";
 
-/// How the line about a stack overflow begins; the rest says whose stack it was.
+/// The prefix of the line that reports a stack overflow. The rest of the line identifies the
+/// thread.
 pub const OVERFLOW: &str = "labrt: stack overflow: ";
 
-/// What may have made a stack overflow.
+/// Advice on the likely causes of a stack overflow.
 pub const OVERFLOW_ADVICE: &str = "look for endless recursion or very large local variables";
 
-/// Exit status of a process in which a thread's stack overflowed.
+/// Exit code of a process in which a thread's stack overflowed.
 pub const EXIT_STACK_OVERFLOW: i32 = 70;
 
-/// A panic. As text, it is a whole line, which differs from the standard library's only in its
-/// beginning and in that the message is on it.
+/// A panic, as reported on standard error. It is formatted like a panic of the standard library,
+/// but with the runtime's prefix and with the message on the same line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Panic {
-    /// Label of the thread: `server 2/ticker`.
+    /// The label of the thread that panicked, such as `server 2/ticker`.
     pub thread: String,
-    /// Source location: `src/server.rs:120:9`.
+    /// The source location of the panic, such as `src/server.rs:120:9`.
     pub location: String,
-    /// What it said; of a panic that was read, the first line.
+    /// The panic message. `Panic::read` keeps only the first line of the message.
     pub message: String,
 }
 
@@ -35,8 +36,9 @@ impl fmt::Display for Panic {
 }
 
 impl Panic {
-    /// Reads a panic from its first line, or from its first two, as the standard library writes it:
-    /// with the message on the second.
+    /// Parses a panic from the start of `lines`. Accepts both the runtime's one-line format and the
+    /// standard library's format, which has the message on a second line. Returns `None` if the
+    /// first line does not report a panic.
     pub fn read(lines: &[&str]) -> Option<Self> {
         let (_, rest) = lines.first()?.split_once("thread '")?;
         let (thread, rest) = rest.split_once('\'')?;

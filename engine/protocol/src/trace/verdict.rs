@@ -1,35 +1,36 @@
-//! The kinds of problems with which the runtime ends a run.
+//! Defines the kinds of problems for which the runtime ends a run.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The kind of a problem. The node protocol numbers them in this order.
+/// The kind of problem for which the runtime ended a run. The node protocol encodes the variants by
+/// index, so their order matters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VerdictKind {
-    /// A lab thread panicked.
+    /// A `labrt` thread panicked.
     Panic,
-    /// A lab thread reached a `todo!()` or an `unimplemented!()`.
+    /// A `labrt` thread reached a `todo!()` or an `unimplemented!()`.
     NotImplemented,
-    /// Threads wait for each other, or nothing is left that can run.
+    /// Threads are waiting for each other, or no runnable thread is left.
     Deadlock,
-    /// A thread took very many steps without ever waiting.
+    /// A thread took a very large number of steps without ever blocking.
     BusyWait,
-    /// A thread used the processor for long without calling into labrt.
+    /// A thread used the CPU for a long time without calling into `labrt`.
     EndlessLoop,
-    /// A lab thread used up its stack.
+    /// A `labrt` thread overflowed its stack.
     StackOverflow,
-    /// A thread waits for something that labrt does not know.
+    /// A thread blocked on something outside `labrt`.
     BlockedOutside,
-    /// An OS thread was started inside the simulated world, or called into it.
+    /// An OS thread was started inside the simulation, or called into the simulation.
     ForeignThread,
-    /// There are more live threads than the world can hold.
+    /// The number of live threads exceeded the runtime's limit.
     TooManyThreads,
-    /// A lab thread called `exit`.
+    /// A `labrt` thread called `exit`.
     Exit,
-    /// A lab thread called `abort`.
+    /// A `labrt` thread called `abort`.
     Abort,
-    /// The world's time limit has passed.
+    /// The run exceeded its time limit.
     TimeLimit,
 }
 

@@ -1,62 +1,67 @@
-//! Scenarios in which one server falls behind, and is disturbed while it catches up.
+//! Generates scenarios in which one server falls behind, and then suffers another fault while it
+//! catches up.
 //!
-//! Among many random faults, the next election soon repairs what a leader wrongly believes of a
-//! follower. So these scenarios have one fault at a time, each aimed at the server that the one
-//! before has hit, and they end while its harm lasts.
+//! If there are many random faults, the next election soon resets a leader's incorrect state about
+//! a follower. These scenarios therefore inject one fault at a time, and each fault targets the
+//! same server as the previous fault. They end while the damage is still visible.
 
-use super::{Draw, OptionalFault, Options, Timeline, mix, storage};
+use super::{OptionalFault, Options, ScenarioRng, Timeline, mix, storage};
 use crate::event::{Action, Back, Holds, Messages, Millis, Trigger, Victim};
 use crate::{MAX_UNTIL, Scenario};
 
-/// By then there is mostly a leader, in milliseconds.
-pub(super) const ELECTED_MS: u32 = 800;
+/// The time in milliseconds within which a cluster has usually elected a leader.
+pub(super) const ELECTION_TIME_MS: u32 = 800;
 
-/// The share of scenarios with a long log. Each costs about as much as ten others.
+/// Percentage of scenarios that build a long log. Each of them costs about as much time as ten
+/// other scenarios.
 const LONG_LOG_PERCENT: u32 = 4;
 
-/// A way in which a server falls behind.
+/// A fault that makes a server fall behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Absence {
-    /// It is cut off, and so stands for ever later terms.
+    /// The server is disconnected, so it starts elections with ever higher terms.
     Disconnected,
-    /// It is down.
+    /// The server has crashed.
     Crashed,
-    /// It hears the leader, but its replies are lost.
-    Unheard,
-    /// It stands for election, and is cut off. So it stays a candidate, also with pre-votes.
+    /// The server receives the leader's requests, but its replies are lost.
+    RepliesLost,
+    /// The server is disconnected right after it starts an election. It therefore remains a
+    /// candidate, even if the Raft uses pre-votes.
     CandidateDisconnected,
-    /// It leads, and is cut off.
+    /// The server is disconnected while it is the leader.
     LeaderDisconnected,
-    /// It leads, and is paused. All that it has missed then reaches it at once.
+    /// The server is paused while it is the leader. When it resumes, it receives all missed
+    /// messages at once.
     LeaderPaused,
 }
 
 impl Absence {
-    /// Each with its share, and the optional fault that it needs.
-    const SHARES: [(Self, usize, Option<OptionalFault>); 6] = [
+    /// Each kind of absence, with its relative probability and the optional fault that it requires.
+    const WEIGHTS: [(Self, usize, Option<OptionalFault>); 6] = [
         (Self::Disconnected, 5, None),
         (Self::Crashed, 1, None),
-        (Self::Unheard, 1, Some(OptionalFault::Link)),
+        (Self::RepliesLost, 1, Some(OptionalFault::Link)),
         (Self::CandidateDisconnected, 1, None),
         (Self::LeaderDisconnected, 1, None),
         (Self::LeaderPaused, 2, Some(OptionalFault::Pause)),
     ];
 
-    fn draw(draw: &mut Draw, allowed: &[OptionalFault]) -> Self {
-        let possible = Self::SHARES
+    fn draw(rng: &mut ScenarioRng, allowed: &[OptionalFault]) -> Self {
+        let possible = Self::WEIGHTS
             .into_iter()
             .filter(|(_, _, needs)| needs.is_none_or(|fault| allowed.contains(&fault)))
-            .flat_map(|(absence, share, _)| std::iter::repeat_n(absence, share));
-        draw.one_of(&possible.collect::<Vec<_>>())
+            .flat_map(|(absence, weight, _)| std::iter::repeat_n(absence, weight));
+        rng.choose(&possible.collect::<Vec<_>>())
     }
 
-    /// The fault, and its repair. `server` is the victim unless that is known by its role.
-    fn actions(self, server: usize) -> (Action, Action) {
+    /// Returns the action that causes this absence and the action that repairs it. `server` is the
+    /// target, unless the absence targets a leader or a candidate.
+    fn fault_and_repair(self, server: usize) -> (Action, Action) {
         let (victim, back) = (Victim::Server(server), Back::Server(server));
         match self {
             Self::Disconnected => (Action::Disconnect(victim), Action::Connect(back)),
             Self::Crashed => (Action::Crash(victim), Action::Start(back)),
-            Self::Unheard => {
+            Self::RepliesLost => {
                 (Action::CutWithReplies { from: victim, to: Victim::Leader }, Action::Heal)
             }
             Self::CandidateDisconnected => {
@@ -70,11 +75,11 @@ impl Absence {
     }
 }
 
-pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Scenario {
-    let network = mix::calm_network(&mut draw, 85);
-    let snapshots = if options.snapshots && draw.percent(75) { draw.log(1, 12) } else { 0 };
-    let mut timeline = Timeline { draw, servers, clients: 0, until: MAX_UNTIL, events: Vec::new() };
-    let until = Millis(add(&mut timeline, snapshots, &options.faults));
+pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) -> Scenario {
+    let network = mix::mostly_reliable_network(&mut rng, 85);
+    let snapshots = if options.snapshots && rng.chance(75) { rng.log_uniform(1, 12) } else { 0 };
+    let mut timeline = Timeline { rng, servers, clients: 0, until: MAX_UNTIL, events: Vec::new() };
+    let until = Millis(add_events(&mut timeline, snapshots, &options.faults));
     Scenario {
         contract: options.contract.clone(),
         servers,
@@ -84,127 +89,139 @@ pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Sce
         apply_ms: 0,
         snapshots,
         until,
-        events: timeline.events(),
+        events: timeline.into_events(),
     }
 }
 
-/// Adds all events, and returns the millisecond of the last.
-fn add(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u32 {
-    let count = timeline.draw.log(1, 4);
-    timeline.at(ELECTED_MS, Action::Submit { to: Victim::Leader, count });
-    let mut at = ELECTED_MS + timeline.draw.within(0..300);
-    if timeline.draw.percent(LONG_LOG_PERCENT) {
-        at = storage::long_log(timeline, at);
+/// Adds all events of the scenario, and returns the time of the last event in milliseconds.
+fn add_events(timeline: &mut Timeline, snapshots: u32, allowed: &[OptionalFault]) -> u32 {
+    let count = timeline.rng.log_uniform(1, 4);
+    timeline.schedule(ELECTION_TIME_MS, Action::Submit { to: Victim::Leader, count });
+    let mut at = ELECTION_TIME_MS + timeline.rng.in_range(0..300);
+    if timeline.rng.chance(LONG_LOG_PERCENT) {
+        at = storage::add_long_log(timeline, at);
     }
-    match timeline.draw.within(0..100) {
-        0..15 => storage::interrupted_saves(timeline, at),
-        15..40 => storage::repaired_log(timeline, at, count, snapshots),
-        _ => absent_server(timeline, at, snapshots, allowed),
+    match timeline.rng.in_range(0..100) {
+        0..15 => storage::add_interrupted_saves(timeline, at),
+        15..40 => storage::add_log_repair(timeline, at, count, snapshots),
+        _ => add_absent_server(timeline, at, snapshots, allowed),
     }
 }
 
-/// A server leaves at `at` or earlier, and comes back. Returns the millisecond of the last event.
-fn absent_server(
+/// Adds events in which a server leaves at the time `at` or earlier, and later returns. Returns the
+/// time of the last event in milliseconds.
+fn add_absent_server(
     timeline: &mut Timeline,
     mut at: u32,
     snapshots: u32,
     allowed: &[OptionalFault],
 ) -> u32 {
-    let absence = Absence::draw(&mut timeline.draw, allowed);
-    let server = timeline.server();
-    let (fault, repair) = absence.actions(server);
+    let absence = Absence::draw(&mut timeline.rng, allowed);
+    let server = timeline.random_server();
+    let (fault, repair) = absence.fault_and_repair(server);
     if matches!(absence, Absence::LeaderDisconnected | Absence::LeaderPaused) {
-        return deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
+        return add_deposed_leaders(timeline, at, snapshots, [&fault, &repair], allowed);
     }
 
     let is_candidate = absence == Absence::CandidateDisconnected;
     let is_silent = matches!(absence, Absence::Disconnected | Absence::Crashed);
-    // A server that is away from the start does not lead.
-    let leaves = if is_candidate || is_silent && timeline.draw.percent(70) { 0 } else { at };
-    timeline.at(leaves, fault);
-    missed_commands(timeline, &mut at, snapshots);
-    if timeline.draw.percent(if is_candidate { 75 } else { 10 }) {
-        // No leader tells the server what it has missed, and nobody is elected without it.
-        timeline.at(at, Action::Crash(Victim::Leader));
+    // Often remove the server at time 0, because a server that is absent from the start cannot be
+    // the leader.
+    let leave_ms = if is_candidate || is_silent && timeline.rng.chance(70) { 0 } else { at };
+    timeline.schedule(leave_ms, fault);
+    add_missed_commands(timeline, &mut at, snapshots);
+    if timeline.rng.chance(if is_candidate { 75 } else { 10 }) {
+        // Crash the leader and some other servers. No leader can then bring the returning server up
+        // to date, and an election needs that server's vote.
+        timeline.schedule(at, Action::Crash(Victim::Leader));
         for _ in 1..timeline.servers / 2 {
-            let other = Victim::Server(timeline.server());
-            timeline.at(at, Action::Crash(other));
+            let other = Victim::Server(timeline.random_server());
+            timeline.schedule(at, Action::Crash(other));
         }
-        timeline.at(at, repair);
+        timeline.schedule(at, repair);
         return at;
     }
-    timeline.at(at, repair);
-    if allowed.contains(&OptionalFault::Hold) && is_silent && timeline.draw.percent(75) {
-        at = short_visit(timeline, server, at);
-    } else if timeline.draw.percent(40) {
-        at += timeline.draw.log(5, 300);
-        let victim = timeline.draw.one_of(&[Victim::Server(server), Victim::Leader]);
-        timeline.at(at, Action::Restart(victim));
+    timeline.schedule(at, repair);
+    if allowed.contains(&OptionalFault::Hold) && is_silent && timeline.rng.chance(75) {
+        at = add_brief_return(timeline, server, at);
+    } else if timeline.rng.chance(40) {
+        at += timeline.rng.log_uniform(5, 300);
+        let victim = timeline.rng.choose(&[Victim::Server(server), Victim::Leader]);
+        timeline.schedule(at, Action::Restart(victim));
     }
-    if timeline.draw.percent(70) {
-        // Nothing is committed without the server any more.
-        at += timeline.draw.log(1, 100);
-        timeline.at(at, Action::Crash(Victim::Others));
-        timeline.at(at, Action::Start(Back::Server(server)));
-        (1..timeline.servers / 2).for_each(|_| timeline.at(at, Action::Start(Back::Longest)));
+    if timeline.rng.chance(70) {
+        // Leave only a bare majority running, so that no entry can be committed without the
+        // returned server.
+        at += timeline.rng.log_uniform(1, 100);
+        timeline.schedule(at, Action::Crash(Victim::Others));
+        timeline.schedule(at, Action::Start(Back::Server(server)));
+        (1..timeline.servers / 2).for_each(|_| timeline.schedule(at, Action::Start(Back::Longest)));
     }
     at
 }
 
-/// Commands while a server is away, mostly enough for a snapshot. `at` moves on to its return.
-fn missed_commands(timeline: &mut Timeline, at: &mut u32, snapshots: u32) {
-    let count = timeline.draw.within(1..=6) + snapshots;
-    timeline.at(*at, Action::Submit { to: Victim::All, count });
-    *at += timeline.draw.within(200..800);
+/// Submits commands while a server is absent, usually enough to cause a snapshot. Advances `at` to
+/// the time at which the server returns.
+fn add_missed_commands(timeline: &mut Timeline, at: &mut u32, snapshots: u32) {
+    let count = timeline.rng.in_range(1..=6) + snapshots;
+    timeline.schedule(*at, Action::Submit { to: Victim::All, count });
+    *at += timeline.rng.in_range(200..800);
 }
 
-/// One leader after the other is away for an election. Commands meet each in the moment in which it
-/// learns that it is deposed. Replies to the first may arrive when it leads again.
-fn deposed_leaders(
+/// Adds events in which successive leaders are each absent for the duration of an election. Returns
+/// the time of the last event in milliseconds.
+///
+/// Commands are submitted at the moment when each old leader returns and learns that it was
+/// replaced. Delayed replies to the first leader may arrive when it is the leader again.
+fn add_deposed_leaders(
     timeline: &mut Timeline,
     mut at: u32,
     snapshots: u32,
     [fault, repair]: [&Action; 2],
     allowed: &[OptionalFault],
 ) -> u32 {
-    let holds = timeline.draw.percent(40) && allowed.contains(&OptionalFault::Hold);
-    if holds {
-        let during = timeline.draw.log(20, 200);
+    let holds_replies = timeline.rng.chance(40) && allowed.contains(&OptionalFault::Hold);
+    if holds_replies {
+        let during = timeline.rng.log_uniform(20, 200);
         timeline.hold_replies_to_leader(at, during);
-        timeline.at(at, Action::Submit { to: Victim::Leader, count: 2 });
+        timeline.schedule(at, Action::Submit { to: Victim::Leader, count: 2 });
         at += during;
     }
-    timeline.at(at, fault.clone());
-    at += ELECTED_MS;
-    missed_commands(timeline, &mut at, snapshots);
-    for round in 0..timeline.draw.within(1..=4) {
+    timeline.schedule(at, fault.clone());
+    at += ELECTION_TIME_MS;
+    add_missed_commands(timeline, &mut at, snapshots);
+    for round in 0..timeline.rng.in_range(1..=4) {
         if round > 0 {
-            timeline.at(at + 200, fault.clone());
-            at += 200 + ELECTED_MS;
+            timeline.schedule(at + 200, fault.clone());
+            at += 200 + ELECTION_TIME_MS;
         }
-        timeline.at(at, repair.clone());
-        let count = timeline.draw.log(1, 6);
-        timeline.at(at, Action::Submit { to: Victim::All, count });
+        timeline.schedule(at, repair.clone());
+        let count = timeline.rng.log_uniform(1, 6);
+        timeline.schedule(at, Action::Submit { to: Victim::All, count });
     }
-    if holds {
-        timeline.at(at, Action::Release(Holds::Oldest));
+    if holds_replies {
+        timeline.schedule(at, Action::Release(Holds::Oldest));
     }
     at
 }
 
-/// `server`, which has come back at `at`, soon leaves again. The first messages of its visit are
-/// held, and arrive about an election later. Returns the millisecond of its next return.
-fn short_visit(timeline: &mut Timeline, server: usize, at: u32) -> u32 {
-    let (party, during) = (Some(Victim::Server(server)), timeline.draw.within(80..160));
-    let are_replies = timeline.draw.percent(80);
-    let (from, to) = if are_replies { (party, None) } else { (None, party) };
+/// Adds events in which `server`, which returned at the time `at`, soon crashes again. Its first
+/// messages after the return are held back for about the duration of an election.
+///
+/// Returns the time in milliseconds at which the messages are released. The server restarts at that
+/// time or shortly before.
+fn add_brief_return(timeline: &mut Timeline, server: usize, at: u32) -> u32 {
+    let (endpoint, during) = (Some(Victim::Server(server)), timeline.rng.in_range(80..160));
+    let are_replies = timeline.rng.chance(80);
+    let (from, to) = if are_replies { (endpoint, None) } else { (None, endpoint) };
     let messages = Messages { are_replies, method: None, from, to, during: Some(Millis(during)) };
-    timeline.at(at, Action::Hold(messages));
-    let leaves = at + during + timeline.draw.within(80..200);
-    timeline.at(leaves, Action::Crash(Victim::Server(server)));
-    let back = leaves + timeline.draw.within(ELECTED_MS..2 * ELECTED_MS);
-    let release = if are_replies { back } else { back + timeline.draw.log(1, 400) };
-    timeline.at(release, Action::Release(Holds::Oldest));
-    timeline.at(back, Action::Start(Back::Server(server)));
+    timeline.schedule(at, Action::Hold(messages));
+    let leave_ms = at + during + timeline.rng.in_range(80..200);
+    timeline.schedule(leave_ms, Action::Crash(Victim::Server(server)));
+    let return_ms = leave_ms + timeline.rng.in_range(ELECTION_TIME_MS..2 * ELECTION_TIME_MS);
+    let release =
+        if are_replies { return_ms } else { return_ms + timeline.rng.log_uniform(1, 400) };
+    timeline.schedule(release, Action::Release(Holds::Oldest));
+    timeline.schedule(return_ms, Action::Start(Back::Server(server)));
     release
 }

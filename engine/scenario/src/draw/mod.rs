@@ -1,37 +1,38 @@
-//! Scenarios drawn from a seed, swarm style.
+//! Generates random scenarios from a seed, using swarm testing.
 //!
-//! A run in which everything goes wrong at once finds few bugs: what one fault brings about,
-//! another hides. So each scenario first draws *which* kinds of faults there are and how often they
-//! come, and which workload; then the events (Groce et al., "Swarm Testing", ISSTA 2012).
+//! A run with all kinds of faults at once finds few bugs, because one fault hides the effect of
+//! another. The generator therefore first chooses the kinds of faults, their frequency and the
+//! workload, and only then the events (Groce et al., "Swarm Testing", ISSTA 2012).
 //!
-//! A drawn network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The fault
-//! phase is mostly short, because most bugs show early. About half of the scenarios have optional
-//! faults. If a Raft has snapshots, most scenarios take one every 1 to 12 commands.
+//! A generated network has up to 50 ms of latency and may lose 1 to 30 % of the messages. The fault
+//! phase is usually short, because most bugs appear early. About half of the scenarios have
+//! optional faults. If a Raft supports snapshots, most scenarios take a snapshot every 1 to 12
+//! commands.
 //!
-//! | module | what |
+//! | module | generates |
 //! | --- | --- |
-//! | `mix` | which faults, how often; network conditions |
-//! | `workload` | the commands, and what belongs to them |
+//! | `mix` | the kinds and frequency of faults, and the network conditions |
+//! | `workload` | the commands, and the faults that belong to a workload |
 //! | `faults` | the faults that every lab gets, and their repairs |
-//! | `optional` | the faults that a lab asks for |
-//! | `absence` | scenarios around one server that falls behind |
-//! | `storage` | episodes that test what a server has stored |
-//! | `aimed` | scenarios that follow a lead |
-//! | `wide` | further scenarios for a Raft that our suites do not test |
+//! | `optional` | the faults that a lab must opt in to |
+//! | `absence` | scenarios in which one server falls behind |
+//! | `storage` | event sequences that test a server's persisted state |
+//! | `targeted` | scenarios that follow up on a sign of a bug |
+//! | `extended` | additional scenarios for a Raft that our suites do not test |
 //! | `service` | scenarios with clients |
-//! | `succession` | scenarios with clients around a change of leader |
-//! | `tailor` | a lab's roles, and the faults that it excludes |
+//! | `leader_change` | scenarios with clients around a change of leader |
+//! | `tailor` | a variant of a scenario for a lab's roles and excluded faults |
 
 mod absence;
-mod aimed;
+mod extended;
 mod faults;
+mod leader_change;
 mod mix;
 mod optional;
 mod service;
 mod storage;
-mod succession;
 mod tailor;
-mod wide;
+mod targeted;
 mod workload;
 
 use std::iter;
@@ -45,24 +46,25 @@ pub use self::tailor::CommonFault;
 use crate::event::{Action, Event, Messages, Millis, Victim};
 use crate::{MAX_EVENTS, Scenario};
 
-/// Options for drawn scenarios.
+/// Options that control the random generation of scenarios.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// The sizes of clusters of which one is drawn, those below three more seldom; not empty.
+    /// The cluster sizes to choose from. Sizes below three are chosen less often. The list must not
+    /// be empty.
     pub servers: Vec<usize>,
-    /// The length of the safety phase; drawn when absent.
+    /// The length of the safety phase. If `None`, the length is chosen at random.
     pub until: Option<Millis>,
     /// Whether state machines may take snapshots.
     pub snapshots: bool,
-    /// The numbers of clients of which one is drawn; empty for a lab without clients.
+    /// The numbers of clients to choose from. The list is empty for a lab without clients.
     pub clients: Vec<usize>,
-    /// The optional faults that may be drawn.
+    /// The optional faults that generated scenarios may contain.
     pub faults: Vec<OptionalFault>,
-    /// The faults that are never drawn.
+    /// The kinds of faults that are excluded from generated scenarios.
     pub without: Vec<CommonFault>,
-    /// The lab's own roles and groups, at which some faults are aimed.
+    /// The names of the lab's own roles and groups. Some faults target these roles.
     pub roles: Vec<&'static str>,
-    /// See [`Scenario::contract`].
+    /// The kind of contract that the generated scenarios are for. See [`Scenario::contract`].
     pub contract: Option<String>,
 }
 
@@ -83,63 +85,72 @@ impl Default for Options {
 
 #[cfg(test)]
 impl Options {
-    /// By turns: the default, with all faults, and with clients too.
-    pub(crate) fn in_turn(turn: u64) -> Self {
-        let all = Self { faults: OptionalFault::ALL.into(), snapshots: true, ..Self::default() };
-        match turn % 3 {
+    /// Returns one of three option sets for tests, depending on `index`. The sets are the default,
+    /// all faults, and all faults with clients.
+    pub(crate) fn test_variant(index: u64) -> Self {
+        let all_faults =
+            Self { faults: OptionalFault::ALL.into(), snapshots: true, ..Self::default() };
+        match index % 3 {
             0 => Self::default(),
-            1 => all,
-            _ => Self { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all },
+            1 => all_faults,
+            _ => Self { clients: vec![1, 3, 30], contract: Some("kv".into()), ..all_faults },
         }
     }
 }
 
-/// How often a cluster of so many servers is drawn, against others. One that stands still without
-/// any of its servers has few mistakes to show, and those soon.
-const fn share(servers: usize) -> usize {
+/// Returns the relative probability of choosing a cluster with this number of servers.
+///
+/// Clusters with fewer than three servers are rare. They cannot make progress if any server is
+/// down, so they reveal only a few bugs, and they reveal these bugs quickly.
+const fn cluster_size_weight(servers: usize) -> usize {
     if servers < 3 { 1 } else { 6 }
 }
 
-/// Length of the safety phase, in milliseconds, where it is drawn: each doubling is equally likely.
-/// A run costs as much time as it lasts, and most mistakes show in the first seconds of one.
-const UNTIL_MS: (u32, u32) = (400, 5_000);
+/// Range in milliseconds from which the length of the safety phase is chosen, log-uniformly. Short
+/// phases are preferred, because a longer run costs more time and most bugs appear in the first
+/// seconds.
+const SAFETY_PHASE_RANGE_MS: (u32, u32) = (400, 5_000);
 
-/// The share of scenarios that follow one server which falls behind. They are short and have few
-/// messages, so they take far less than this share of the time.
+/// Percentage of scenarios that focus on one server that falls behind. These scenarios are short
+/// and have few messages, so they take a much smaller share of the total time.
 const ABSENCE_PERCENT: u32 = 60;
 
 impl Scenario {
-    /// The scenario of this seed.
+    /// Generates a random scenario from `seed`.
     ///
     /// # Panics
-    /// When `options` has no number of servers to draw.
+    /// Panics if `options.servers` is empty.
     pub fn draw(seed: u64, options: &Options) -> Self {
-        tailor::tailor(Self::for_any_lab(seed, options), Draw::new(!seed), options)
+        tailor::adapt_to_lab(Self::draw_untailored(seed, options), ScenarioRng::new(!seed), options)
     }
 
-    fn for_any_lab(seed: u64, options: &Options) -> Self {
-        let mut draw = Draw::new(seed);
-        let servers = draw.size(&options.servers);
+    fn draw_untailored(seed: u64, options: &Options) -> Self {
+        let mut rng = ScenarioRng::new(seed);
+        let servers = rng.cluster_size(&options.servers);
         if !options.clients.is_empty() {
-            return service::scenario(draw, servers, options);
+            return service::generate(rng, servers, options);
         }
-        // Such a scenario has a length of its own, and little to show without optional faults.
+        // A scenario about a lagging server determines its own length, so it cannot be used with a
+        // fixed `until`. It also finds few bugs without optional faults.
         let may_be_absence = servers > 2 && options.until.is_none() && !options.faults.is_empty();
-        if may_be_absence && draw.percent(ABSENCE_PERCENT) {
-            return absence::scenario(draw, servers, options);
+        if may_be_absence && rng.chance(ABSENCE_PERCENT) {
+            return absence::generate(rng, servers, options);
         }
-        let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
-        let mix = mix::Mix::draw(&mut draw, servers);
-        let mut network = mix::network(&mut draw);
-        let apply_ms = mix::apply_ms(&mut draw);
-        let mut timeline = Timeline { draw, servers, clients: 0, until, events: Vec::new() };
-        workload::add(&mut timeline, mix.workload);
-        faults::add(&mut timeline, &mix);
-        // Drawn last, so that all else is the same with and without them.
-        let has_snapshots = options.snapshots && timeline.draw.percent(50);
-        let snapshots = if has_snapshots { timeline.draw.log(1, 12) } else { 0 };
-        if timeline.draw.percent(50) {
-            optional::add(&mut timeline, &mut network, &options.faults);
+        let until = options.until.unwrap_or_else(|| {
+            Millis(rng.log_uniform(SAFETY_PHASE_RANGE_MS.0, SAFETY_PHASE_RANGE_MS.1))
+        });
+        let mix = mix::FaultMix::draw(&mut rng, servers);
+        let mut network = mix::random_network(&mut rng);
+        let apply_ms = mix::random_apply_ms(&mut rng);
+        let mut timeline = Timeline { rng, servers, clients: 0, until, events: Vec::new() };
+        workload::add_workload(&mut timeline, mix.workload);
+        faults::add_faults(&mut timeline, &mix);
+        // Choose snapshots and optional faults last, so that the rest of the scenario is the same
+        // with and without them.
+        let has_snapshots = options.snapshots && timeline.rng.chance(50);
+        let snapshots = if has_snapshots { timeline.rng.log_uniform(1, 12) } else { 0 };
+        if timeline.rng.chance(50) {
+            optional::add_faults(&mut timeline, &mut network, &options.faults);
         }
         Self {
             contract: options.contract.clone(),
@@ -150,48 +161,51 @@ impl Scenario {
             apply_ms,
             snapshots,
             until,
-            events: timeline.events(),
+            events: timeline.into_events(),
         }
     }
 }
 
-/// A scenario's own stream of draws.
-pub(crate) struct Draw(Xoshiro256PlusPlus);
+/// The seeded random number generator from which a scenario is generated.
+pub(crate) struct ScenarioRng(Xoshiro256PlusPlus);
 
-impl Draw {
+impl ScenarioRng {
     pub(crate) fn new(seed: u64) -> Self {
         Self(Xoshiro256PlusPlus::seed_from_u64(seed))
     }
 
-    pub(crate) fn within<T: SampleUniform>(&mut self, range: impl SampleRange<T>) -> T {
+    pub(crate) fn in_range<T: SampleUniform>(&mut self, range: impl SampleRange<T>) -> T {
         self.0.random_range(range)
     }
 
-    /// Whether something of this many percent happens.
-    pub(crate) fn percent(&mut self, percent: u32) -> bool {
-        self.within(0..100) < percent
+    /// Returns `true` with the given probability in percent.
+    pub(crate) fn chance(&mut self, percent: u32) -> bool {
+        self.in_range(0..100) < percent
     }
 
-    pub(crate) fn one_of<T: Copy>(&mut self, these: &[T]) -> T {
-        these[self.within(0..these.len())]
+    pub(crate) fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.in_range(0..choices.len())]
     }
 
-    /// One of these sizes of a cluster, by its [`share`].
-    fn size(&mut self, sizes: &[usize]) -> usize {
-        let shares = sizes.iter().flat_map(|servers| iter::repeat_n(*servers, share(*servers)));
-        self.one_of(&shares.collect::<Vec<_>>())
+    /// Chooses one of the cluster `sizes`, weighted by [`cluster_size_weight`].
+    fn cluster_size(&mut self, sizes: &[usize]) -> usize {
+        let weighted_sizes = sizes
+            .iter()
+            .flat_map(|servers| iter::repeat_n(*servers, cluster_size_weight(*servers)));
+        self.choose(&weighted_sizes.collect::<Vec<_>>())
     }
 
-    /// Each doubling is equally likely: 10 to 20 as much as 1000 to 2000.
-    pub(crate) fn log(&mut self, least: u32, most: u32) -> u32 {
-        let (least, most) = (f64::from(least).ln(), f64::from(most).ln());
-        self.within(least..=most).exp().round() as u32
+    /// Returns a log-uniformly distributed number from `min` to `max`. For example, a number from
+    /// 10 to 20 is as likely as a number from 1000 to 2000.
+    pub(crate) fn log_uniform(&mut self, min: u32, max: u32) -> u32 {
+        let (ln_min, ln_max) = (f64::from(min).ln(), f64::from(max).ln());
+        self.in_range(ln_min..=ln_max).exp().round() as u32
     }
 }
 
-/// The events so far.
+/// A builder that collects the events of a scenario while they are generated.
 struct Timeline {
-    draw: Draw,
+    rng: ScenarioRng,
     servers: usize,
     clients: usize,
     until: Millis,
@@ -199,47 +213,50 @@ struct Timeline {
 }
 
 impl Timeline {
-    /// An event this many milliseconds after the start; none after the safety phase.
-    fn at(&mut self, ms: u32, action: Action) {
+    /// Schedules `action` at `ms` milliseconds after the start. The action is dropped if that time
+    /// is after the safety phase.
+    fn schedule(&mut self, ms: u32, action: Action) {
         if ms <= self.until.0 {
             self.events.push(Event { at: Millis(ms), action });
         }
     }
 
-    /// Times from `first_ms` on, uniformly up to twice `gap_ms` apart, until the safety phase is
-    /// over.
-    fn times(&mut self, first_ms: u32, gap_ms: u32) -> Vec<u32> {
+    /// Returns random times from `first_ms` to the end of the safety phase. The gaps between the
+    /// times are uniformly distributed up to twice `gap_ms`.
+    fn random_times(&mut self, first_ms: u32, gap_ms: u32) -> Vec<u32> {
         let mut times = Vec::new();
-        let mut time = first_ms + self.draw.within(0..=gap_ms);
+        let mut time = first_ms + self.rng.in_range(0..=gap_ms);
         while time <= self.until.0 {
             times.push(time);
-            time += self.draw.within(1..=(2 * gap_ms).max(2));
+            time += self.rng.in_range(1..=(2 * gap_ms).max(2));
         }
         times
     }
 
-    fn server(&mut self) -> usize {
-        self.draw.within(0..self.servers)
+    fn random_server(&mut self) -> usize {
+        self.rng.in_range(0..self.servers)
     }
 
-    /// Holds the replies that the leader of this moment would get in the next `during_ms`.
+    /// Schedules an event at `ms` that holds back the replies to the current leader for the next
+    /// `during_ms` milliseconds.
     fn hold_replies_to_leader(&mut self, ms: u32, during_ms: u32) {
         let (to, during) = (Some(Victim::Leader), Some(Millis(during_ms)));
-        self.at(
+        self.schedule(
             ms,
             Action::Hold(Messages { are_replies: true, to, during, ..Messages::default() }),
         );
     }
 
-    /// Restarts all servers, or all followers, soon after `ms`. Returns when.
+    /// Schedules a restart of all servers, or of all followers, shortly after `ms`. Returns the
+    /// time of the restart.
     fn restart_soon(&mut self, ms: u32) -> u32 {
-        let victim = self.draw.one_of(&[Victim::All, Victim::Others]);
-        let soon = ms + self.draw.log(10, 400);
-        self.at(soon, Action::Restart(victim));
-        soon
+        let victim = self.rng.choose(&[Victim::All, Victim::Others]);
+        let restart_ms = ms + self.rng.log_uniform(10, 400);
+        self.schedule(restart_ms, Action::Restart(victim));
+        restart_ms
     }
 
-    fn events(self) -> Vec<Event> {
+    fn into_events(self) -> Vec<Event> {
         let mut events = self.events;
         events.sort_by_key(|event| event.at);
         events.truncate(MAX_EVENTS);
@@ -253,7 +270,7 @@ mod tests {
 
     use super::*;
 
-    fn drawn() -> impl Iterator<Item = Scenario> {
+    fn default_scenarios() -> impl Iterator<Item = Scenario> {
         (0..300).map(|seed| Scenario::draw(seed, &Options::default()))
     }
 
@@ -261,13 +278,14 @@ mod tests {
     fn a_seed_is_one_scenario() {
         let options = Options::default();
         assert_eq!(Scenario::draw(7, &options), Scenario::draw(7, &options));
-        let texts: BTreeSet<String> = drawn().map(|scenario| scenario.to_string()).collect();
+        let texts: BTreeSet<String> =
+            default_scenarios().map(|scenario| scenario.to_string()).collect();
         assert_eq!(texts.len(), 300);
     }
 
     #[test]
     fn every_scenario_is_one_that_can_be_read() {
-        for scenario in (0..600).map(|seed| Scenario::draw(seed, &Options::in_turn(seed))) {
+        for scenario in (0..600).map(|seed| Scenario::draw(seed, &Options::test_variant(seed))) {
             assert_eq!(Scenario::from_history(&scenario.to_history()).as_ref(), Some(&scenario));
             assert_eq!(scenario.to_string().parse(), Ok(scenario));
         }
@@ -285,14 +303,16 @@ mod tests {
 
     #[test]
     fn small_clusters_are_there_and_take_little_time_from_the_others() {
-        let of = |size: usize| drawn().filter(|scenario| scenario.servers == size).count();
-        let sizes = [1, 2, 3, 5, 7].map(of);
+        let count_with_size =
+            |size: usize| default_scenarios().filter(|scenario| scenario.servers == size).count();
+        let sizes = [1, 2, 3, 5, 7].map(count_with_size);
         assert_eq!(sizes.iter().sum::<usize>(), 300);
         assert!(sizes[..2].iter().all(|runs| (5..30).contains(runs)), "{sizes:?}");
         assert!(sizes[2..].iter().all(|runs| *runs > 60), "{sizes:?}");
     }
 
-    /// Swarm testing rests on it: every kind is there, and every kind is missing.
+    /// Swarm testing requires that each kind of fault occurs in some scenarios and is absent from
+    /// others.
     #[test]
     fn kinds_are_sometimes_there_and_sometimes_not() {
         let verbs = ["submit", "crash", "restart", "start", "disconnect", "connect", "partition"];
@@ -304,9 +324,10 @@ mod tests {
             "loss",
             "hangs",
         ]) {
-            let with = drawn().filter(|s| s.to_string().contains(&format!(" {verb}"))).count();
+            let count =
+                default_scenarios().filter(|s| s.to_string().contains(&format!(" {verb}"))).count();
             let all_have_it = verb == "submit";
-            assert!(with > 20 && (all_have_it || with < 280), "{verb}: {with} of 300");
+            assert!(count > 20 && (all_have_it || count < 280), "{verb}: {count} of 300");
         }
     }
 
@@ -314,19 +335,23 @@ mod tests {
     fn an_optional_fault_is_drawn_only_for_a_lab_that_asks_for_it() {
         let words = [" hold ", " duplicate ", " with replies", " pause ", " clock "];
         for clients in [vec![], vec![3]] {
-            for (asked, own) in OptionalFault::ALL.into_iter().zip(words) {
-                let (faults, clients) = (vec![asked], clients.clone());
+            for (fault, expected_word) in OptionalFault::ALL.into_iter().zip(words) {
+                let (faults, clients) = (vec![fault], clients.clone());
                 let options = Options { clients, faults, ..Options::default() };
-                let all: String =
-                    (0..100).map(|it| Scenario::draw(it, &options).to_string()).collect();
-                assert_eq!(words.map(|word| all.contains(word)), words.map(|word| word == own));
+                let all_text: String =
+                    (0..100).map(|seed| Scenario::draw(seed, &options).to_string()).collect();
+                assert_eq!(
+                    words.map(|word| all_text.contains(word)),
+                    words.map(|word| word == expected_word)
+                );
             }
         }
     }
 
     #[test]
     fn scenarios_have_something_to_shrink_and_fit_into_a_command_line() {
-        let mut counts: Vec<usize> = drawn().map(|scenario| scenario.events.len()).collect();
+        let mut counts: Vec<usize> =
+            default_scenarios().map(|scenario| scenario.events.len()).collect();
         counts.sort_unstable();
         assert!(counts[150] >= 10, "the median is {}", counts[150]);
         assert!(counts[299] < MAX_EVENTS / 2, "the most are {}", counts[299]);

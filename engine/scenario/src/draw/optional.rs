@@ -1,5 +1,5 @@
-//! The faults that a lab asks for. A solution that never promised to survive them does not get
-//! them.
+//! Generates the faults that a lab must opt in to. A solution is not tested with a fault that its
+//! lab does not require it to tolerate.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,23 +8,23 @@ use super::Timeline;
 use crate::event::{Action, Back, Holds, MAX_DRIFT_PERCENT, Messages, Millis, Victim};
 use crate::network::Network;
 
-/// A kind of fault that is drawn only on request.
+/// A kind of fault that is generated only if a lab enables it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OptionalFault {
-    /// Messages are held, and released seconds later.
+    /// Messages are held back and delivered up to several seconds later.
     Hold,
     /// Requests between servers arrive twice.
     Duplicate,
-    /// A single link loses everything, in one direction or both.
+    /// A single link drops all messages, in one direction or in both.
     Link,
     /// A server is paused.
     Pause,
-    /// Clocks drift.
+    /// The servers' clocks run fast or slow.
     Clock,
 }
 
 impl OptionalFault {
-    /// All of them.
+    /// All kinds of optional faults.
     pub const ALL: [Self; 5] = [Self::Hold, Self::Duplicate, Self::Link, Self::Pause, Self::Clock];
 }
 
@@ -51,83 +51,93 @@ impl FromStr for OptionalFault {
     }
 }
 
-/// How likely each kind is to occur at all.
-const KIND_PERCENT: u32 = 35;
-/// These faults need a leader, so none comes earlier, in milliseconds.
-const FIRST_MS: u32 = 400;
+/// Probability in percent that an allowed kind of optional fault is enabled in a scenario.
+const FAULT_PERCENT: u32 = 35;
+/// The earliest time in milliseconds for a message hold, a link cut or a pause. These faults need
+/// an elected leader.
+const FIRST_FAULT_MS: u32 = 400;
 
-/// Adds some of the `allowed` kinds of faults.
-pub(super) fn add(timeline: &mut Timeline, network: &mut Network, allowed: &[OptionalFault]) {
+/// Adds faults for a random subset of the `allowed` kinds.
+pub(super) fn add_faults(
+    timeline: &mut Timeline,
+    network: &mut Network,
+    allowed: &[OptionalFault],
+) {
     for fault in OptionalFault::ALL {
-        if !timeline.draw.percent(KIND_PERCENT) || !allowed.contains(&fault) {
+        if !timeline.rng.chance(FAULT_PERCENT) || !allowed.contains(&fault) {
             continue;
         }
-        let add_one = match fault {
+        let add_fault = match fault {
             OptionalFault::Duplicate => {
-                network.duplicate = timeline.draw.log(5, 60);
+                network.duplicate = timeline.rng.log_uniform(5, 60);
                 continue;
             }
             OptionalFault::Clock => {
-                drift(timeline);
+                add_clock_drift(timeline);
                 continue;
             }
-            OptionalFault::Hold => hold,
-            OptionalFault::Link => link,
-            OptionalFault::Pause => pause,
+            OptionalFault::Hold => add_hold,
+            OptionalFault::Link => add_link_cut,
+            OptionalFault::Pause => add_pause,
         };
-        let gap_ms = timeline.draw.log(300, 1500);
-        for at in timeline.times(FIRST_MS, gap_ms) {
-            add_one(timeline, at);
+        let gap_ms = timeline.rng.log_uniform(300, 1500);
+        for at in timeline.random_times(FIRST_FAULT_MS, gap_ms) {
+            add_fault(timeline, at);
         }
     }
 }
 
-/// The leader, or any server.
-fn someone(timeline: &mut Timeline) -> Victim {
-    if timeline.draw.percent(50) { Victim::Leader } else { Victim::Server(timeline.server()) }
+/// Chooses either the leader or a random server as the target of a fault.
+fn leader_or_random_server(timeline: &mut Timeline) -> Victim {
+    if timeline.rng.chance(50) { Victim::Leader } else { Victim::Server(timeline.random_server()) }
 }
 
-/// Holds what one server sends or gets, for a while. By the release there is often another leader.
-fn hold(timeline: &mut Timeline, at: u32) {
-    let (party, during) = (Some(someone(timeline)), timeline.draw.log(30, 600));
-    let (from, to) = if timeline.draw.percent(50) { (party, None) } else { (None, party) };
-    let are_replies = timeline.draw.percent(50);
+/// Holds back the messages that one server sends or receives, for a while. The leader has often
+/// changed by the time that the messages are released.
+fn add_hold(timeline: &mut Timeline, at: u32) {
+    let (endpoint, during) =
+        (Some(leader_or_random_server(timeline)), timeline.rng.log_uniform(30, 600));
+    let (from, to) = if timeline.rng.chance(50) { (endpoint, None) } else { (None, endpoint) };
+    let are_replies = timeline.rng.chance(50);
     let messages = Messages { are_replies, method: None, from, to, during: Some(Millis(during)) };
-    timeline.at(at, Action::Hold(messages));
-    let count = timeline.draw.log(1, 8);
-    timeline.at(at, Action::Submit { to: Victim::Leader, count });
-    if timeline.draw.percent(40) {
-        timeline.at(at + during, Action::Restart(Victim::Leader));
+    timeline.schedule(at, Action::Hold(messages));
+    let count = timeline.rng.log_uniform(1, 8);
+    timeline.schedule(at, Action::Submit { to: Victim::Leader, count });
+    if timeline.rng.chance(40) {
+        timeline.schedule(at + during, Action::Restart(Victim::Leader));
     }
-    let release = at + during + timeline.draw.log(20, 2500);
-    timeline.at(release, Action::Release(Holds::Oldest));
+    let release = at + during + timeline.rng.log_uniform(20, 2500);
+    timeline.schedule(release, Action::Release(Holds::Oldest));
 }
 
-fn link(timeline: &mut Timeline, at: u32) {
-    let (one, other) = (someone(timeline), Victim::Server(timeline.server()));
-    let cut = match timeline.draw.within(0..3) {
-        0 => Action::CutWithReplies { from: one, to: other },
-        1 => Action::CutWithReplies { from: other, to: one },
-        _ => Action::CutBothWays(one, other),
+fn add_link_cut(timeline: &mut Timeline, at: u32) {
+    let (first, second) =
+        (leader_or_random_server(timeline), Victim::Server(timeline.random_server()));
+    let cut = match timeline.rng.in_range(0..3) {
+        0 => Action::CutWithReplies { from: first, to: second },
+        1 => Action::CutWithReplies { from: second, to: first },
+        _ => Action::CutBothWays(first, second),
     };
-    timeline.at(at, cut);
-    let repair = at + timeline.draw.log(100, 2000);
-    timeline.at(repair, Action::Heal);
+    timeline.schedule(at, cut);
+    let repair = at + timeline.rng.log_uniform(100, 2000);
+    timeline.schedule(repair, Action::Heal);
 }
 
-/// Pauses a server, often in the middle of an agreement.
-fn pause(timeline: &mut Timeline, at: u32) {
-    timeline.at(at, Action::Submit { to: Victim::Leader, count: 1 });
-    let (victim, at) = (someone(timeline), at + timeline.draw.log(1, 30) - 1);
-    timeline.at(at, Action::Pause(victim));
-    let resume = at + timeline.draw.log(50, 2000);
-    timeline.at(resume, Action::Resume(Back::Longest));
+/// Pauses a server, often while the cluster is agreeing on a command.
+fn add_pause(timeline: &mut Timeline, at: u32) {
+    timeline.schedule(at, Action::Submit { to: Victim::Leader, count: 1 });
+    let (victim, at) =
+        (leader_or_random_server(timeline), at + timeline.rng.log_uniform(1, 30) - 1);
+    timeline.schedule(at, Action::Pause(victim));
+    let resume = at + timeline.rng.log_uniform(50, 2000);
+    timeline.schedule(resume, Action::Resume(Back::Longest));
 }
 
-/// Gives each server a clock at one end of the bound, where leases break first.
-fn drift(timeline: &mut Timeline) {
+/// Makes each server's clock as fast or as slow as allowed, because leases are most likely to break
+/// at these extremes.
+fn add_clock_drift(timeline: &mut Timeline) {
     for server in 0..timeline.servers {
-        let percent = timeline.draw.one_of(&[-MAX_DRIFT_PERCENT, MAX_DRIFT_PERCENT]);
-        timeline.at(0, Action::Drift(Victim::Server(server), percent));
+        let percent = timeline.rng.choose(&[-MAX_DRIFT_PERCENT, MAX_DRIFT_PERCENT]);
+        timeline.schedule(0, Action::Drift(Victim::Server(server), percent));
     }
 }

@@ -1,39 +1,49 @@
-//! Scenarios for a service with clients.
+//! Generates scenarios for a service with clients.
 //!
-//! A client sees a mistake only if it calls at the right place and moment. So beside random calls
-//! and faults there are *episodes*: a fault together with the calls that would show its harm.
+//! A client observes a bug only if it calls the right server at the right time. In addition to
+//! random calls and faults, the scenarios therefore contain *episodes*. An episode is a fault
+//! together with the calls that would reveal its damage.
 
-use super::mix::{self, Fault, Mix, Workload};
-use super::{Draw, OptionalFault, Options, Timeline, faults, optional, succession};
+use super::mix::{self, Fault, FaultMix, Workload};
+use super::{OptionalFault, Options, ScenarioRng, Timeline, faults, leader_change, optional};
 use crate::event::{Access, Action, Back, Holds, MAX_DRIFT_PERCENT, Messages, Millis, Victim};
 use crate::{MAX_UNTIL, Network, Scenario};
 
-/// So many clients call all the time. Any further ones call only in crowds.
-pub(super) const REGULARS: usize = 4;
-/// Length of the safety phase, in milliseconds: an episode takes an election or two.
-const UNTIL_MS: (u32, u32) = (1_500, 6_000);
-/// About when there is a first leader, in milliseconds.
-const FIRST_MS: u32 = 600;
-/// The share of scenarios that follow a change of leader.
-const SUCCESSION_PERCENT: u32 = 33;
+/// Maximum number of clients that make calls throughout a scenario. Any additional clients make
+/// calls only in events that involve all clients.
+pub(super) const MAX_ACTIVE_CLIENTS: usize = 4;
+/// Range of the length of the safety phase, in milliseconds. The phase must be long enough for
+/// faults that last one or two elections.
+const SAFETY_PHASE_RANGE_MS: (u32, u32) = (1_500, 6_000);
+/// The approximate time in milliseconds at which the first leader is elected.
+const FIRST_LEADER_MS: u32 = 600;
+/// Percentage of scenarios that focus on a change of leader.
+const LEADER_CHANGE_PERCENT: u32 = 33;
 
-/// Adds an episode that begins at this millisecond, with the optional faults that are allowed.
-type Episode = fn(&mut Timeline, u32, &[OptionalFault]);
+/// A function that adds a fault and the client calls that would reveal its damage. Its arguments
+/// are the timeline, the start time in milliseconds and the allowed optional faults.
+type AddEpisode = fn(&mut Timeline, u32, &[OptionalFault]);
 
-pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Scenario {
-    let clients = draw.one_of(&options.clients);
-    // Such a scenario has a length of its own.
-    let is_succession = servers > 2 && options.until.is_none() && draw.percent(SUCCESSION_PERCENT);
-    let mut network = mix::calm_network(&mut draw, if is_succession { 85 } else { 50 });
-    let snapshots = if options.snapshots && draw.percent(75) { draw.log(1, 12) } else { 0 };
-    let value_bytes = if snapshots > 0 && draw.percent(35) { draw.log(100, 2000) } else { 0 };
-    let until = options.until.unwrap_or_else(|| Millis(draw.log(UNTIL_MS.0, UNTIL_MS.1)));
-    let mut timeline = Timeline { draw, servers, clients, until, events: Vec::new() };
-    if is_succession {
+pub(super) fn generate(mut rng: ScenarioRng, servers: usize, options: &Options) -> Scenario {
+    let clients = rng.choose(&options.clients);
+    // A leader change scenario determines its own length, so it cannot be used with a fixed
+    // `until`.
+    let is_leader_change =
+        servers > 2 && options.until.is_none() && rng.chance(LEADER_CHANGE_PERCENT);
+    let mut network =
+        mix::mostly_reliable_network(&mut rng, if is_leader_change { 85 } else { 50 });
+    let snapshots = if options.snapshots && rng.chance(75) { rng.log_uniform(1, 12) } else { 0 };
+    let value_bytes = if snapshots > 0 && rng.chance(35) { rng.log_uniform(100, 2000) } else { 0 };
+    let until = options.until.unwrap_or_else(|| {
+        Millis(rng.log_uniform(SAFETY_PHASE_RANGE_MS.0, SAFETY_PHASE_RANGE_MS.1))
+    });
+    let mut timeline = Timeline { rng, servers, clients, until, events: Vec::new() };
+    if is_leader_change {
         timeline.until = MAX_UNTIL;
-        timeline.until = Millis(succession::add(&mut timeline, snapshots, &options.faults));
+        timeline.until =
+            Millis(leader_change::add_events(&mut timeline, snapshots, &options.faults));
     } else {
-        mixed(&mut timeline, &mut network, &options.faults);
+        add_mixed_events(&mut timeline, &mut network, &options.faults);
     }
     Scenario {
         contract: options.contract.clone(),
@@ -44,150 +54,170 @@ pub(super) fn scenario(mut draw: Draw, servers: usize, options: &Options) -> Sce
         apply_ms: 0,
         snapshots,
         until: timeline.until,
-        events: timeline.events(),
+        events: timeline.into_events(),
     }
 }
 
-/// Random calls and faults, and episodes of one kind.
-fn mixed(timeline: &mut Timeline, network: &mut Network, allowed: &[OptionalFault]) {
-    calls(timeline);
-    if timeline.draw.percent(50) {
-        common_faults(timeline);
+/// Adds random calls, random faults, and repeated episodes of one kind. An episode is a fault with
+/// the calls that would reveal its damage.
+fn add_mixed_events(timeline: &mut Timeline, network: &mut Network, allowed: &[OptionalFault]) {
+    add_random_calls(timeline);
+    if timeline.rng.chance(50) {
+        add_common_faults(timeline);
     }
-    if timeline.draw.percent(50) {
-        optional::add(timeline, network, allowed);
+    if timeline.rng.chance(50) {
+        optional::add_faults(timeline, network, allowed);
     }
-    let episodes: [Episode; 5] =
-        [deposed_leader, lagging_server, lagging_server, lost_reply, power_cut];
-    let episode = timeline.draw.one_of(&episodes);
-    for at in timeline.times(FIRST_MS, 1200) {
+    let episodes: [AddEpisode; 5] =
+        [add_deposed_leader, add_lagging_server, add_lagging_server, add_lost_reply, add_power_cut];
+    let episode = timeline.rng.choose(&episodes);
+    for at in timeline.random_times(FIRST_LEADER_MS, 1200) {
         episode(timeline, at, allowed);
     }
 }
 
-pub(super) fn call(client: Victim, access: Access, count: u32) -> Action {
+pub(super) fn client_call(client: Victim, access: Access, count: u32) -> Action {
     Action::Call { client, access, count }
 }
 
-fn regular(timeline: &mut Timeline) -> usize {
-    timeline.draw.within(0..timeline.clients.min(REGULARS))
+fn random_active_client(timeline: &mut Timeline) -> usize {
+    timeline.rng.in_range(0..timeline.clients.min(MAX_ACTIVE_CLIENTS))
 }
 
-fn calls(timeline: &mut Timeline) {
-    let (gap_ms, reads) = (timeline.draw.log(40, 600), timeline.draw.one_of(&[20, 50, 80]));
-    for at in timeline.times(0, gap_ms) {
-        let client = Victim::Client(regular(timeline));
-        let access = if timeline.draw.percent(reads) { Access::Read } else { Access::Write };
-        let count = timeline.draw.log(1, 4);
-        timeline.at(at, call(client, access, count));
+fn add_random_calls(timeline: &mut Timeline) {
+    let (gap_ms, read_percent) =
+        (timeline.rng.log_uniform(40, 600), timeline.rng.choose(&[20, 50, 80]));
+    for at in timeline.random_times(0, gap_ms) {
+        let client = Victim::Client(random_active_client(timeline));
+        let access = if timeline.rng.chance(read_percent) { Access::Read } else { Access::Write };
+        let count = timeline.rng.log_uniform(1, 4);
+        timeline.schedule(at, client_call(client, access, count));
     }
 }
 
-/// Adds faults that every lab gets, except those that wait for a role of Raft's.
-fn common_faults(timeline: &mut Timeline) {
-    let waits = |fault: &Fault| {
-        matches!(fault, Fault::RestartAfter | Fault::CrashAfter | Fault::DisconnectAfter)
+/// Adds the faults that every lab gets, except for faults that wait for a Raft-specific trigger
+/// such as a vote.
+fn add_common_faults(timeline: &mut Timeline) {
+    let needs_trigger = |fault: &Fault| {
+        matches!(
+            fault,
+            Fault::RestartAfterTrigger | Fault::CrashAfterTrigger | Fault::DisconnectAfterTrigger
+        )
     };
-    let all = mix::FAULTS.into_iter().filter(|fault| !waits(fault));
-    let faults = all.filter(|_| timeline.draw.percent(25)).collect();
-    let (gap_ms, repair_ms) = (timeline.draw.log(200, 1000), timeline.draw.one_of(&[500, 2000]));
-    faults::add(timeline, &Mix { workload: Workload::Idle, faults, gap_ms, repair_ms });
+    let candidates = mix::ALL_FAULTS.into_iter().filter(|fault| !needs_trigger(fault));
+    let faults = candidates.filter(|_| timeline.rng.chance(25)).collect();
+    let (gap_ms, max_repair_ms) =
+        (timeline.rng.log_uniform(200, 1000), timeline.rng.choose(&[500, 2000]));
+    faults::add_faults(
+        timeline,
+        &FaultMix { workload: Workload::Idle, faults, gap_ms, max_repair_ms },
+    );
 }
 
-/// The leader loses its place without hearing of it. One client keeps reading there, while another
-/// writes elsewhere.
-fn deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
+/// Adds events in which the leader is replaced without noticing it. One client keeps reading from
+/// the old leader, while another client writes to the new leader.
+fn add_deposed_leader(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
     let [reader, writer] = [0, 1].map(|client| Victim::Client(client % timeline.clients));
-    let may =
-        |timeline: &mut Timeline, fault| timeline.draw.percent(40) && allowed.contains(&fault);
-    let end = at + timeline.draw.within(700..1500);
-    if may(timeline, OptionalFault::Clock) {
-        timeline.at(at - 200, Action::Drift(Victim::Others, MAX_DRIFT_PERCENT));
-        timeline.at(at - 200, Action::Drift(Victim::Leader, -MAX_DRIFT_PERCENT));
+    let should_use =
+        |timeline: &mut Timeline, fault| timeline.rng.chance(40) && allowed.contains(&fault);
+    let end = at + timeline.rng.in_range(700..1500);
+    if should_use(timeline, OptionalFault::Clock) {
+        timeline.schedule(at - 200, Action::Drift(Victim::Others, MAX_DRIFT_PERCENT));
+        timeline.schedule(at - 200, Action::Drift(Victim::Leader, -MAX_DRIFT_PERCENT));
     }
-    if may(timeline, OptionalFault::Hold) {
+    if should_use(timeline, OptionalFault::Hold) {
         timeline.hold_replies_to_leader(at - 120, 120);
-        timeline.at(end - 100, Action::Release(Holds::All));
+        timeline.schedule(end - 100, Action::Release(Holds::All));
     }
-    if may(timeline, OptionalFault::Link) {
-        let rival = Victim::Server(timeline.server());
-        timeline.at(at, Action::CutBothWays(Victim::Leader, rival));
-        timeline.at(at, Action::Cut { from: writer, to: Victim::Leader });
+    if should_use(timeline, OptionalFault::Link) {
+        let rival = Victim::Server(timeline.random_server());
+        timeline.schedule(at, Action::CutBothWays(Victim::Leader, rival));
+        timeline.schedule(at, Action::Cut { from: writer, to: Victim::Leader });
     } else {
-        timeline.at(at, Action::Partition(vec![vec![Victim::Leader, reader]]));
-        if may(timeline, OptionalFault::Pause) {
-            timeline.at(at, call(reader, Access::Read, 3));
-            let soon = at + timeline.draw.within(0..10);
-            timeline.at(soon, Action::Pause(Victim::Leader));
-            timeline.at(end - 100, Action::Resume(Back::All));
+        timeline.schedule(at, Action::Partition(vec![vec![Victim::Leader, reader]]));
+        if should_use(timeline, OptionalFault::Pause) {
+            timeline.schedule(at, client_call(reader, Access::Read, 3));
+            let pause_ms = at + timeline.rng.in_range(0..10);
+            timeline.schedule(pause_ms, Action::Pause(Victim::Leader));
+            timeline.schedule(end - 100, Action::Resume(Back::All));
         }
     }
-    timeline.at(at, call(writer, Access::Write, 2));
-    for at in (at + 250..end).step_by(timeline.draw.within(25..60)) {
-        timeline.at(at, call(reader, Access::Read, 1));
+    timeline.schedule(at, client_call(writer, Access::Write, 2));
+    for at in (at + 250..end).step_by(timeline.rng.in_range(25..60)) {
+        timeline.schedule(at, client_call(reader, Access::Read, 1));
     }
-    timeline.at(end, Action::Heal);
+    timeline.schedule(end, Action::Heal);
 }
 
-/// A server misses many writes, and is disturbed while it catches up.
-fn lagging_server(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
-    let victim =
-        if timeline.draw.percent(60) { Victim::Leader } else { Victim::Server(timeline.server()) };
-    // The others need an election before a leader misses anything.
-    let election = if victim == Victim::Leader { FIRST_MS } else { 0 };
-    let back = at + election + timeline.draw.log(200, 1200);
-    // A leader that keeps some clients gathers entries that are never committed.
-    let with = (1..timeline.clients.min(REGULARS)).filter(|_| victim == Victim::Leader);
-    let group = std::iter::once(victim).chain(with.map(Victim::Client)).collect();
-    timeline.at(at, Action::Partition(vec![group]));
-    for client in 0..timeline.clients.min(REGULARS) {
-        let count = timeline.draw.log(2, 12);
-        timeline.at(at, call(Victim::Client(client), Access::Write, count));
+/// Adds events in which a server misses many writes, and then suffers another fault while it
+/// catches up.
+fn add_lagging_server(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
+    let victim = if timeline.rng.chance(60) {
+        Victim::Leader
+    } else {
+        Victim::Server(timeline.random_server())
+    };
+    // If the leader is isolated, allow time for an election. The old leader misses no writes until
+    // a new leader exists.
+    let election = if victim == Victim::Leader { FIRST_LEADER_MS } else { 0 };
+    let return_ms = at + election + timeline.rng.log_uniform(200, 1200);
+    // Isolate the leader together with some clients, so that it accumulates entries that are never
+    // committed.
+    let isolated_clients =
+        (1..timeline.clients.min(MAX_ACTIVE_CLIENTS)).filter(|_| victim == Victim::Leader);
+    let group = std::iter::once(victim).chain(isolated_clients.map(Victim::Client)).collect();
+    timeline.schedule(at, Action::Partition(vec![group]));
+    for client in 0..timeline.clients.min(MAX_ACTIVE_CLIENTS) {
+        let count = timeline.rng.log_uniform(2, 12);
+        timeline.schedule(at, client_call(Victim::Client(client), Access::Write, count));
     }
-    timeline.at(back, Action::Heal);
-    let soon = back + timeline.draw.log(20, 300);
-    match timeline.draw.within(0..4) {
-        0 if victim != Victim::Leader => timeline.at(soon, Action::Restart(victim)),
-        1 => timeline.at(soon, Action::Restart(Victim::Leader)),
+    timeline.schedule(return_ms, Action::Heal);
+    let fault_ms = return_ms + timeline.rng.log_uniform(20, 300);
+    match timeline.rng.in_range(0..4) {
+        0 if victim != Victim::Leader => timeline.schedule(fault_ms, Action::Restart(victim)),
+        1 => timeline.schedule(fault_ms, Action::Restart(Victim::Leader)),
         2 if allowed.contains(&OptionalFault::Hold) => {
-            let during = Some(Millis(soon - back));
+            let during = Some(Millis(fault_ms - return_ms));
             let held = Messages { from: Some(Victim::Leader), during, ..Messages::default() };
-            timeline.at(back, Action::Hold(held));
-            let release = soon + timeline.draw.log(100, 2000);
-            timeline.at(release, Action::Release(Holds::Oldest));
+            timeline.schedule(return_ms, Action::Hold(held));
+            let release = fault_ms + timeline.rng.log_uniform(100, 2000);
+            timeline.schedule(release, Action::Release(Holds::Oldest));
         }
-        _ => timeline.at(back, call(Victim::Client(0), Access::Write, 12)),
+        _ => timeline.schedule(return_ms, client_call(Victim::Client(0), Access::Write, 12)),
     }
 }
 
-/// All clients write at once, and servers restart from what they have saved in that rush.
-fn power_cut(timeline: &mut Timeline, at: u32, _: &[OptionalFault]) {
-    let count = timeline.draw.log(2, 6);
-    timeline.at(at, call(Victim::Clients, Access::Write, count));
-    let victim = timeline.draw.one_of(&[Victim::All, Victim::All, Victim::Others]);
-    let soon = at + timeline.draw.log(20, 400);
-    timeline.at(soon, Action::Restart(victim));
+/// Adds events in which all clients write at once, and servers then restart from the state that
+/// they persisted during these writes.
+fn add_power_cut(timeline: &mut Timeline, at: u32, _: &[OptionalFault]) {
+    let count = timeline.rng.log_uniform(2, 6);
+    timeline.schedule(at, client_call(Victim::Clients, Access::Write, count));
+    let victim = timeline.rng.choose(&[Victim::All, Victim::All, Victim::Others]);
+    let restart_ms = at + timeline.rng.log_uniform(20, 400);
+    timeline.schedule(restart_ms, Action::Restart(victim));
 }
 
-/// A write takes effect, but its client learns nothing. It tries again after all others have
-/// written, perhaps at another leader.
-fn lost_reply(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
-    let client = Victim::Client(regular(timeline));
-    let retry = at + timeline.draw.log(300, 1200);
+/// Adds events in which a write takes effect, but its client receives no reply. The client retries
+/// after all other clients have written, possibly with a different leader.
+fn add_lost_reply(timeline: &mut Timeline, at: u32, allowed: &[OptionalFault]) {
+    let client = Victim::Client(random_active_client(timeline));
+    let retry = at + timeline.rng.log_uniform(300, 1200);
     if allowed.contains(&OptionalFault::Hold) {
-        // A held request arrives long after its retry was answered.
-        let are_replies = timeline.draw.percent(70);
+        // Either drop the reply, or delay the request so that it arrives long after its retry was
+        // answered.
+        let are_replies = timeline.rng.chance(70);
         let (from, to) = if are_replies { (None, Some(client)) } else { (Some(client), None) };
         let during = Some(Millis(150));
-        timeline.at(at, Action::Hold(Messages { are_replies, method: None, from, to, during }));
+        timeline
+            .schedule(at, Action::Hold(Messages { are_replies, method: None, from, to, during }));
         let end = if are_replies { Action::Discard } else { Action::Release };
-        timeline.at(retry, end(Holds::Oldest));
+        timeline.schedule(retry, end(Holds::Oldest));
     }
-    timeline.at(at, call(client, Access::Write, 1));
-    timeline.at(at + 100, call(Victim::Clients, Access::Write, 1));
-    if timeline.draw.percent(30) {
-        let victim = timeline.draw.one_of(&[Victim::Leader, Victim::All]);
-        let before = timeline.draw.within(at..retry);
-        timeline.at(before, Action::Restart(victim));
+    timeline.schedule(at, client_call(client, Access::Write, 1));
+    timeline.schedule(at + 100, client_call(Victim::Clients, Access::Write, 1));
+    if timeline.rng.chance(30) {
+        let victim = timeline.rng.choose(&[Victim::Leader, Victim::All]);
+        let restart_ms = timeline.rng.in_range(at..retry);
+        timeline.schedule(restart_ms, Action::Restart(victim));
     }
 }

@@ -1,71 +1,75 @@
-//! Episodes that test what a server has stored.
+//! Generates event sequences that test whether a server persists its state correctly.
 //!
-//! A leader soon sends again what a follower has lost, and with pre-votes that follower never
-//! stands. So a minority misses the last entries here, and the leader leaves after the restart. The
-//! next election then depends on the restarted server's log.
+//! Lost entries normally go unnoticed. The leader soon resends them, and with pre-votes the
+//! affected follower never becomes a candidate. In these sequences, a minority therefore misses the
+//! last entries, and the leader is disconnected after the restart. The next election then depends
+//! on the restarted server's log.
 
 use super::Timeline;
-use super::absence::ELECTED_MS;
+use super::absence::ELECTION_TIME_MS;
 use crate::event::{Action, Back, Holds, Messages, Trigger, Victim};
 
-/// Commands that come at once while a long log is written.
-const BURST: u32 = 10;
-/// Between two such bursts, in milliseconds.
+/// Number of commands that are submitted at once while a long log is built.
+const BURST_SIZE: u32 = 10;
+/// Time in milliseconds between two bursts of commands while a long log is built.
 const BURST_GAP_MS: u32 = 20;
 
 impl Timeline {
     fn submit(&mut self, at: u32, count: u32) {
-        self.at(at, Action::Submit { to: Victim::Leader, count });
+        self.schedule(at, Action::Submit { to: Victim::Leader, count });
     }
 
-    /// Leaves the leader just enough followers, first those that were disconnected before.
-    fn bare_majority(&mut self, at: u32) {
-        self.at(at, Action::Disconnect(Victim::Others));
-        (0..self.servers / 2).for_each(|_| self.at(at, Action::Connect(Back::Longest)));
+    /// Disconnects followers so that the leader has only a bare majority. Followers that were
+    /// already disconnected are the first to be reconnected for this majority.
+    fn keep_bare_majority(&mut self, at: u32) {
+        self.schedule(at, Action::Disconnect(Victim::Others));
+        (0..self.servers / 2).for_each(|_| self.schedule(at, Action::Connect(Back::Longest)));
     }
 
-    /// Brings the minority back, in exchange for the leader.
+    /// Reconnects all servers and then disconnects the leader.
     fn replace_leader(&mut self, at: u32) {
-        self.at(at, Action::Connect(Back::All));
-        self.at(at, Action::Disconnect(Victim::Leader));
+        self.schedule(at, Action::Connect(Back::All));
+        self.schedule(at, Action::Disconnect(Victim::Leader));
     }
 }
 
-/// Adds several hundred commands. Returns the millisecond after the last.
-pub(super) fn long_log(timeline: &mut Timeline, mut at: u32) -> u32 {
-    for _ in 0..timeline.draw.log(140, 560) / BURST {
-        timeline.submit(at, BURST);
+/// Submits several hundred commands in bursts. Returns the time in milliseconds after the last
+/// burst.
+pub(super) fn add_long_log(timeline: &mut Timeline, mut at: u32) -> u32 {
+    for _ in 0..timeline.rng.log_uniform(140, 560) / BURST_SIZE {
+        timeline.submit(at, BURST_SIZE);
         at += BURST_GAP_MS;
     }
     at
 }
 
-/// Servers crash in a rush of commands, when a save may be under way or still to come. Returns the
-/// millisecond of the last event.
-pub(super) fn interrupted_saves(timeline: &mut Timeline, mut at: u32) -> u32 {
-    for round in 0..timeline.draw.within(1..=3) {
+/// Adds crashes during a burst of commands, when a server may not have finished saving them.
+/// Returns the time of the last event in milliseconds.
+pub(super) fn add_interrupted_saves(timeline: &mut Timeline, mut at: u32) -> u32 {
+    for round in 0..timeline.rng.in_range(1..=3) {
         if round > 0 {
-            timeline.at(at + ELECTED_MS, Action::Connect(Back::All));
-            at += ELECTED_MS + 200;
+            timeline.schedule(at + ELECTION_TIME_MS, Action::Connect(Back::All));
+            at += ELECTION_TIME_MS + 200;
         }
-        timeline.bare_majority(at);
-        let count = timeline.draw.within(1..=6);
+        timeline.keep_bare_majority(at);
+        let count = timeline.rng.in_range(1..=6);
         timeline.submit(at, count);
-        match timeline.draw.within(0..6) {
-            0..3 => timeline.at(at, Action::Restart(Victim::Next(Trigger::Follows))),
+        match timeline.rng.in_range(0..6) {
+            0..3 => timeline.schedule(at, Action::Restart(Victim::Next(Trigger::Follows))),
             3 => {
-                let nth = timeline.draw.within(1..=count);
-                timeline.at(at, Action::CrashAfterSave { nth, restarts: true });
+                let nth = timeline.rng.in_range(1..=count);
+                timeline.schedule(at, Action::CrashAfterSave { nth, restarts: true });
             }
             4 => {
-                at += timeline.draw.log(1, 30);
-                timeline.at(at, Action::Restart(Victim::Others));
+                at += timeline.rng.log_uniform(1, 30);
+                timeline.schedule(at, Action::Restart(Victim::Others));
             }
             _ => {
-                // The election depends on the leader's own copy instead.
-                at += timeline.draw.log(1, 30);
-                timeline.bare_majority(at);
-                timeline.at(at, Action::Restart(Victim::Leader));
+                // Restart the leader instead of a follower, so that the next election depends on
+                // the leader's persisted log.
+                at += timeline.rng.log_uniform(1, 30);
+                timeline.keep_bare_majority(at);
+                timeline.schedule(at, Action::Restart(Victim::Leader));
                 continue;
             }
         }
@@ -74,38 +78,43 @@ pub(super) fn interrupted_saves(timeline: &mut Timeline, mut at: u32) -> u32 {
     at
 }
 
-/// A leader that is cut off after `agreed` commands gathers entries, which its successor replaces.
-/// Soon after that, and mostly right after a snapshot, it restarts: a later save would hide what
-/// this one has got wrong. Returns the millisecond of the last event.
-pub(super) fn repaired_log(
+/// Adds events in which a server restarts soon after its log was repaired. Returns the time of the
+/// last event in milliseconds.
+///
+/// The leader is disconnected after `agreed_count` commands, and accumulates entries that the next
+/// leader replaces. The restart follows soon, usually right after a snapshot, because a later save
+/// would hide an incorrect earlier save.
+pub(super) fn add_log_repair(
     timeline: &mut Timeline,
     mut at: u32,
-    agreed: u32,
+    agreed_count: u32,
     snapshots: u32,
 ) -> u32 {
-    timeline.at(at, Action::Disconnect(Victim::Leader));
-    let lost = timeline.draw.within(1..=6 + 2 * snapshots);
-    timeline.submit(at, lost);
-    at += ELECTED_MS;
-    // After few the log is repaired by entries, after many by a snapshot.
-    let missed = timeline.draw.log(1, 3 + snapshots);
-    timeline.submit(at, missed);
-    at += timeline.draw.log(5, 100);
-    if timeline.draw.percent(25) {
-        // Nobody knows any more how far the logs are committed, or where they part.
-        timeline.at(at, Action::Restart(Victim::All));
-        at += ELECTED_MS;
+    timeline.schedule(at, Action::Disconnect(Victim::Leader));
+    let lost_count = timeline.rng.in_range(1..=6 + 2 * snapshots);
+    timeline.submit(at, lost_count);
+    at += ELECTION_TIME_MS;
+    // If the old leader misses few commands, its log is repaired with entries. If it misses many,
+    // it receives a snapshot.
+    let missed_count = timeline.rng.log_uniform(1, 3 + snapshots);
+    timeline.submit(at, missed_count);
+    at += timeline.rng.log_uniform(5, 100);
+    if timeline.rng.chance(25) {
+        // Restart all servers, so that they forget the commit index and the position at which their
+        // logs diverge.
+        timeline.schedule(at, Action::Restart(Victim::All));
+        at += ELECTION_TIME_MS;
     } else {
-        timeline.bare_majority(at);
+        timeline.keep_bare_majority(at);
     }
-    at += timeline.draw.within(100..300);
-    if snapshots > 0 && timeline.draw.percent(70) {
-        let interval = snapshots + timeline.server() as u32;
-        timeline.submit(at, interval - (agreed + missed) % interval);
-        // A follower may learn of the commit only with the next heartbeat.
+    at += timeline.rng.in_range(100..300);
+    if snapshots > 0 && timeline.rng.chance(70) {
+        let interval = snapshots + timeline.random_server() as u32;
+        timeline.submit(at, interval - (agreed_count + missed_count) % interval);
+        // Wait, because a follower may learn of the commit only with the next heartbeat.
         at += 150;
-    } else if timeline.draw.percent(70) {
-        let count = timeline.draw.within(1..=2 + snapshots);
+    } else if timeline.rng.chance(70) {
+        let count = timeline.rng.in_range(1..=2 + snapshots);
         timeline.submit(at, count);
     }
     at = timeline.restart_soon(at);
@@ -113,28 +122,31 @@ pub(super) fn repaired_log(
     at
 }
 
-/// Two servers stand in the first term, and the others restart between their requests. Holding the
-/// replies lets both pass a pre-vote. Returns the millisecond of the last event.
-pub(super) fn rivals(timeline: &mut Timeline, latency_ms: u32) -> u32 {
+/// Adds events in which two servers are candidates in the first term, and the other servers restart
+/// between the two vote requests. Returns the time of the last event in milliseconds.
+///
+/// The replies are held back, so that both candidates can pass a pre-vote.
+pub(super) fn add_rival_candidates(timeline: &mut Timeline, latency_ms: u32) -> u32 {
     let candidates = [0, 1].map(Victim::Server);
     let voters: Vec<Victim> = (2..timeline.servers).map(Victim::Server).collect();
     let hold =
         |to| Action::Hold(Messages { are_replies: true, to: Some(to), ..Messages::default() });
     for (from, to) in candidates.into_iter().zip(candidates.into_iter().rev()) {
-        timeline.at(0, Action::Cut { from, to });
-        timeline.at(0, hold(from));
+        timeline.schedule(0, Action::Cut { from, to });
+        timeline.schedule(0, hold(from));
     }
-    let first = timeline.draw.within(500..1200);
-    let second = first + latency_ms + timeline.draw.log(5, 60);
-    // The first must not win, or its blank entry would outdate its rival.
-    timeline.at(first, hold(candidates[0]));
-    timeline.at(first, Action::Release(Holds::Oldest));
-    let gap_ms = timeline.draw.within(150..300);
+    let first = timeline.rng.in_range(500..1200);
+    let second = first + latency_ms + timeline.rng.log_uniform(5, 60);
+    // Prevent the first candidate from winning, because its no-op entry would make the second
+    // candidate's log out of date.
+    timeline.schedule(first, hold(candidates[0]));
+    timeline.schedule(first, Action::Release(Holds::Oldest));
+    let gap_ms = timeline.rng.in_range(150..300);
     for at in (gap_ms..first).step_by(gap_ms as usize).chain([second]) {
         for voter in &voters {
-            timeline.at(at, Action::Restart(*voter));
+            timeline.schedule(at, Action::Restart(*voter));
         }
     }
-    timeline.at(second, Action::Release(Holds::Oldest));
+    timeline.schedule(second, Action::Release(Holds::Oldest));
     second + 100
 }

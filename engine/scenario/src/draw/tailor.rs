@@ -1,13 +1,14 @@
-//! Fits a drawn scenario to a lab: aims faults at its roles, and removes those that it excludes.
+//! Adapts a generated scenario to a lab. It directs faults at the lab's roles, and removes the
+//! faults that the lab excludes.
 
 use std::fmt;
 use std::str::FromStr;
 
-use super::{Draw, Options};
+use super::{Options, ScenarioRng};
 use crate::event::{Action, Holds, Victim};
 use crate::{Network, Scenario};
 
-/// A kind of fault that is drawn unless a lab excludes it.
+/// A kind of fault that is generated unless a lab excludes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommonFault {
     /// Servers crash and restart.
@@ -16,16 +17,16 @@ pub enum CommonFault {
     Partition,
     /// Requests and replies are lost at random.
     Loss,
-    /// Messages take time, and so overtake each other.
+    /// Messages are delayed, so they can overtake each other.
     Delay,
 }
 
 impl CommonFault {
-    /// All kinds.
+    /// All kinds of common faults.
     pub const ALL: [Self; 4] = [Self::Crash, Self::Partition, Self::Loss, Self::Delay];
 
-    /// The kind that `action` causes or repairs, if it is one of these.
-    fn of(action: &Action) -> Option<Self> {
+    /// Returns the kind of common fault that `action` causes or repairs, if any.
+    fn from_action(action: &Action) -> Option<Self> {
         match action {
             Action::Crash(_)
             | Action::Restart(_)
@@ -40,13 +41,13 @@ impl CommonFault {
     }
 
     fn remove_from(self, scenario: &mut Scenario) {
-        scenario.events.retain(|event| Self::of(&event.action) != Some(self));
+        scenario.events.retain(|event| Self::from_action(&event.action) != Some(self));
         let network = &mut scenario.network;
         match self {
             Self::Loss => {
                 (network.loss, network.reply_loss) = (0, 0);
                 let actions = scenario.events.iter_mut().map(|event| &mut event.action);
-                for action in actions.filter(|it| matches!(it, Action::Discard(_))) {
+                for action in actions.filter(|action| matches!(action, Action::Discard(_))) {
                     *action = Action::Release(Holds::Oldest);
                 }
             }
@@ -81,8 +82,12 @@ impl FromStr for CommonFault {
     }
 }
 
-/// Returns `scenario` as the lab of `options` wants it.
-pub(super) fn tailor(mut scenario: Scenario, mut draw: Draw, options: &Options) -> Scenario {
+/// Adapts `scenario` to the excluded faults and the roles in `options`.
+pub(super) fn adapt_to_lab(
+    mut scenario: Scenario,
+    mut rng: ScenarioRng,
+    options: &Options,
+) -> Scenario {
     for fault in &options.without {
         fault.remove_from(&mut scenario);
     }
@@ -98,9 +103,10 @@ pub(super) fn tailor(mut scenario: Scenario, mut draw: Draw, options: &Options) 
             Action::Partition(groups) => &mut groups[0][0],
             _ => continue,
         };
-        // A server that is named by its number is also repaired by it, so it stays.
-        if matches!(victim, Victim::Next(_)) || *victim == Victim::Leader && draw.percent(50) {
-            *victim = Victim::Role(draw.one_of(&options.roles));
+        // Do not replace a target that is a server index, because the event that repairs the fault
+        // uses the same index.
+        if matches!(victim, Victim::Next(_)) || *victim == Victim::Leader && rng.chance(50) {
+            *victim = Victim::Role(rng.choose(&options.roles));
         }
     }
     scenario
@@ -110,7 +116,7 @@ pub(super) fn tailor(mut scenario: Scenario, mut draw: Draw, options: &Options) 
 mod tests {
     use super::*;
 
-    fn drawn(options: &Options) -> String {
+    fn generated_text(options: &Options) -> String {
         let text = |seed| {
             let scenario = Scenario::draw(seed, options);
             assert_eq!(scenario.to_string().parse().as_ref(), Ok(&scenario));
@@ -130,10 +136,10 @@ mod tests {
         for clients in [vec![], vec![3]] {
             for excluded in CommonFault::ALL {
                 let (without, clients) = (vec![excluded], clients.clone());
-                let all = drawn(&Options { clients, without, ..Options::default() });
+                let text = generated_text(&Options { clients, without, ..Options::default() });
                 for (kind, words) in CommonFault::ALL.into_iter().zip(words) {
                     assert!(
-                        words.iter().all(|it| all.contains(it) == (kind != excluded)),
+                        words.iter().all(|word| text.contains(word) == (kind != excluded)),
                         "{kind}"
                     );
                 }
@@ -143,8 +149,9 @@ mod tests {
 
     #[test]
     fn faults_are_aimed_at_roles_in_place_of_rafts() {
-        let all = drawn(&Options { roles: vec!["primary", "backup"], ..Options::default() });
-        assert!(all.contains("crash backup") && all.contains("partition primary"));
-        assert!(!all.contains("voter"));
+        let text =
+            generated_text(&Options { roles: vec!["primary", "backup"], ..Options::default() });
+        assert!(text.contains("crash backup") && text.contains("partition primary"));
+        assert!(!text.contains("voter"));
     }
 }

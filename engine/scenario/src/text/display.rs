@@ -1,8 +1,8 @@
-//! Writes scenarios in words.
+//! Formats scenarios and their parts in the text format.
 
 use std::fmt;
 
-use super::words::SAVER;
+use super::parser::SAVER_KEYWORD;
 use crate::Scenario;
 use crate::event::{Access, Action, Back, Event, Holds, Messages, Millis, Victim};
 use crate::network::Network;
@@ -34,7 +34,7 @@ impl fmt::Display for Victim {
 }
 
 impl fmt::Display for Back {
-    /// With a space before it; nothing for [`Back::Longest`].
+    /// Writes the target with a leading space. Writes nothing for the default, [`Back::Longest`].
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Longest => Ok(()),
@@ -52,16 +52,16 @@ impl fmt::Display for Action {
                 if *to != Victim::Leader {
                     write!(f, " {to}")?;
                 }
-                times(f, *count)
+                write_repeat_count(f, *count)
             }
             Self::Call { client, access, count } => {
                 write!(f, "{} {client}", if *access == Access::Read { "read" } else { "write" })?;
-                times(f, *count)
+                write_repeat_count(f, *count)
             }
             Self::Crash(victim) => write!(f, "crash {victim}"),
             Self::Restart(victim) => write!(f, "restart {victim}"),
             Self::CrashAfterSave { nth, restarts } => {
-                write!(f, "{} {SAVER} {nth}", if *restarts { "restart" } else { "crash" })
+                write!(f, "{} {SAVER_KEYWORD} {nth}", if *restarts { "restart" } else { "crash" })
             }
             Self::Start(back) => write!(f, "start{back}"),
             Self::Disconnect(victim) => write!(f, "disconnect {victim}"),
@@ -78,7 +78,7 @@ impl fmt::Display for Action {
             }
             Self::Cut { from, to } => write!(f, "cut {from} to {to}"),
             Self::CutWithReplies { from, to } => write!(f, "cut {from} to {to} with replies"),
-            Self::CutBothWays(one, other) => write!(f, "cut {one} and {other}"),
+            Self::CutBothWays(first, second) => write!(f, "cut {first} and {second}"),
             Self::Heal => f.write_str("heal"),
             Self::Hold(messages) => write!(f, "hold {messages}"),
             Self::Release(holds) => write!(f, "release{holds}"),
@@ -90,7 +90,7 @@ impl fmt::Display for Action {
     }
 }
 
-fn times(f: &mut fmt::Formatter<'_>, count: u32) -> fmt::Result {
+fn write_repeat_count(f: &mut fmt::Formatter<'_>, count: u32) -> fmt::Result {
     if count == 1 { Ok(()) } else { write!(f, " x{count}") }
 }
 
@@ -105,7 +105,7 @@ impl fmt::Display for Messages {
 }
 
 impl fmt::Display for Holds {
-    /// With a space before it; nothing for [`Holds::Oldest`].
+    /// Writes ` all` with a leading space, or nothing for the default, [`Holds::Oldest`].
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self == Self::All { f.write_str(" all") } else { Ok(()) }
     }
@@ -118,10 +118,10 @@ impl fmt::Display for Event {
 }
 
 impl fmt::Display for Network {
-    /// Each condition with `; ` before it.
+    /// Writes each enabled network condition, preceded by `; `.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { latency_ms, delay_ms, loss, reply_loss, late, duplicate, hangs } = *self;
-        let figures = [
+        let conditions = [
             ("latency", latency_ms, "ms"),
             ("delay", delay_ms, "ms"),
             ("loss", loss, "%"),
@@ -129,9 +129,9 @@ impl fmt::Display for Network {
             ("late", late, "%"),
             ("duplicate", duplicate, "%"),
         ];
-        for (name, figure, unit) in figures {
-            if figure > 0 {
-                write!(f, "; {name} {figure}{unit}")?;
+        for (name, value, unit) in conditions {
+            if value > 0 {
+                write!(f, "; {name} {value}{unit}")?;
             }
         }
         if hangs { f.write_str("; hangs") } else { Ok(()) }

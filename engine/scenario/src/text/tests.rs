@@ -5,8 +5,8 @@ use proptest::sample::select;
 use super::*;
 use crate::{Action, Back, MAX_UNTIL, Trigger, Victim};
 
-const EVERYTHING: &str = "servers 5; latency 2ms; delay 27ms; loss 10%; reply-loss 5%; late 60%; \
-                          hangs; apply 300ms; until 8s; 0.5 submit; 0.52 submit all x3; \
+const FULL_SCENARIO: &str = "servers 5; latency 2ms; delay 27ms; loss 10%; reply-loss 5%; late \
+                          60%; hangs; apply 300ms; until 8s; 0.5 submit; 0.52 submit all x3; \
                           0.525 submit 2; 0.9 crash leader; 1.2 restart others; 1.25 start; \
                           1.3 start 2; \
                           2 disconnect 0; 2.4 connect; 2.5 connect all; \
@@ -16,8 +16,8 @@ const EVERYTHING: &str = "servers 5; latency 2ms; delay 27ms; loss 10%; reply-lo
 
 #[test]
 fn every_word_is_read_and_written() {
-    let scenario: Scenario = EVERYTHING.parse().unwrap();
-    assert_eq!(scenario.to_string(), EVERYTHING);
+    let scenario: Scenario = FULL_SCENARIO.parse().unwrap();
+    assert_eq!(scenario.to_string(), FULL_SCENARIO);
     assert_eq!(scenario.events.len(), 18);
     assert_eq!(scenario.commands(), 6);
 }
@@ -32,11 +32,11 @@ fn the_words_for_clients_and_optional_faults_are_read_and_written() {
                 4 release; 4.1 discard all; 5 pause voter; 5.5 resume; 6 resume 2";
     assert_eq!(text.parse::<Scenario>().unwrap().to_string(), text);
     assert_eq!(
-        wrong("servers 3; clients 2; until 8s; 1 read c2"),
+        error_message("servers 3; clients 2; until 8s; 1 read c2"),
         "`1 read c2` needs `clients 3` or more; the first client is `c0`"
     );
     assert_eq!(
-        wrong("servers 3; until 8s; 1 clock 0 +11%"),
+        error_message("servers 3; until 8s; 1 clock 0 +11%"),
         "`+11%` in `1 clock 0 +11%`: expected a drift from `-10%` to `+10%`"
     );
 }
@@ -47,71 +47,77 @@ fn order_spaces_and_line_breaks_do_not_matter() {
     assert_eq!(scenario.to_string(), "servers 3; until 8s; 1.5 crash 0; 2 heal");
 }
 
-fn wrong(text: &str) -> String {
-    text.parse::<Scenario>().and_then(|it| it.check_roles(&[])).expect_err(text).to_string()
+fn error_message(text: &str) -> String {
+    text.parse::<Scenario>()
+        .and_then(|scenario| scenario.check_roles(&[]))
+        .expect_err(text)
+        .to_string()
 }
 
 #[test]
 fn an_error_names_the_word_and_what_would_be_right() {
     assert_eq!(
-        wrong("servers 5; until 8s; 0.9 crush leader"),
+        error_message("servers 5; until 8s; 0.9 crush leader"),
         "`crush` in `0.9 crush leader`: expected `submit`, `read`, `write`, `crash`, `restart`, \
          `start`, `disconnect`, `connect`, `partition`, `cut`, `heal`, `hold`, `release`, \
          `discard`, `pause`, `resume` or `clock`"
     );
     assert_eq!(
-        wrong("servers 5; until 8s; 0.9 crash laeder"),
+        error_message("servers 5; until 8s; 0.9 crash laeder"),
         "`laeder` in `0.9 crash laeder`: expected the number of a server, `leader`, `others`, \
          `all`, `candidate`, `voter`, `refuser`, `follower` or `winner`"
     );
     assert_eq!(
-        wrong("servers 5; until 8s; 0.9 crash"),
+        error_message("servers 5; until 8s; 0.9 crash"),
         "`0.9 crash` ends too early: expected the number of a server, `leader`, `others`, `all`, \
          `candidate`, `voter`, `refuser`, `follower` or `winner`"
     );
     assert_eq!(
-        wrong("servers 5; until 8s; 1 cut 0 1"),
+        error_message("servers 5; until 8s; 1 cut 0 1"),
         "`1` in `1 cut 0 1`: expected `to` or `and`"
     );
     assert_eq!(
-        wrong("servers 5; until 8s; loss 10"),
+        error_message("servers 5; until 8s; loss 10"),
         "`10` in `loss 10`: expected a whole number from 0 to 100 with its unit: `5%`"
     );
     assert_eq!(
-        wrong("servers 5; until 8s; 1 heal all"),
+        error_message("servers 5; until 8s; 1 heal all"),
         "`all` in `1 heal all`: expected nothing more"
     );
-    assert_eq!(wrong("servers 0; until 8s"), "`0` in `servers 0`: expected a number from 1 to 9");
     assert_eq!(
-        wrong("servers 5; until 8s; 1.2345 heal"),
+        error_message("servers 0; until 8s"),
+        "`0` in `servers 0`: expected a number from 1 to 9"
+    );
+    assert_eq!(
+        error_message("servers 5; until 8s; 1.2345 heal"),
         "`1.2345` in `1.2345 heal`: expected seconds with at most three decimals"
     );
 }
 
 #[test]
 fn a_scenario_must_make_sense() {
-    assert_eq!(wrong(""), "a scenario needs `servers N`");
-    assert_eq!(wrong("servers 3"), "a scenario needs `until SECONDS`");
-    assert_eq!(wrong("servers 3; servers 3; until 1s"), "`servers` stands there twice");
+    assert_eq!(error_message(""), "a scenario needs `servers N`");
+    assert_eq!(error_message("servers 3"), "a scenario needs `until SECONDS`");
+    assert_eq!(error_message("servers 3; servers 3; until 1s"), "`servers` stands there twice");
     assert_eq!(
-        wrong("servers 3; until 8s; 1 crash 3"),
+        error_message("servers 3; until 8s; 1 crash 3"),
         "`1 crash 3`: there is no server 3; with 3 servers the last is 2"
     );
     assert_eq!(
-        wrong("servers 3; until 8s; 9 crash 2"),
+        error_message("servers 3; until 8s; 9 crash 2"),
         "`9 crash 2` comes after the end of the safety phase, `until 8s`"
     );
     let many = format!("servers 3; until 8s{}", "; 1 heal".repeat(1001));
-    assert_eq!(wrong(&many), "1001 events are too many: 1000 at most");
+    assert_eq!(error_message(&many), "1001 events are too many: 1000 at most");
 }
 
-fn one(servers: usize) -> impl Strategy<Value = Victim> + Clone {
+fn any_single_server(servers: usize) -> impl Strategy<Value = Victim> + Clone {
     prop_oneof![Just(Victim::Leader), (0..servers).prop_map(Victim::Server)]
 }
 
-fn any_whom(servers: usize) -> impl Strategy<Value = Victim> + Clone {
+fn any_victim(servers: usize) -> impl Strategy<Value = Victim> + Clone {
     let next = select(Trigger::ALL.to_vec()).prop_map(Victim::Next);
-    prop_oneof![one(servers), Just(Victim::Others), Just(Victim::All), next]
+    prop_oneof![any_single_server(servers), Just(Victim::Others), Just(Victim::All), next]
 }
 
 fn any_back(servers: usize) -> impl Strategy<Value = Back> {
@@ -119,7 +125,7 @@ fn any_back(servers: usize) -> impl Strategy<Value = Back> {
 }
 
 fn any_action(servers: usize) -> impl Strategy<Value = Action> {
-    let victim = any_whom(servers);
+    let victim = any_victim(servers);
     prop_oneof![
         (victim.clone(), 1..=1000_u32).prop_map(|(to, count)| Action::Submit { to, count }),
         victim.clone().prop_map(Action::Crash),
@@ -127,8 +133,9 @@ fn any_action(servers: usize) -> impl Strategy<Value = Action> {
         victim.prop_map(Action::Disconnect),
         any_back(servers).prop_map(Action::Start),
         any_back(servers).prop_map(Action::Connect),
-        vec(vec(one(servers), 1..4), 1..4).prop_map(Action::Partition),
-        (one(servers), one(servers)).prop_map(|(from, to)| Action::Cut { from, to }),
+        vec(vec(any_single_server(servers), 1..4), 1..4).prop_map(Action::Partition),
+        (any_single_server(servers), any_single_server(servers))
+            .prop_map(|(from, to)| Action::Cut { from, to }),
         Just(Action::Heal),
     ]
 }

@@ -1,11 +1,11 @@
-//! Which amounts are valid, overdrafts, and the edges of the range.
+//! Tests for valid and invalid amounts, overdrafts, and integer overflow.
 
 use bank_api::BankError::{NegativeAmount, Overflow};
 use bank_api::{Amount, Answer, Call};
 use labkit::{Context, Failure, Test};
 
-use super::DEFAULT;
-use super::balances::{bank_with, leaves};
+use super::DEFAULT_TEST;
+use super::balances::{check_call, create_bank};
 
 pub(super) const AMOUNTS: Test = Test {
     id: "amounts",
@@ -13,13 +13,13 @@ pub(super) const AMOUNTS: Test = Test {
     description: "0 is a valid amount, even for an empty account; a negative amount is an error \
                   and changes nothing",
     steps: &["1. Move 0, in every operation", "2. Move a negative amount, in every operation"],
-    run: amounts,
-    ..DEFAULT
+    run: run_amounts,
+    ..DEFAULT_TEST
 };
 
-fn amounts(ctx: &Context) -> Result<(), Failure> {
-    let empty = [(1, 0), (2, 0)];
-    let bank = bank_with(ctx, &empty)?;
+fn run_amounts(ctx: &Context) -> Result<(), Failure> {
+    let zero_balances = [(1, 0), (2, 0)];
+    let bank = create_bank(ctx, &zero_balances)?;
     ctx.step(1);
     for (call, answer) in [
         (Call::Deposit(1, 0), Answer::Done),
@@ -30,11 +30,11 @@ fn amounts(ctx: &Context) -> Result<(), Failure> {
         (Call::DepositAndCompare(1, 0, 0), Answer::Was(true)),
         (Call::DepositAndCompare(1, 0, 1), Answer::Was(false)),
     ] {
-        leaves(&bank, call, Ok(answer), &empty)?;
+        check_call(&bank, call, Ok(answer), &zero_balances)?;
     }
 
-    let full = [(1, 1000), (2, 1000)];
-    let bank = bank_with(ctx, &full)?;
+    let funded_balances = [(1, 1000), (2, 1000)];
+    let bank = create_bank(ctx, &funded_balances)?;
     ctx.step(2);
     for amount in [-1, -500, Amount::MIN] {
         for call in [
@@ -45,20 +45,22 @@ fn amounts(ctx: &Context) -> Result<(), Failure> {
             Call::Transfer(1, 1, amount, false),
             Call::DepositAndCompare(1, amount, 0),
         ] {
-            leaves(&bank, call, Err(NegativeAmount(amount)), &full)?;
+            check_call(&bank, call, Err(NegativeAmount(amount)), &funded_balances)?;
         }
     }
     Ok(())
 }
 
-/// A call, its answer, and the balances of the two accounts after it.
-type Row = (Call, Answer, [Amount; 2]);
+/// One test case: a call, its expected answer, and the expected balances of accounts 1 and 2 after
+/// the call.
+type CallCase = (Call, Answer, [Amount; 2]);
 
-/// Makes the calls one after the other; accounts 1 and 2 begin with `before`.
-fn rows(ctx: &Context, before: [Amount; 2], rows: &[Row]) -> Result<(), Failure> {
-    let bank = bank_with(ctx, &[(1, before[0]), (2, before[1])])?;
-    rows.iter().try_for_each(|(call, answer, [first, second])| {
-        leaves(&bank, *call, Ok(*answer), &[(1, *first), (2, *second)])
+/// Creates a bank in which accounts 1 and 2 have the balances `initial`, and checks `cases` in
+/// order.
+fn check_cases(ctx: &Context, initial: [Amount; 2], cases: &[CallCase]) -> Result<(), Failure> {
+    let bank = create_bank(ctx, &[(1, initial[0]), (2, initial[1])])?;
+    cases.iter().try_for_each(|(call, answer, [first, second])| {
+        check_call(&bank, *call, Ok(*answer), &[(1, *first), (2, *second)])
     })
 }
 
@@ -71,31 +73,31 @@ pub(super) const OVERDRAW: Test = Test {
         "2. Take exactly what it holds",
         "3. Transfer more than it holds, with overdrafts allowed",
     ],
-    run: overdraw,
-    ..DEFAULT
+    run: run_overdraw,
+    ..DEFAULT_TEST
 };
 
-fn overdraw(ctx: &Context) -> Result<(), Failure> {
+fn run_overdraw(ctx: &Context) -> Result<(), Failure> {
     use Answer::{Done, Was};
     ctx.step(1);
-    let more = [
+    let above_balance = [
         (Call::Withdraw(1, 101), Was(false), [100, 0]),
         (Call::Withdraw(2, 1), Was(false), [100, 0]),
         (Call::Transfer(1, 2, 101, false), Was(false), [100, 0]),
         (Call::Transfer(2, 1, 1, false), Was(false), [100, 0]),
     ];
-    rows(ctx, [100, 0], &more)?;
+    check_cases(ctx, [100, 0], &above_balance)?;
 
     ctx.step(2);
-    let just_that = [
+    let exact_balance = [
         (Call::Transfer(1, 2, 100, false), Was(true), [0, 100]),
         (Call::Transfer(2, 1, 100, true), Was(true), [100, 0]),
         (Call::Withdraw(1, 100), Was(true), [0, 0]),
     ];
-    rows(ctx, [100, 0], &just_that)?;
+    check_cases(ctx, [100, 0], &exact_balance)?;
 
     ctx.step(3);
-    let below = [
+    let with_overdraft = [
         (Call::Transfer(1, 2, 150, true), Was(true), [-50, 150]),
         (Call::Withdraw(1, 1), Was(false), [-50, 150]),
         (Call::Transfer(1, 2, 1, false), Was(false), [-50, 150]),
@@ -104,7 +106,7 @@ fn overdraw(ctx: &Context) -> Result<(), Failure> {
         (Call::Deposit(1, 2), Done, [1, 151]),
         (Call::Withdraw(1, 1), Was(true), [0, 151]),
     ];
-    rows(ctx, [100, 0], &below)
+    check_cases(ctx, [100, 0], &with_overdraft)
 }
 
 pub(super) const OVERFLOW: Test = Test {
@@ -117,18 +119,18 @@ pub(super) const OVERFLOW: Test = Test {
         "2. Overdraw an account below the smallest balance",
         "3. Compare with the largest and the smallest amount",
     ],
-    run: overflow,
-    ..DEFAULT
+    run: run_overflow,
+    ..DEFAULT_TEST
 };
 
 const MAX: Amount = Amount::MAX;
 const MIN: Amount = Amount::MIN;
 
-fn overflow(ctx: &Context) -> Result<(), Failure> {
+fn run_overflow(ctx: &Context) -> Result<(), Failure> {
     use Answer::Was;
     ctx.step(1);
-    let full = [(1, 100), (2, MAX)];
-    let bank = bank_with(ctx, &full)?;
+    let balances = [(1, 100), (2, MAX)];
+    let bank = create_bank(ctx, &balances)?;
     for call in [
         Call::Deposit(2, 1),
         Call::Deposit(2, MAX),
@@ -136,23 +138,23 @@ fn overflow(ctx: &Context) -> Result<(), Failure> {
         Call::Transfer(1, 2, 1, false),
         Call::Transfer(1, 2, 100, true),
     ] {
-        leaves(&bank, call, Err(Overflow(2)), &full)?;
+        check_call(&bank, call, Err(Overflow(2)), &balances)?;
     }
 
     ctx.step(2);
-    let bank = bank_with(ctx, &[(1, 0), (2, 0), (3, 0)])?;
-    let down_to_the_edge = [
+    let bank = create_bank(ctx, &[(1, 0), (2, 0), (3, 0)])?;
+    let underflow_cases = [
         (Call::Transfer(1, 2, MAX, true), Ok(Was(true)), [-MAX, MAX, 0]),
         (Call::Transfer(1, 3, 2, true), Err(Overflow(1)), [-MAX, MAX, 0]),
         (Call::Transfer(1, 3, 1, true), Ok(Was(true)), [MIN, MAX, 1]),
         (Call::Transfer(1, 3, 1, true), Err(Overflow(1)), [MIN, MAX, 1]),
     ];
-    for (call, answer, [first, second, third]) in down_to_the_edge {
-        leaves(&bank, call, answer, &[(1, first), (2, second), (3, third)])?;
+    for (call, answer, [first, second, third]) in underflow_cases {
+        check_call(&bank, call, answer, &[(1, first), (2, second), (3, third)])?;
     }
 
     ctx.step(3);
-    // Who subtracts to compare leaves the range.
+    // A solution that compares amounts by subtracting them overflows in these cases.
     for (call, answer) in [
         (Call::Withdraw(1, MAX), Was(false)),
         (Call::Transfer(1, 3, MAX, false), Was(false)),
@@ -161,7 +163,7 @@ fn overflow(ctx: &Context) -> Result<(), Failure> {
         (Call::DepositAndCompare(2, 0, MIN), Was(true)),
         (Call::DepositAndCompare(2, 0, MAX), Was(true)),
     ] {
-        leaves(&bank, call, Ok(answer), &[(1, MIN), (2, MAX), (3, 1)])?;
+        check_call(&bank, call, Ok(answer), &[(1, MIN), (2, MAX), (3, 1)])?;
     }
     Ok(())
 }

@@ -1,39 +1,40 @@
-//! A bank whose balances are known, and looked at after each call.
+//! Helpers that create a bank with known balances, and check the balances after a call.
 
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labkit::{Context, Failure};
 
-use super::call::{Expect, same};
+use super::checks::{CallExt, check_result};
 use crate::proxy::Bank;
 
-/// Accounts, with what is in them.
+/// A list of account IDs, each with its balance.
 pub(super) type Balances = [(AccountId, Amount)];
 
-/// A new bank with these accounts.
-pub(super) fn bank_with(ctx: &Context, balances: &Balances) -> Result<Bank, Failure> {
+/// Creates a bank that contains the given accounts and balances.
+pub(super) fn create_bank(ctx: &Context, balances: &Balances) -> Result<Bank, Failure> {
     let bank = Bank::new(ctx)?;
     for (id, balance) in balances {
-        Call::Create(*id).answers(&bank, Ok(Answer::Done))?;
-        Call::Deposit(*id, *balance).answers(&bank, Ok(Answer::Done))?;
+        Call::Create(*id).expect_result(&bank, Ok(Answer::Done))?;
+        Call::Deposit(*id, *balance).expect_result(&bank, Ok(Answer::Done))?;
     }
     Ok(bank)
 }
 
-/// Makes a call, which must give this answer, and then looks at the balances.
-pub(super) fn leaves(
+/// Makes `call`, and checks that it returns `answer` and that the accounts then have `balances`.
+pub(super) fn check_call(
     bank: &Bank,
     call: Call,
     answer: Result<Answer, BankError>,
     balances: &Balances,
 ) -> Result<(), Failure> {
-    call.answers(bank, answer)?;
-    holds(bank, call, balances)
+    call.expect_result(bank, answer)?;
+    check_balances(bank, call, balances)
 }
 
-/// Expects these balances after `call`.
-pub(super) fn holds(bank: &Bank, call: Call, balances: &Balances) -> Result<(), Failure> {
+/// Checks that the accounts have `balances`. The failure message mentions `call` as the preceding
+/// operation.
+pub(super) fn check_balances(bank: &Bank, call: Call, balances: &Balances) -> Result<(), Failure> {
     balances.iter().try_for_each(|(id, balance)| {
-        let what = format!("balance({id}) after {call}");
-        same(&what, &bank.perform(Call::Balance(*id)), &Ok(Answer::Is(*balance)))
+        let label = format!("balance({id}) after {call}");
+        check_result(&label, &bank.perform(Call::Balance(*id)), &Ok(Answer::Is(*balance)))
     })
 }

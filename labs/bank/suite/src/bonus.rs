@@ -1,17 +1,17 @@
-//! Everything at once while accounts are added.
+//! Tests concurrent deposits, withdrawals and transfers while new accounts are being created.
 
 use bank_api::{AccountId, Answer, BankError, Call};
 use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
 use rand::RngExt;
 
-use super::DEFAULT;
-use super::call::Expect;
-use super::races::racing;
-use super::recorded::RecordedBank;
-use super::scale::{all_at_once, by_clock};
+use super::DEFAULT_TEST;
+use super::checks::CallExt;
+use super::races::run_race_test;
+use super::recorded_bank::RecordedBank;
+use super::scale::{by_clock, run_jobs};
 
-pub(super) const HIDDEN: Test = Test {
+pub(super) const HIDDEN_BONUS: Test = Test {
     id: "hidden-bonus",
     course_name: "TestHiddenBonus",
     description: "All operations stay correct while threads add accounts",
@@ -22,69 +22,79 @@ pub(super) const HIDDEN: Test = Test {
         "4. Create one of them again, which is an error",
     ],
     time_limit_s: 8.0,
-    run: |ctx| racing(ctx, hidden),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_hidden_bonus),
+    ..DEFAULT_TEST
 };
 
-/// How much is done.
+/// The size of the workload in the bonus test.
 #[derive(Clone, Copy)]
-struct Size {
-    /// Accounts at the beginning, and those that are added at a time.
+struct Workload {
+    /// Number of initial accounts. Each later group of new accounts has the same size.
     accounts: AccountId,
-    /// How often something is done to each of the first accounts.
+    /// Number of rounds. Each round performs one operation on each initial account.
     rounds: AccountId,
-    /// The first round in which accounts are added. They are numbered from the round on.
-    first: AccountId,
-    /// Rounds from one addition to the next.
-    every: AccountId,
+    /// The first round that creates accounts. The IDs of the new accounts start at the round
+    /// number.
+    first_creation: AccountId,
+    /// Number of rounds from one group of new accounts to the next.
+    creation_interval: AccountId,
 }
 
-/// A tenth of what the course's tester does: each operation goes to another process and back.
-const REAL: Size = Size { accounts: 40, rounds: 800, first: 140, every: 100 };
-/// A smaller one, for the simulated clock.
-const SMALL: Size = Size { accounts: 4, rounds: 60, first: 14, every: 10 };
+/// The workload on the real clock. It is a tenth of the course tester's workload, because each
+/// operation needs a round trip to another process.
+const REAL_WORKLOAD: Workload =
+    Workload { accounts: 40, rounds: 800, first_creation: 140, creation_interval: 100 };
+/// The smaller workload that is used on the simulated clock.
+const SIM_WORKLOAD: Workload =
+    Workload { accounts: 4, rounds: 60, first_creation: 14, creation_interval: 10 };
 
-fn hidden(ctx: &Context) -> Result<(), Failure> {
-    let size = by_clock(REAL, SMALL);
-    let recorded = RecordedBank::new(ctx, size.accounts, 0)?;
+fn run_hidden_bonus(ctx: &Context) -> Result<(), Failure> {
+    let workload = by_clock(REAL_WORKLOAD, SIM_WORKLOAD);
+    let recorded = RecordedBank::new(ctx, workload.accounts, 0)?;
     ctx.step(1);
-    let operations = (0..size.rounds).flat_map(|round| size.operations(round)).map(|call| {
-        let recorded = recorded.clone();
-        ("customer", move || recorded.make(call).map(drop))
-    });
-    all_at_once(by_clock(size.accounts as usize, 1), operations)?;
+    let operations =
+        (0..workload.rounds).flat_map(|round| workload.operations(round)).map(|call| {
+            let recorded = recorded.clone();
+            ("customer", move || recorded.perform_and_record(call).map(drop))
+        });
+    run_jobs(by_clock(workload.accounts as usize, 1), operations)?;
     ctx.step(2);
-    recorded.settle()?;
+    recorded.check_balances()?;
 
     ctx.step(3);
-    let new: Vec<AccountId> = (0..size.rounds).flat_map(|round| size.added(round)).collect();
-    new.iter().try_for_each(|id| Call::Balance(*id).answers(recorded.bank(), Ok(Answer::Is(0))))?;
+    let new_ids: Vec<AccountId> =
+        (0..workload.rounds).flat_map(|round| workload.new_accounts(round)).collect();
+    new_ids
+        .iter()
+        .try_for_each(|id| Call::Balance(*id).expect_result(recorded.bank(), Ok(Answer::Is(0))))?;
     ctx.step(4);
-    let duplicate = |id: &AccountId| {
-        Call::Create(*id).answers(recorded.bank(), Err(BankError::DuplicateAccount(*id)))
+    let expect_duplicate = |id: &AccountId| {
+        Call::Create(*id).expect_result(recorded.bank(), Err(BankError::DuplicateAccount(*id)))
     };
-    new.first().into_iter().try_for_each(duplicate)
+    new_ids.first().into_iter().try_for_each(expect_duplicate)
 }
 
-impl Size {
-    /// The accounts that are added in a round.
-    fn added(self, round: AccountId) -> std::ops::Range<AccountId> {
-        let adds = round >= self.first && (round - self.first).is_multiple_of(self.every);
-        if adds { round..round + self.accounts } else { 0..0 }
+impl Workload {
+    /// Returns the IDs of the accounts that are created in `round`.
+    fn new_accounts(self, round: AccountId) -> std::ops::Range<AccountId> {
+        let is_creation = round >= self.first_creation
+            && (round - self.first_creation).is_multiple_of(self.creation_interval);
+        if is_creation { round..round + self.accounts } else { 0..0 }
     }
 
-    /// The operations of a round.
+    /// Returns the calls of `round`: any account creations, then one random operation on each
+    /// initial account.
     fn operations(self, round: AccountId) -> Vec<Call> {
-        let creations = self.added(round).map(Call::Create);
-        let others = (0..self.accounts).map(|id| match rng().random_range(0..3) {
+        let creations = self.new_accounts(round).map(Call::Create);
+        let random_calls = (0..self.accounts).map(|id| match rng().random_range(0..3) {
             0 => Call::Withdraw(id, 10),
             1 => Call::Deposit(id, 10),
-            // To another account: an offset that is not 0.
+            // The offset is at least 1, so the transfer goes to a different account.
             _ => {
                 let to = (id + rng().random_range(1..self.accounts)) % self.accounts;
                 Call::Transfer(id, to, 10, false)
             }
         });
-        creations.chain(others).collect()
+        creations.chain(random_calls).collect()
     }
 }

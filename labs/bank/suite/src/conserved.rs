@@ -1,4 +1,4 @@
-//! Money is conserved: whoever looks sees a transfer done or not done, and never half done.
+//! Tests that money is conserved. A concurrent reader must never see a half-finished transfer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -9,44 +9,51 @@ use labkit::{Context, Failure, FailureKind, PropertyCheck, Test};
 use labrt::thread::{self, Builder};
 use labrt::time::{Duration, Instant};
 
-use super::DEFAULT;
-use super::balances::bank_with;
-use super::call::Expect;
-use super::races::racing;
+use super::DEFAULT_TEST;
+use super::balances::create_bank;
+use super::checks::CallExt;
+use super::races::run_race_test;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
-/// The property that is watched.
-const MONEY: &str = "money is conserved";
+/// Name of the property that the conservation tests check.
+const CONSERVATION_PROPERTY: &str = "money is conserved";
 
-/// The account that pays, and the one that is paid.
-pub(super) const PAYS: AccountId = 1;
-pub(super) const IS_PAID: AccountId = 2;
+/// The account that money is transferred from.
+pub(super) const PAYER: AccountId = 1;
+/// The account that money is transferred to.
+pub(super) const PAYEE: AccountId = 2;
 
-/// A failure that says how money came or went.
-pub(super) fn not_conserved(message: String) -> Failure {
-    Failure { kind: FailureKind::Safety, property: Some(MONEY.into()), ..Failure::check(message) }
+/// Returns a safety failure for the conservation property. `message` describes how money appeared
+/// or vanished.
+pub(super) fn conservation_failure(message: String) -> Failure {
+    Failure {
+        kind: FailureKind::Safety,
+        property: Some(CONSERVATION_PROPERTY.into()),
+        ..Failure::check(message)
+    }
 }
 
-/// Counts how often the property was looked at.
+/// Counts how many times the conservation property was checked. Clones share the counter.
 #[derive(Clone, Default)]
 pub(super) struct CheckCount(Arc<AtomicU64>);
 
 impl CheckCount {
-    /// Looks that the run's record tells of; `none` says why when there are none.
-    pub(super) fn told_by(ctx: &Context, none: &'static str) -> Self {
-        let looks = Self::default();
-        let told = looks.clone();
+    /// Creates a counter whose value is reported in the record of the run. If the count stays 0,
+    /// the property is reported as not observed, with `reason_if_zero` as the reason.
+    pub(super) fn register(ctx: &Context, reason_if_zero: &'static str) -> Self {
+        let counter = Self::default();
+        let shared_counter = counter.clone();
         ctx.set_monitor(move || {
-            let checks = told.0.load(Ordering::Relaxed);
-            let not_observed = (checks == 0).then(|| none.to_owned());
-            vec![PropertyCheck::new(MONEY, checks, not_observed)]
+            let checks = shared_counter.0.load(Ordering::Relaxed);
+            let not_observed = (checks == 0).then(|| reason_if_zero.to_owned());
+            vec![PropertyCheck::new(CONSERVATION_PROPERTY, checks, not_observed)]
         });
-        looks
+        counter
     }
 
-    /// Counts one.
-    pub(super) fn count(&self) {
+    /// Records one check of the conservation property.
+    pub(super) fn increment(&self) {
         self.0.fetch_add(1, Ordering::Relaxed);
     }
 }
@@ -57,59 +64,62 @@ pub(super) const CONSERVED: Test = Test {
     description: "While one account pays another, nobody who reads both sees money appear or \
                   vanish",
     steps: &["1. Pay from one account to another, again and again, while others look at both"],
-    run: |ctx| racing(ctx, conserved),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_conserved),
+    ..DEFAULT_TEST
 };
 
-/// Threads that look.
-const OBSERVERS: usize = 3;
+/// Number of threads that read the balances during the payments.
+const OBSERVER_COUNT: usize = 3;
 
-/// No payment begins later than this: on a busy machine, thousands take long on the real clock.
-const LONG_ENOUGH: Duration = Duration::from_secs(2);
+/// Time after which no further payment starts. Thousands of payments can take a long time on the
+/// real clock if the machine is busy.
+const MAX_PAYMENT_TIME: Duration = Duration::from_secs(2);
 
-fn conserved(ctx: &Context) -> Result<(), Failure> {
+fn run_conserved(ctx: &Context) -> Result<(), Failure> {
     let payments = by_clock(20_000, 200);
-    let bank = bank_with(ctx, &[(PAYS, payments), (IS_PAID, 0)])?;
-    let looks = CheckCount::told_by(ctx, "no observer read both accounts between two payments");
+    let bank = create_bank(ctx, &[(PAYER, payments), (PAYEE, 0)])?;
+    let check_count =
+        CheckCount::register(ctx, "no observer read both accounts between two payments");
     ctx.step(1);
     let is_over = Arc::new(AtomicBool::new(false));
-    let observe = |_| {
-        let (bank, looks, is_over) = (bank.clone(), looks.clone(), Arc::clone(&is_over));
+    let spawn_observer = |_| {
+        let (bank, check_count, is_over) =
+            (bank.clone(), check_count.clone(), Arc::clone(&is_over));
         Builder::new().name("observer").spawn(move || {
             while !is_over.load(Ordering::Relaxed) {
-                look(&bank, payments, &looks)?;
+                check_total(&bank, payments, &check_count)?;
                 thread::yield_now();
             }
             Ok(())
         })
     };
-    let observers: Vec<_> = (0..OBSERVERS).map(observe).collect();
-    let pay = Call::Transfer(PAYS, IS_PAID, 1, false);
-    let began = Instant::now();
-    let paid = (0..payments)
-        .take_while(|_| began.elapsed() < LONG_ENOUGH)
-        .try_for_each(|_| pay.answers(&bank, Ok(Answer::Was(true))));
+    let observers: Vec<_> = (0..OBSERVER_COUNT).map(spawn_observer).collect();
+    let payment = Call::Transfer(PAYER, PAYEE, 1, false);
+    let started_at = Instant::now();
+    let payment_result = (0..payments)
+        .take_while(|_| started_at.elapsed() < MAX_PAYMENT_TIME)
+        .try_for_each(|_| payment.expect_result(&bank, Ok(Answer::Was(true))));
     is_over.store(true, Ordering::Relaxed);
     observers.into_iter().try_for_each(join)?;
-    paid
+    payment_result
 }
 
-/// Reads the account that pays, the other, and the first again. It only ever loses, so if both
-/// reads of it agree no payment was done between them, and what was read is what both held at one
-/// moment.
-fn look(bank: &Bank, total: Amount, looks: &CheckCount) -> Result<(), Failure> {
-    let read = |id| bank.balance(id).map_err(|error| Call::Balance(id).failed(error));
-    let (before, other, after) = (read(PAYS)?, read(IS_PAID)?, read(PAYS)?);
+/// Checks that the two accounts add up to `total`. Reads the payer, then the payee, then the payer
+/// again. The payer's balance only decreases, so two equal reads prove that no payment happened in
+/// between. If the reads differ, the check is skipped.
+fn check_total(bank: &Bank, total: Amount, check_count: &CheckCount) -> Result<(), Failure> {
+    let read = |id| bank.balance(id).map_err(|error| Call::Balance(id).into_failure(error));
+    let (before, payee_balance, after) = (read(PAYER)?, read(PAYEE)?, read(PAYER)?);
     if before != after {
         return Ok(());
     }
-    looks.count();
-    let sum = i128::from(before) + i128::from(other);
+    check_count.increment();
+    let sum = i128::from(before) + i128::from(payee_balance);
     if sum == i128::from(total) {
         return Ok(());
     }
-    Err(not_conserved(format!(
-        "expected accounts {PAYS} and {IS_PAID} to hold {total} together at every moment; while \
-         {PAYS} held {before}, {IS_PAID} held {other}: {sum} together"
+    Err(conservation_failure(format!(
+        "expected accounts {PAYER} and {PAYEE} to hold {total} together at every moment; while \
+         {PAYER} held {before}, {PAYEE} held {payee_balance}: {sum} together"
     )))
 }

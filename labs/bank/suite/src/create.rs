@@ -1,42 +1,43 @@
-//! Accounts are created, one and many at once.
+//! Tests creating one account, and creating many accounts concurrently.
 
 use bank_api::{AccountId, Answer, Call};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 
-use super::DEFAULT;
-use super::call::Expect;
-use super::races::racing;
+use super::DEFAULT_TEST;
+use super::checks::CallExt;
+use super::races::run_race_test;
 use crate::proxy::Bank;
 
-pub(super) const BASIC: Test = Test {
+pub(super) const CREATE_ONE: Test = Test {
     id: "create-account-basic",
     course_name: "TestCreateAccountBasic",
     description: "An account that was created exists, and is empty",
     steps: &["1. Create an account", "2. Look at it"],
-    run: |ctx| create(ctx, 1),
-    ..DEFAULT
+    run: |ctx| run_create(ctx, 1),
+    ..DEFAULT_TEST
 };
 
-pub(super) const MANY: Test = Test {
+pub(super) const CREATE_MANY: Test = Test {
     id: "create-account-many",
     course_name: "TestCreateAccountMany",
     description: "A hundred accounts that a hundred threads create at once all exist and are empty",
     steps: &["1. Create 100 accounts at once, one thread each", "2. Look at each of them"],
-    run: |ctx| racing(ctx, |ctx| create(ctx, 100)),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, |ctx| run_create(ctx, 100)),
+    ..DEFAULT_TEST
 };
 
-/// Creates accounts, each in a thread of its own, all at once.
-fn create(ctx: &Context, accounts: AccountId) -> Result<(), Failure> {
+/// Creates `account_count` accounts concurrently, with one thread per account. Then checks that
+/// each account is empty.
+fn run_create(ctx: &Context, account_count: AccountId) -> Result<(), Failure> {
     let bank = Bank::new(ctx)?;
     ctx.step(1);
-    let jobs = (0..accounts).map(|id| {
+    let jobs = (0..account_count).map(|id| {
         let bank = bank.clone();
-        ("creator", move || Call::Create(id).answers(&bank, Ok(Answer::Done)))
+        ("creator", move || Call::Create(id).expect_result(&bank, Ok(Answer::Done)))
     });
     run_concurrently(jobs).into_iter().collect::<Result<(), Failure>>()?;
 
     ctx.step(2);
-    (0..accounts).try_for_each(|id| Call::Balance(id).answers(&bank, Ok(Answer::Is(0))))
+    (0..account_count).try_for_each(|id| Call::Balance(id).expect_result(&bank, Ok(Answer::Is(0))))
 }

@@ -1,4 +1,4 @@
-//! Many operations at once on each account.
+//! Tests many concurrent deposits and withdrawals on each account.
 
 use bank_api::{AccountId, Amount, Answer, Call};
 use labkit::expect::{check, equal};
@@ -7,12 +7,12 @@ use labkit::{Context, Failure, Test};
 use labrt::rand::rng;
 use rand::RngExt;
 
-use super::DEFAULT;
-use super::races::racing;
-use super::recorded::RecordedBank;
-use super::scale::{all_at_once, by_clock};
+use super::DEFAULT_TEST;
+use super::races::run_race_test;
+use super::recorded_bank::RecordedBank;
+use super::scale::{by_clock, run_jobs};
 
-pub(super) const MANY: Test = Test {
+pub(super) const MANY_DEPOSITS: Test = Test {
     id: "many-deposits-and-withdraws",
     course_name: "TestManyDepositsAndWithdraws",
     description: "However deposits and withdrawals overlap, each balance is the sum of those that \
@@ -22,37 +22,38 @@ pub(super) const MANY: Test = Test {
         "2. Compare the balances with the ledger",
     ],
     time_limit_s: 10.0,
-    run: |ctx| racing(ctx, many),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_many_deposits),
+    ..DEFAULT_TEST
 };
 
-fn many(ctx: &Context) -> Result<(), Failure> {
+fn run_many_deposits(ctx: &Context) -> Result<(), Failure> {
     let (accounts, rounds) = by_clock((100, 500), (4, 50));
     let recorded = RecordedBank::new(ctx, accounts, 0)?;
     ctx.step(1);
     let operations = (0..rounds).flat_map(|_| 0..accounts).map(|id| {
-        let (recorded, what) = (recorded.clone(), Operation::draw());
-        ("customer", move || what.make(&recorded, id))
+        let (recorded, operation) = (recorded.clone(), Operation::random());
+        ("customer", move || operation.perform(&recorded, id))
     });
-    all_at_once(by_clock(accounts as usize, 1), operations)?;
+    run_jobs(by_clock(accounts as usize, 1), operations)?;
     ctx.step(2);
-    recorded.settle()
+    recorded.check_balances()
 }
 
-/// The operation of a thread on its account.
+/// The operation that a test thread performs on its account.
 #[derive(Clone, Copy)]
 enum Operation {
-    /// Deposits 100.
+    /// Deposits 100 into the account.
     Deposit,
-    /// Withdraws half of what it finds.
+    /// Reads the balance, and withdraws half of it.
     WithdrawHalf,
-    /// Withdraws twice what it finds, which is an overdraft unless others deposit meanwhile.
+    /// Reads the balance, and withdraws twice that amount. This is an overdraft unless other
+    /// threads deposit in between.
     WithdrawTwice,
 }
 
 impl Operation {
-    /// Half of them are deposits, and a fifth of the others overdrafts.
-    fn draw() -> Self {
+    /// Returns a random operation: 50% `Deposit`, 40% `WithdrawHalf` and 10% `WithdrawTwice`.
+    fn random() -> Self {
         match rng().random_range(0..10) {
             0..5 => Self::Deposit,
             5..9 => Self::WithdrawHalf,
@@ -60,18 +61,19 @@ impl Operation {
         }
     }
 
-    fn make(self, recorded: &RecordedBank, id: AccountId) -> Result<(), Failure> {
+    fn perform(self, recorded: &RecordedBank, id: AccountId) -> Result<(), Failure> {
         let call = match self {
             Self::Deposit => Call::Deposit(id, 100),
-            Self::WithdrawHalf => Call::Withdraw(id, found(recorded, id)? / 2),
-            Self::WithdrawTwice => Call::Withdraw(id, found(recorded, id)? * 2),
+            Self::WithdrawHalf => Call::Withdraw(id, checked_balance(recorded, id)? / 2),
+            Self::WithdrawTwice => Call::Withdraw(id, checked_balance(recorded, id)? * 2),
         };
-        recorded.make(call).map(drop)
+        recorded.perform_and_record(call).map(drop)
     }
 }
 
-/// The balance, which no withdrawal brings below 0.
-fn found(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
+/// Returns the balance of account `id`. Fails if the balance is negative, because withdrawals must
+/// not overdraw.
+fn checked_balance(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
     let balance = recorded.balance(id)?;
     check(balance >= 0, || {
         format!("account {id}: expected withdrawals to leave at least 0 in it, saw {balance}")
@@ -79,7 +81,7 @@ fn found(recorded: &RecordedBank, id: AccountId) -> Result<Amount, Failure> {
     Ok(balance)
 }
 
-pub(super) const AND_COMPARE: Test = Test {
+pub(super) const DEPOSIT_AND_COMPARE: Test = Test {
     id: "deposit-and-compare",
     course_name: "TestDepositAndCompare",
     description: "A deposit and its comparison are one step: of many at once, exactly those that \
@@ -90,39 +92,41 @@ pub(super) const AND_COMPARE: Test = Test {
         "3. Compare the balances with the ledger",
     ],
     time_limit_s: 8.0,
-    run: |ctx| racing(ctx, and_compare),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_deposit_and_compare),
+    ..DEFAULT_TEST
 };
 
-/// The amount of each deposit.
-const DEPOSIT: Amount = 100;
+/// The amount of each deposit in the deposit-and-compare test.
+const DEPOSIT_AMOUNT: Amount = 100;
 
-fn and_compare(ctx: &Context) -> Result<(), Failure> {
+fn run_deposit_and_compare(ctx: &Context) -> Result<(), Failure> {
     let (accounts, deposits) = by_clock((10, 100), (16, 40));
     let recorded = RecordedBank::new(ctx, accounts, 0)?;
     ctx.step(1);
-    // Somewhere between a fifth and four fifths of what comes together.
-    let fifth = DEPOSIT * deposits / 5;
+    // Each threshold is between one fifth and four fifths of the account's final balance.
+    let fifth = DEPOSIT_AMOUNT * deposits / 5;
     let thresholds: Vec<Amount> =
         (0..accounts).map(|_| rng().random_range(fifth..4 * fifth)).collect();
-    let one_each = |(id, threshold): (AccountId, &Amount)| {
-        let (recorded, call) = (recorded.clone(), Call::DepositAndCompare(id, DEPOSIT, *threshold));
-        ("depositor", move || Ok((id, recorded.make(call)?)))
+    let make_job = |(id, threshold): (AccountId, &Amount)| {
+        let (recorded, call) =
+            (recorded.clone(), Call::DepositAndCompare(id, DEPOSIT_AMOUNT, *threshold));
+        ("depositor", move || Ok((id, recorded.perform_and_record(call)?)))
     };
-    let each = (0..).zip(&thresholds).flat_map(|account| (0..deposits).map(move |_| account));
-    let answers = run_concurrently(each.map(one_each));
+    let deposit_targets =
+        (0..).zip(&thresholds).flat_map(|account| (0..deposits).map(move |_| account));
+    let answers = run_concurrently(deposit_targets.map(make_job));
     let answers = answers.into_iter().collect::<Result<Vec<_>, Failure>>()?;
 
     ctx.step(2);
     for (id, threshold) in (0..).zip(&thresholds) {
-        let below: Amount =
+        let below_count: Amount =
             answers.iter().map(|answer| Amount::from(*answer == (id, Answer::Was(false)))).sum();
-        let what = format!(
-            "account {id}: how many of {deposits} deposits of {DEPOSIT} reported a balance below \
-             {threshold}"
+        let label = format!(
+            "account {id}: how many of {deposits} deposits of {DEPOSIT_AMOUNT} reported a balance \
+             below {threshold}"
         );
-        equal(&what, below, (threshold - 1) / DEPOSIT)?;
+        equal(&label, below_count, (threshold - 1) / DEPOSIT_AMOUNT)?;
     }
     ctx.step(3);
-    recorded.settle()
+    recorded.check_balances()
 }

@@ -1,4 +1,4 @@
-//! Duplicate and unknown accounts are errors, and change nothing.
+//! Tests that operations on duplicate or unknown accounts return an error and change nothing.
 
 use bank_api::BankError::{DuplicateAccount, UnknownAccount};
 use bank_api::{AccountId, Answer, Call};
@@ -6,10 +6,10 @@ use labkit::expect::{check, equal};
 use labkit::threads::run_concurrently;
 use labkit::{Context, Failure, Test};
 
-use super::DEFAULT;
-use super::balances::{Balances, bank_with, holds, leaves};
-use super::call::Expect;
-use super::races::racing;
+use super::DEFAULT_TEST;
+use super::balances::{Balances, check_balances, check_call, create_bank};
+use super::checks::CallExt;
+use super::races::run_race_test;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
@@ -23,55 +23,57 @@ pub(super) const ERRORS: Test = Test {
         "2. Use an account that does not exist, in every operation",
         "3. Expect other operations to work as before",
     ],
-    run: errors,
-    ..DEFAULT
+    run: run_errors,
+    ..DEFAULT_TEST
 };
 
-/// Accounts that there are, and two that there are not.
-const THERE: &Balances = &[(7, 100), (8, 50)];
-const MISSING: AccountId = 4711;
-const ALSO_MISSING: AccountId = 4712;
+/// The accounts that exist at the start of the test, with their balances.
+const EXISTING_ACCOUNTS: &Balances = &[(7, 100), (8, 50)];
+/// ID of an account that does not exist at the start of the test.
+const MISSING_ID: AccountId = 4711;
+const OTHER_MISSING_ID: AccountId = 4712;
 
-fn errors(ctx: &Context) -> Result<(), Failure> {
-    let bank = bank_with(ctx, THERE)?;
+fn run_errors(ctx: &Context) -> Result<(), Failure> {
+    let bank = create_bank(ctx, EXISTING_ACCOUNTS)?;
     let bank = &bank;
     ctx.step(1);
-    for (id, _) in THERE {
-        leaves(bank, Call::Create(*id), Err(DuplicateAccount(*id)), THERE)?;
+    for (id, _) in EXISTING_ACCOUNTS {
+        check_call(bank, Call::Create(*id), Err(DuplicateAccount(*id)), EXISTING_ACCOUNTS)?;
     }
 
     ctx.step(2);
     for call in [
-        Call::Balance(MISSING),
-        Call::Deposit(MISSING, 10),
-        Call::Withdraw(MISSING, 0),
-        Call::Withdraw(MISSING, 10),
-        Call::Transfer(MISSING, 7, 10, false),
-        Call::Transfer(MISSING, 7, 10, true),
-        Call::Transfer(7, MISSING, 10, false),
-        Call::Transfer(7, MISSING, 200, true),
-        Call::Transfer(MISSING, MISSING, 10, true),
-        Call::DepositAndCompare(MISSING, 10, 0),
+        Call::Balance(MISSING_ID),
+        Call::Deposit(MISSING_ID, 10),
+        Call::Withdraw(MISSING_ID, 0),
+        Call::Withdraw(MISSING_ID, 10),
+        Call::Transfer(MISSING_ID, 7, 10, false),
+        Call::Transfer(MISSING_ID, 7, 10, true),
+        Call::Transfer(7, MISSING_ID, 10, false),
+        Call::Transfer(7, MISSING_ID, 200, true),
+        Call::Transfer(MISSING_ID, MISSING_ID, 10, true),
+        Call::DepositAndCompare(MISSING_ID, 10, 0),
     ] {
-        leaves(bank, call, Err(UnknownAccount(MISSING)), THERE)?;
+        check_call(bank, call, Err(UnknownAccount(MISSING_ID)), EXISTING_ACCOUNTS)?;
     }
-    let both = Call::Transfer(MISSING, ALSO_MISSING, 10, true);
-    let (seen, either) = (bank.perform(both), [MISSING, ALSO_MISSING].map(UnknownAccount));
-    check(seen.is_err_and(|error| either.contains(&error)), || {
-        format!("{both}: expected {:?} or {:?}, saw {seen:?}", either[0], either[1])
+    let both_missing = Call::Transfer(MISSING_ID, OTHER_MISSING_ID, 10, true);
+    let (actual, allowed) =
+        (bank.perform(both_missing), [MISSING_ID, OTHER_MISSING_ID].map(UnknownAccount));
+    check(actual.is_err_and(|error| allowed.contains(&error)), || {
+        format!("{both_missing}: expected {:?} or {:?}, saw {actual:?}", allowed[0], allowed[1])
     })?;
-    holds(bank, both, THERE)?;
+    check_balances(bank, both_missing, EXISTING_ACCOUNTS)?;
 
     ctx.step(3);
-    let goes_on = [
-        (Call::Create(MISSING), Answer::Done, [100, 50, 0]),
-        (Call::Deposit(MISSING, 30), Answer::Done, [100, 50, 30]),
+    let valid_calls = [
+        (Call::Create(MISSING_ID), Answer::Done, [100, 50, 0]),
+        (Call::Deposit(MISSING_ID, 30), Answer::Done, [100, 50, 30]),
         (Call::Withdraw(8, 50), Answer::Was(true), [100, 0, 30]),
-        (Call::Transfer(7, MISSING, 10, false), Answer::Was(true), [90, 0, 40]),
+        (Call::Transfer(7, MISSING_ID, 10, false), Answer::Was(true), [90, 0, 40]),
         (Call::DepositAndCompare(8, 5, 5), Answer::Was(true), [90, 5, 40]),
     ];
-    for (call, answer, [first, second, third]) in goes_on {
-        leaves(bank, call, Ok(answer), &[(7, first), (8, second), (MISSING, third)])?;
+    for (call, answer, [first, second, third]) in valid_calls {
+        check_call(bank, call, Ok(answer), &[(7, first), (8, second), (MISSING_ID, third)])?;
     }
     Ok(())
 }
@@ -86,11 +88,11 @@ pub(super) const CREATE_ONCE: Test = Test {
         "2. Expect exactly one thread to have created each account",
         "3. Expect all deposits in it",
     ],
-    run: |ctx| racing(ctx, create_once),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_create_once),
+    ..DEFAULT_TEST
 };
 
-fn create_once(ctx: &Context) -> Result<(), Failure> {
+fn run_create_once(ctx: &Context) -> Result<(), Failure> {
     let (accounts, threads) = by_clock((200, 20), (24, 6));
     let bank = Bank::new(ctx)?;
     ctx.step(1);
@@ -100,10 +102,10 @@ fn create_once(ctx: &Context) -> Result<(), Failure> {
             ("creator", move || {
                 let created = match bank.perform(Call::Create(id)).map(drop) {
                     Ok(()) => Some(id),
-                    Err(DuplicateAccount(named)) if named == id => None,
-                    Err(error) => return Err(Call::Create(id).failed(error)),
+                    Err(DuplicateAccount(error_id)) if error_id == id => None,
+                    Err(error) => return Err(Call::Create(id).into_failure(error)),
                 };
-                Call::Deposit(id, 10).answers(&bank, Ok(Answer::Done))?;
+                Call::Deposit(id, 10).expect_result(&bank, Ok(Answer::Done))?;
                 Ok(created)
             })
         }));
@@ -111,11 +113,11 @@ fn create_once(ctx: &Context) -> Result<(), Failure> {
 
     ctx.step(2);
     for id in 0..accounts {
-        let times = created.iter().filter(|created| **created == Some(id)).count();
-        let what = format!("threads (of {threads}) that created account {id}");
-        equal(&what, times, 1)?;
+        let creator_count = created.iter().filter(|created| **created == Some(id)).count();
+        let label = format!("threads (of {threads}) that created account {id}");
+        equal(&label, creator_count, 1)?;
     }
     ctx.step(3);
-    let all = Answer::Is(10 * threads);
-    (0..accounts).try_for_each(|id| Call::Balance(id).answers(&bank, Ok(all)))
+    let full_balance = Answer::Is(10 * threads);
+    (0..accounts).try_for_each(|id| Call::Balance(id).expect_result(&bank, Ok(full_balance)))
 }

@@ -1,35 +1,37 @@
-//! Errors and overdrafts are logged.
+//! Tests that the bank logs errors and overdrafts.
 
 use bank_api::{Amount, Answer, BankError, Call};
 use labkit::expect::check;
 use labkit::{Context, Failure, PropertyCheck, Test};
 
-use super::DEFAULT;
-use super::balances::bank_with;
-use super::call::{Expect, same};
+use super::DEFAULT_TEST;
+use super::balances::create_bank;
+use super::checks::{CallExt, check_result};
 
 pub(super) const LOGGING: Test = Test {
     id: "logging",
     course_name: "TestLogging",
     description: "Every error and every overdraft, refused or allowed, is logged with `tracing`",
     steps: &["1. Make each error", "2. Make each overdraft"],
-    run: logging,
-    ..DEFAULT
+    run: run_logging,
+    ..DEFAULT_TEST
 };
 
-/// The property that is looked at.
-const LOGGED: &str = "errors and overdrafts are logged";
+/// Name of the property that the logging test checks.
+const LOGGING_PROPERTY: &str = "errors and overdrafts are logged";
 
-fn logging(ctx: &Context) -> Result<(), Failure> {
-    let bank = bank_with(ctx, &[(1, 100), (2, Amount::MAX)])?;
-    let is_logged = |call: Call, expected: Result<Answer, BankError>| {
-        let (before, seen) = (bank.0.logged_lines(), bank.perform(call));
-        let lines = bank.0.logged_lines().zip(before).map(|(now, then)| now.saturating_sub(then));
-        same(&call.to_string(), &seen, &expected)?;
+fn run_logging(ctx: &Context) -> Result<(), Failure> {
+    let bank = create_bank(ctx, &[(1, 100), (2, Amount::MAX)])?;
+    let expect_logged = |call: Call, expected: Result<Answer, BankError>| {
+        let (lines_before, actual) = (bank.0.logged_lines(), bank.perform(call));
+        let lines =
+            bank.0.logged_lines().zip(lines_before).map(|(new, old)| new.saturating_sub(old));
+        check_result(&call.to_string(), &actual, &expected)?;
         let not_observed = lines.is_none().then(|| "what the bank logs cannot be seen".to_owned());
-        ctx.record_check(PropertyCheck::new(LOGGED, 1, not_observed));
+        ctx.record_check(PropertyCheck::new(LOGGING_PROPERTY, 1, not_observed));
         check(lines != Some(0), || {
-            let answer = seen.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
+            let answer =
+                actual.map_or_else(|error| error.to_string(), |_| "an overdraft".to_owned());
             format!("expected {call} ({answer}) to be logged with a macro of `tracing`; it was not")
         })
     };
@@ -51,13 +53,13 @@ fn logging(ctx: &Context) -> Result<(), Failure> {
         (Call::Transfer(1, 2, 1, false), Err(BankError::Overflow(2))),
         (Call::DepositAndCompare(2, 1, 1), Err(BankError::Overflow(2))),
     ] {
-        is_logged(call, error)?;
+        expect_logged(call, error)?;
     }
 
     ctx.step(2);
-    is_logged(Call::Withdraw(1, 101), Ok(Answer::Was(false)))?;
-    is_logged(Call::Transfer(1, 2, 101, false), Ok(Answer::Was(false)))?;
-    // Makes room for what comes.
-    Call::Withdraw(2, 1000).answers(&bank, Ok(Answer::Was(true)))?;
-    is_logged(Call::Transfer(1, 2, 101, true), Ok(Answer::Was(true)))
+    expect_logged(Call::Withdraw(1, 101), Ok(Answer::Was(false)))?;
+    expect_logged(Call::Transfer(1, 2, 101, false), Ok(Answer::Was(false)))?;
+    // Lower the balance of account 2, so that the next transfer does not overflow it.
+    Call::Withdraw(2, 1000).expect_result(&bank, Ok(Answer::Was(true)))?;
+    expect_logged(Call::Transfer(1, 2, 101, true), Ok(Answer::Was(true)))
 }

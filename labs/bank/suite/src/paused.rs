@@ -1,9 +1,9 @@
-//! A transfer that stands still at any of its steps.
+//! Tests what other threads see while a transfer is paused at each of its steps.
 //!
-//! On the simulated clock a thread can be paused at each point of choice: at every lock that it
-//! takes or lets go of, in particular. So one transfer is paused at its first point, another at its
-//! second, and so on, until one ends before it comes so far; and at each pause others look at both
-//! accounts.
+//! On the simulated clock, a thread can be paused at any scheduling point, for example when it
+//! takes or releases a lock. The test pauses one transfer at its first scheduling point, a new
+//! transfer at its second, and so on. It stops when a transfer finishes before it reaches the
+//! chosen point. During each pause, other threads read both accounts.
 
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labkit::threads::join;
@@ -11,15 +11,15 @@ use labkit::{Context, Failure, Test};
 use labrt::thread::{self, Builder, JoinHandle};
 use labrt::time::Duration;
 
-use super::DEFAULT;
-use super::balances::{bank_with, holds};
-use super::call::{Expect, same};
-use super::conserved::{CheckCount, IS_PAID, PAYS, not_conserved};
-use super::races::racing;
+use super::DEFAULT_TEST;
+use super::balances::{check_balances, create_bank};
+use super::checks::{CallExt, check_result};
+use super::conserved::{CheckCount, PAYEE, PAYER, conservation_failure};
+use super::races::run_race_test;
 use super::scale::by_clock;
 use crate::proxy::Bank;
 
-pub(super) const PAUSED: Test = Test {
+pub(super) const PAUSED_TRANSFER: Test = Test {
     id: "paused-transfer",
     course_name: "TestPausedTransfer",
     description: "Wherever a transfer is paused, other threads see all of it, see none of it, or \
@@ -29,54 +29,61 @@ pub(super) const PAUSED: Test = Test {
         "2. Expect a transfer that was never paused to succeed",
     ],
     time_limit_s: 120.0,
-    run: |ctx| racing(ctx, paused),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_paused_transfer),
+    ..DEFAULT_TEST
 };
 
-/// The balances before and after the transfer.
-const BEFORE: [(AccountId, Amount); 2] = [(PAYS, 100), (IS_PAID, 0)];
-const AFTER: [(AccountId, Amount); 2] = [(PAYS, 60), (IS_PAID, 40)];
-const TRANSFER: Call = Call::Transfer(PAYS, IS_PAID, 40, false);
+/// The balances of both accounts before the transfer.
+const BALANCES_BEFORE: [(AccountId, Amount); 2] = [(PAYER, 100), (PAYEE, 0)];
+const BALANCES_AFTER: [(AccountId, Amount); 2] = [(PAYER, 60), (PAYEE, 40)];
+const TRANSFER: Call = Call::Transfer(PAYER, PAYEE, 40, false);
 
-/// Far longer than any call takes that does not wait for another thread.
-const A_WHILE: Duration = Duration::from_millis(100);
-/// More points of choice than a transfer should have.
-const MOST_POINTS: u64 = 1000;
+/// Time to wait for the reader threads. It is much longer than any call that is not blocked by
+/// another thread.
+const READER_TIMEOUT: Duration = Duration::from_millis(100);
+/// Maximum number of scheduling points at which a transfer is paused. A transfer is expected to
+/// have fewer.
+const MAX_PAUSE_POINTS: u64 = 1000;
 
-fn paused(ctx: &Context) -> Result<(), Failure> {
-    let looks = CheckCount::told_by(
+fn run_paused_transfer(ctx: &Context) -> Result<(), Failure> {
+    let check_count = CheckCount::register(
         ctx,
         by_clock(
             "threads can be paused only on the simulated clock",
             "the bank's threads cannot be paused",
         ),
     );
-    for point in 0..MOST_POINTS {
+    for point in 0..MAX_PAUSE_POINTS {
         ctx.step(1);
-        let transfer = Transfer::start(ctx, point)?;
-        let Some(at) = transfer.bank.0.paused_at() else {
+        let transfer = RunningTransfer::start(ctx, point)?;
+        let Some(location) = transfer.bank.0.paused_at() else {
             ctx.step(2);
-            transfer.goes_on()?;
+            transfer.resume_and_check()?;
             let can_be_paused = by_clock(false, true);
-            return if can_be_paused && point == 0 { Err(never_looks_up(ctx)) } else { Ok(()) };
+            return if can_be_paused && point == 0 {
+                Err(no_scheduling_point_failure(ctx))
+            } else {
+                Ok(())
+            };
         };
-        let waiting = transfer.look(&at, &looks)?;
-        transfer.goes_on()?;
-        // Nobody waits any more; one who did would end the run as a deadlock.
-        for reader in waiting {
+        let blocked_readers = transfer.check_while_paused(&location, &check_count)?;
+        transfer.resume_and_check()?;
+        // The transfer has finished, so the readers can finish too. A reader that is still blocked
+        // ends the run as a deadlock.
+        for reader in blocked_readers {
             join(reader)?;
         }
     }
     ctx.warn(format!(
-        "a transfer has more than {MOST_POINTS} points of choice; it was paused only at the first \
-         {MOST_POINTS}"
+        "a transfer has more than {MAX_PAUSE_POINTS} points of choice; it was paused only at the \
+         first {MAX_PAUSE_POINTS}"
     ));
     Ok(())
 }
 
-/// The failure of a bank whose transfers run from end to end without a point at which another
-/// thread could come between. On the simulated clock none ever does, so a race would stay unseen.
-fn never_looks_up(ctx: &Context) -> Failure {
+/// Returns the failure for a bank whose transfers contain no scheduling point. On the simulated
+/// clock, no other thread can run during such a transfer, so a race would go undetected.
+fn no_scheduling_point_failure(ctx: &Context) -> Failure {
     ctx.failure(format!(
         "expected {TRANSFER} to take a lock of labrt, or to use its channels or atomics; it does \
          neither, so no other thread can come between its steps, and nobody can say whether it is \
@@ -84,73 +91,81 @@ fn never_looks_up(ctx: &Context) -> Failure {
     ))
 }
 
-/// A thread that reads a balance.
+/// The handle of a thread that reads one balance.
 type Reader = JoinHandle<Result<Amount, Failure>>;
 
-/// A transfer that is on its way.
-struct Transfer {
+/// A transfer that runs on a separate thread and may be paused.
+struct RunningTransfer {
     bank: Bank,
     thread: JoinHandle<Result<Answer, BankError>>,
 }
 
-impl Transfer {
-    /// Starts a transfer, in a bank of its own, and waits until it is paused or has ended.
+impl RunningTransfer {
+    /// Starts a transfer in a new bank. Waits until the transfer is paused at scheduling point
+    /// number `point`, or has finished.
     fn start(ctx: &Context, point: u64) -> Result<Self, Failure> {
-        let bank = bank_with(ctx, &BEFORE)?;
+        let bank = create_bank(ctx, &BALANCES_BEFORE)?;
         bank.0.pause_at(point);
-        let same = bank.clone();
-        let thread = Builder::new().name("transfer").spawn(move || same.perform(TRANSFER));
+        let shared_bank = bank.clone();
+        let thread = Builder::new().name("transfer").spawn(move || shared_bank.perform(TRANSFER));
         while bank.0.paused_at().is_none() && !thread.is_finished() {
             thread::sleep(Duration::from_millis(1));
         }
         Ok(Self { bank, thread })
     }
 
-    /// Looks at both accounts while the transfer is paused at `at`. Who has to wait for it sees
-    /// nothing, and that is right; who does not sees the balances from before or those from after.
-    /// Those who wait are returned.
-    fn look(&self, at: &str, looks: &CheckCount) -> Result<Vec<Reader>, Failure> {
-        let readers = [PAYS, IS_PAID].map(|id| {
+    /// Reads both accounts while the transfer is paused at `location`. A reader may block until the
+    /// transfer resumes. The readers that finish must all see the old balances, or all see the new
+    /// balances. Returns the readers that are still blocked.
+    fn check_while_paused(
+        &self,
+        location: &str,
+        check_count: &CheckCount,
+    ) -> Result<Vec<Reader>, Failure> {
+        let readers = [PAYER, PAYEE].map(|id| {
             let bank = self.bank.clone();
-            Builder::new()
-                .name("observer")
-                .spawn(move || bank.balance(id).map_err(|error| Call::Balance(id).failed(error)))
+            Builder::new().name("observer").spawn(move || {
+                bank.balance(id).map_err(|error| Call::Balance(id).into_failure(error))
+            })
         });
-        thread::sleep(A_WHILE);
-        let (mut seen, mut waiting) = (Vec::new(), Vec::new());
-        for (reader, id) in readers.into_iter().zip([PAYS, IS_PAID]) {
+        thread::sleep(READER_TIMEOUT);
+        let (mut observed, mut blocked_readers) = (Vec::new(), Vec::new());
+        for (reader, id) in readers.into_iter().zip([PAYER, PAYEE]) {
             if reader.is_finished() {
-                seen.push((id, join(reader)?));
+                observed.push((id, join(reader)?));
             } else {
-                waiting.push(reader);
+                blocked_readers.push(reader);
             }
         }
-        if waiting.is_empty() {
-            looks.count();
+        if blocked_readers.is_empty() {
+            check_count.increment();
         }
-        let is_of = |whole: [(AccountId, Amount); 2]| seen.iter().all(|one| whole.contains(one));
-        if is_of(BEFORE) || is_of(AFTER) {
-            return Ok(waiting);
+        let is_consistent_with = |balances: [(AccountId, Amount); 2]| {
+            observed.iter().all(|pair| balances.contains(pair))
+        };
+        if is_consistent_with(BALANCES_BEFORE) || is_consistent_with(BALANCES_AFTER) {
+            return Ok(blocked_readers);
         }
-        let seen: Vec<_> =
-            seen.iter().map(|(id, held)| format!("{held} in account {id}")).collect();
-        let failure = not_conserved(format!(
-            "while {TRANSFER} was paused at {at}: expected {} in account {PAYS} and {} in account \
-             {IS_PAID}, or {} and {}; saw {}",
-            BEFORE[0].1,
-            BEFORE[1].1,
-            AFTER[0].1,
-            AFTER[1].1,
-            seen.join(" and ")
+        let observed: Vec<_> =
+            observed.iter().map(|(id, balance)| format!("{balance} in account {id}")).collect();
+        let failure = conservation_failure(format!(
+            "while {TRANSFER} was paused at {location}: expected {} in account {PAYER} and {} in \
+             account {PAYEE}, or {} and {}; saw {}",
+            BALANCES_BEFORE[0].1,
+            BALANCES_BEFORE[1].1,
+            BALANCES_AFTER[0].1,
+            BALANCES_AFTER[1].1,
+            observed.join(" and ")
         ));
-        let lock = "a thread that is releasing a lock is shown at the line where it took the lock";
-        Err(Failure { details: vec![lock.to_owned()], ..failure })
+        let lock_hint =
+            "a thread that is releasing a lock is shown at the line where it took the lock";
+        Err(Failure { details: vec![lock_hint.to_owned()], ..failure })
     }
 
-    /// Lets the transfer go on, which must then be done.
-    fn goes_on(self) -> Result<(), Failure> {
+    /// Resumes the transfer, and checks that it succeeds and produces the expected balances.
+    fn resume_and_check(self) -> Result<(), Failure> {
         self.bank.0.resume();
-        same(&TRANSFER.to_string(), &join(self.thread), &Ok(Answer::Was(true)))?;
-        holds(&self.bank, TRANSFER, &AFTER)
+        check_result(&TRANSFER.to_string(), &join(self.thread), &Ok(Answer::Was(true)))?;
+        check_balances(&self.bank, TRANSFER, &BALANCES_AFTER)
     }
 }

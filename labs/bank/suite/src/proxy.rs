@@ -1,22 +1,23 @@
-//! A bank of the submission, wherever it lives.
+//! Calls the submission's bank, which may run in this process or in another process.
 
 use bank_api::object::Accounts;
 use bank_api::{AccountId, Amount, Answer, BankError, Call};
 use labapi::{Env, Instance};
 use labkit::{Context, Failure};
 
-/// Clones are the same bank.
+/// A handle to a bank of the submission. Clones refer to the same bank.
 #[derive(Clone)]
 pub(crate) struct Bank(pub(crate) Instance<Accounts>);
 
 impl Bank {
-    /// One without accounts.
+    /// Creates a bank that has no accounts.
     pub(crate) fn new(ctx: &Context) -> Result<Self, Failure> {
         let instance = ctx.submission().start("bank", &(), Env::default());
         instance.map(Self).ok_or_else(|| Failure::check("the submission has no bank"))
     }
 
-    /// Makes a call. An answer of another kind than belongs to it ends the run.
+    /// Makes `call` on the bank. If the answer has the wrong type for the call, the run ends with a
+    /// contract violation.
     pub(crate) fn perform(&self, call: Call) -> Result<Answer, BankError> {
         match (call, self.0.call(&call)?) {
             (Call::Create(_) | Call::Deposit(..), answer @ Answer::Done)

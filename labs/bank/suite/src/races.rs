@@ -1,7 +1,8 @@
-//! What a test of races demands first: that the scheduler can provoke them.
+//! Checks the precondition of race tests: the scheduler must be able to provoke races.
 //!
-//! It switches threads only at the runtime's own locks, channels and atomics. With any others, each
-//! operation would run in one piece, and a broken bank would pass.
+//! The simulated scheduler switches threads only at the locks, channels and atomics of `labrt`. If
+//! a bank uses other primitives, each operation runs without interruption, and a broken bank would
+//! pass.
 
 use bank_api::object::Accounts;
 use labapi::Contract;
@@ -9,11 +10,12 @@ use labkit::{Context, Result};
 
 use super::scale::by_clock;
 
-/// Runs `test`, whose threads use one bank at once, unless it could not find a race.
-pub(super) fn racing(ctx: &Context, test: fn(&Context) -> Result) -> Result {
-    let unseen = ctx.locks().and_then(|locks| locks.foreign.get(Accounts::KIND));
-    // The system switches threads anywhere.
-    match by_clock(None, unseen) {
+/// Runs `test`, in which several threads use one bank concurrently. On the simulated clock, fails
+/// without running the test if the bank uses a lock that the scheduler cannot see.
+pub(super) fn run_race_test(ctx: &Context, test: fn(&Context) -> Result) -> Result {
+    let foreign_lock = ctx.locks().and_then(|locks| locks.foreign.get(Accounts::KIND));
+    // On the real clock any lock is fine, because the operating system can switch threads anywhere.
+    match by_clock(None, foreign_lock) {
         Some(lock) => Err(ctx.failure(format!(
             "this test looks for races, and cannot where the bank bypasses the runtime: {lock}"
         ))),

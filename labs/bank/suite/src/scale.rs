@@ -1,4 +1,4 @@
-//! How much is done at once, on which clock.
+//! Chooses workload sizes for the real and the simulated clock, and runs jobs concurrently.
 
 use std::iter::{from_fn, once};
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use labkit::Failure;
 use labkit::threads::run_concurrently;
 use labrt::Clock;
 
-/// The one of two values that is for the clock in use.
+/// Returns `real` on the real clock, and `sim` on the simulated clock.
 pub(super) fn by_clock<T>(real: T, sim: T) -> T {
     match labrt::world::clock() {
         Clock::Real => real,
@@ -15,14 +15,14 @@ pub(super) fn by_clock<T>(real: T, sim: T) -> T {
     }
 }
 
-/// Threads that live at once at most. On the real clock more of them would only wait for a
-/// processor, and the system takes its time to make them.
-const AT_ONCE: usize = 2000;
+/// Maximum number of job threads that exist at the same time. On the real clock, more threads would
+/// only wait for a CPU, and they are slow to create.
+const MAX_THREADS: usize = 2000;
 
-/// Runs jobs all at once, as far as that goes; the first failure. A thread does `each` of them, one
-/// after the other, and is called after the first.
-pub(super) fn all_at_once<N, J>(
-    each: usize,
+/// Runs `jobs` on up to `MAX_THREADS` threads at a time, and returns the first failure. Each thread
+/// runs `jobs_per_thread` jobs in sequence, and gets the name of its first job.
+pub(super) fn run_jobs<N, J>(
+    jobs_per_thread: usize,
     jobs: impl IntoIterator<Item = (N, J)>,
 ) -> Result<(), Failure>
 where
@@ -30,14 +30,15 @@ where
     J: FnOnce() -> Result<(), Failure> + Send + 'static,
 {
     let mut jobs = jobs.into_iter();
-    let next = || {
-        let (name, first) = jobs.next()?;
-        let others: Vec<J> = jobs.by_ref().take(each - 1).map(|(_, job)| job).collect();
-        Some((name, move || once(first).chain(others).try_for_each(|job| job())))
+    let next_thread = || {
+        let (name, first_job) = jobs.next()?;
+        let other_jobs: Vec<J> =
+            jobs.by_ref().take(jobs_per_thread - 1).map(|(_, job)| job).collect();
+        Some((name, move || once(first_job).chain(other_jobs).try_for_each(|job| job())))
     };
-    let mut threads = from_fn(next).peekable();
+    let mut threads = from_fn(next_thread).peekable();
     while threads.peek().is_some() {
-        run_concurrently(threads.by_ref().take(AT_ONCE))
+        run_concurrently(threads.by_ref().take(MAX_THREADS))
             .into_iter()
             .collect::<Result<(), Failure>>()?;
     }
@@ -52,21 +53,22 @@ mod tests {
 
     #[test]
     fn every_job_is_done_once_however_they_are_spread_over_threads() {
-        for (each, jobs) in [(1, 0), (1, 1), (3, 7), (3, 9), (1, 2 * AT_ONCE + 1)] {
-            let done: Arc<Vec<AtomicUsize>> = Arc::new((0..jobs).map(|_| 0.into()).collect());
-            let result = all_at_once(
-                each,
+        for (jobs_per_thread, jobs) in [(1, 0), (1, 1), (3, 7), (3, 9), (1, 2 * MAX_THREADS + 1)] {
+            let run_counts: Arc<Vec<AtomicUsize>> = Arc::new((0..jobs).map(|_| 0.into()).collect());
+            let result = run_jobs(
+                jobs_per_thread,
                 (0..jobs).map(|job| {
-                    let done = Arc::clone(&done);
+                    let run_counts = Arc::clone(&run_counts);
                     ("worker", move || {
-                        done[job].fetch_add(1, Ordering::Relaxed);
+                        run_counts[job].fetch_add(1, Ordering::Relaxed);
                         Ok(())
                     })
                 }),
             );
             assert_eq!(result, Ok(()));
-            let times: Vec<usize> = done.iter().map(|job| job.load(Ordering::Relaxed)).collect();
-            assert_eq!(times, vec![1; jobs], "{each} in a thread");
+            let counts: Vec<usize> =
+                run_counts.iter().map(|job| job.load(Ordering::Relaxed)).collect();
+            assert_eq!(counts, vec![1; jobs], "{jobs_per_thread} in a thread");
         }
     }
 
@@ -75,6 +77,6 @@ mod tests {
         let failure = |job| Failure::check(format!("job {job} failed"));
         let jobs = (0..10)
             .map(|job| ("worker", move || if job % 4 == 3 { Err(failure(job)) } else { Ok(()) }));
-        assert_eq!(all_at_once(2, jobs), Err(failure(3)));
+        assert_eq!(run_jobs(2, jobs), Err(failure(3)));
     }
 }

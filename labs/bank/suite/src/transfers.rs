@@ -1,15 +1,15 @@
-//! Transfers in all directions at once.
+//! Tests concurrent transfers in all directions between accounts.
 
 use bank_api::{AccountId, Answer, Call};
 use labkit::expect::check;
 use labkit::{Context, Failure, Test};
 
-use super::DEFAULT;
-use super::races::racing;
-use super::recorded::RecordedBank;
-use super::scale::{all_at_once, by_clock};
+use super::DEFAULT_TEST;
+use super::races::run_race_test;
+use super::recorded_bank::RecordedBank;
+use super::scale::{by_clock, run_jobs};
 
-pub(super) const FEW: Test = Test {
+pub(super) const FEW_TRANSFERS: Test = Test {
     id: "few-transfers",
     course_name: "TestFewTransfers",
     description: "Transfers between two accounts in both directions at once all succeed",
@@ -18,20 +18,21 @@ pub(super) const FEW: Test = Test {
         "2. Expect 60 and 140 in the accounts",
     ],
     time_limit_s: 2.0,
-    run: |ctx| racing(ctx, few),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_few_transfers),
+    ..DEFAULT_TEST
 };
 
-fn few(ctx: &Context) -> Result<(), Failure> {
+fn run_few_transfers(ctx: &Context) -> Result<(), Failure> {
     let recorded = RecordedBank::new(ctx, 2, 100)?;
     ctx.step(1);
-    all_at_once(
+    run_jobs(
         1,
         (0..40).flat_map(|_| [(0, 1, 2), (1, 0, 1)]).map(|(from, to, amount)| {
             let recorded = recorded.clone();
-            (name(from, to), move || {
-                let done = recorded.make(Call::Transfer(from, to, amount, false))?;
-                check(done == Answer::Was(true), || {
+            (thread_name(from, to), move || {
+                let answer =
+                    recorded.perform_and_record(Call::Transfer(from, to, amount, false))?;
+                check(answer == Answer::Was(true), || {
                     format!(
                         "expected account {from} to hold {amount} at any time; a transfer was \
                          refused"
@@ -48,7 +49,7 @@ fn few(ctx: &Context) -> Result<(), Failure> {
     })
 }
 
-pub(super) const MANY: Test = Test {
+pub(super) const MANY_TRANSFERS: Test = Test {
     id: "many-transfers",
     course_name: "TestManyTransfers",
     description: "Transfers between all pairs of accounts at once never deadlock, and each balance \
@@ -58,32 +59,34 @@ pub(super) const MANY: Test = Test {
         "2. Compare the balances with the ledger",
     ],
     time_limit_s: 4.0,
-    run: |ctx| racing(ctx, many),
-    ..DEFAULT
+    run: |ctx| run_race_test(ctx, run_many_transfers),
+    ..DEFAULT_TEST
 };
 
-fn many(ctx: &Context) -> Result<(), Failure> {
-    let (accounts, times) = by_clock((8, 100), (4, 20));
+fn run_many_transfers(ctx: &Context) -> Result<(), Failure> {
+    let (accounts, rounds) = by_clock((8, 100), (4, 20));
     let recorded = RecordedBank::new(ctx, accounts, 1000)?;
     ctx.step(1);
-    all_at_once(
+    run_jobs(
         1,
-        (0..times).flat_map(|_| pairs(accounts)).map(|(from, to)| {
+        (0..rounds).flat_map(|_| account_pairs(accounts)).map(|(from, to)| {
             let recorded = recorded.clone();
-            (name(from, to), move || recorded.make(Call::Transfer(from, to, 2, false)).map(drop))
+            (thread_name(from, to), move || {
+                recorded.perform_and_record(Call::Transfer(from, to, 2, false)).map(drop)
+            })
         }),
     )?;
     ctx.step(2);
-    recorded.settle()
+    recorded.check_balances()
 }
 
-/// All ordered pairs of accounts, none with itself.
-pub(super) fn pairs(accounts: AccountId) -> impl Iterator<Item = (AccountId, AccountId)> {
-    let all = (0..accounts).flat_map(move |from| (0..accounts).map(move |to| (from, to)));
-    all.filter(|(from, to)| from != to)
+/// Returns all ordered pairs of two different accounts.
+pub(super) fn account_pairs(accounts: AccountId) -> impl Iterator<Item = (AccountId, AccountId)> {
+    let all_pairs = (0..accounts).flat_map(move |from| (0..accounts).map(move |to| (from, to)));
+    all_pairs.filter(|(from, to)| from != to)
 }
 
-/// The name of a transfer's thread.
-pub(super) fn name(from: AccountId, to: AccountId) -> String {
+/// Returns the name of the thread that transfers money between the two accounts.
+pub(super) fn thread_name(from: AccountId, to: AccountId) -> String {
     format!("transfer {from}→{to}")
 }

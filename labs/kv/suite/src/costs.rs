@@ -1,18 +1,18 @@
-//! Memory and latency.
+//! Tests the memory usage and the latency of the key/value service.
 
 use kv_api::object::Call;
 use labkit::{Limit, PropertyCheck, Result, Test, expect};
 use labrt::thread;
 use labrt::time::{Duration, Instant};
 
-use crate::DEFAULT;
-use crate::service::{Service, Setup, on_service};
+use crate::DEFAULT_TEST;
+use crate::service::{Service, Setup, run_on_service};
 
-pub(crate) const LATENCY: Limit =
+pub(crate) const MAX_MEAN_LATENCY: Limit =
     Limit::new("latency-ms", 33.0, "milliseconds for a call on average, where a message takes 2");
-pub(crate) const GROWTH: Limit =
+pub(crate) const MAX_STORAGE_GROWTH: Limit =
     Limit::new("growth-bytes", 250.0, "bytes by which a server's storage may grow in 200 calls");
-pub(crate) const THREADS: Limit =
+pub(crate) const MAX_THREADS: Limit =
     Limit::new("threads", 50.0, "threads of an idle server, or client, after these calls");
 
 const SETUP: Setup = Setup { servers: 3, clients: 1, snapshot_every: None };
@@ -23,31 +23,32 @@ pub(crate) const LATENCY_TEST: Test = Test {
     course_name: "TestLatencyKv",
     description: "A call waits for no heartbeat, and for no search for the leader",
     steps: &["1. Let a client find the leader", "2. Time its calls", "3. Restart the leader"],
-    run: |ctx| on_service(ctx, SETUP, latency),
-    ..DEFAULT
+    run: |ctx| run_on_service(ctx, SETUP, latency),
+    ..DEFAULT_TEST
 };
 
 fn latency(service: &Service) -> Result {
     const CALLS: u32 = 20;
-    // With another leader in each round, since a client may always begin with the right one.
-    service.rounds(3, |_| {
+    // Restart the leader after each round to get a different leader, because a client may always
+    // try the same server first and find the leader by luck.
+    service.run_rounds(3, |_| {
         service.cluster.step(1);
         service.read_all(CLIENT)?;
 
         service.cluster.step(2);
-        let began = Instant::now();
-        service.run(CLIENT, (0..CALLS).map(|_| service.append("x")).collect())?;
-        let mean_ms = (began.elapsed() / CALLS).as_secs_f64() * 1e3;
-        expect::check(mean_ms <= LATENCY.value(), || {
+        let started_at = Instant::now();
+        service.run_calls(CLIENT, (0..CALLS).map(|_| service.append_call("x")).collect())?;
+        let mean_ms = (started_at.elapsed() / CALLS).as_secs_f64() * 1e3;
+        expect::check(mean_ms <= MAX_MEAN_LATENCY.value(), || {
             format!(
                 "a call takes {mean_ms:.0} ms on average, more than {}: something sleeps or polls, \
                  or waits for a heartbeat",
-                LATENCY.value()
+                MAX_MEAN_LATENCY.value()
             )
         })?;
 
         service.cluster.step(3);
-        service.cluster.restart(service.leader()?)
+        service.cluster.restart(service.wait_for_leader()?)
     })
 }
 
@@ -60,37 +61,38 @@ pub(crate) const BOUNDED_MEMORY: Test = Test {
         "2. Make 200 more calls",
         "3. See that again, and count the threads",
     ],
-    run: |ctx| on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, bounded_memory),
-    ..DEFAULT
+    run: |ctx| run_on_service(ctx, Setup { snapshot_every: Some(5), ..SETUP }, bounded_memory),
+    ..DEFAULT_TEST
 };
 
 fn bounded_memory(service: &Service) -> Result {
     let cluster = &service.cluster;
     let call = |number: usize| match number % 2 {
-        0 => Call::Put("x".into(), format!("{:0>8}", service.fresh())),
+        0 => Call::Put("x".into(), format!("{:0>8}", service.unique_value())),
         _ => Call::Get("x".into()),
     };
-    // Each server's saved bytes right after a snapshot: the minimum over some calls.
-    let least = || {
-        let mut least = vec![usize::MAX; cluster.size()];
+    // Measure each server's stored bytes directly after a snapshot, by taking the minimum over
+    // several calls.
+    let min_stored_bytes = || {
+        let mut min_sizes = vec![usize::MAX; cluster.size()];
         for number in 0..20 {
-            service.run(CLIENT, vec![call(number)])?;
+            service.run_calls(CLIENT, vec![call(number)])?;
             thread::sleep(Duration::from_millis(250));
             if number >= 10 {
-                for (server, least) in least.iter_mut().enumerate() {
-                    *least = cluster.stored_bytes(server).min(*least);
+                for (server, min_size) in min_sizes.iter_mut().enumerate() {
+                    *min_size = cluster.stored_bytes(server).min(*min_size);
                 }
             }
         }
-        Result::<_>::Ok(least)
+        Result::<_>::Ok(min_sizes)
     };
     cluster.step(1);
-    let before = least()?;
+    let before = min_stored_bytes()?;
     cluster.step(2);
-    service.run(CLIENT, (0..200).map(call).collect())?;
+    service.run_calls(CLIENT, (0..200).map(call).collect())?;
     cluster.step(3);
-    for (server, (before, after)) in before.into_iter().zip(least()?).enumerate() {
-        expect::check(after.saturating_sub(before) as u64 <= GROWTH.count(), || {
+    for (server, (before, after)) in before.into_iter().zip(min_stored_bytes()?).enumerate() {
+        expect::check(after.saturating_sub(before) as u64 <= MAX_STORAGE_GROWTH.count(), || {
             format!(
                 "what server {server} saves grows from {before} to {after} bytes, with one key and \
                  one client: it takes no snapshots, or they keep something for each call"
@@ -99,10 +101,11 @@ fn bounded_memory(service: &Service) -> Result {
     }
     cluster.servers().chain(cluster.clients()).try_for_each(|node| {
         let threads = cluster.instance(node).and_then(|(instance, _)| instance.threads());
-        let unknown = threads.is_none().then(|| "the servers do not report threads".to_owned());
-        cluster.ctx().record_check(PropertyCheck::new("threads end", 1, unknown));
+        let unobserved_reason =
+            threads.is_none().then(|| "the servers do not report threads".to_owned());
+        cluster.ctx().record_check(PropertyCheck::new("threads end", 1, unobserved_reason));
         let (threads, name) = (threads.map_or(0, |threads| threads.len()), cluster.name(node));
-        expect::check(threads as u64 <= THREADS.count(), || {
+        expect::check(threads as u64 <= MAX_THREADS.count(), || {
             format!("{name} has {threads} threads after 240 calls: threads of calls do not end")
         })
     })

@@ -1,8 +1,8 @@
-//! A scenario, played to the service: what `grader explore kv` runs.
+//! Runs a fault scenario against the key/value service. `grader explore kv` uses this module.
 //!
-//! Clients call while the scenario's faults happen. After everything has healed, each call must
-//! return. Then the keys are read under several leaders, so that a replica that has gone wrong in
-//! silence gets to answer. The whole history must be linearizable.
+//! Clients make calls while the scenario's faults happen. After all faults have been repaired,
+//! every call must return. The keys are then read under several leaders, so that a replica with
+//! silently corrupted state also has to answer. The whole history must be linearizable.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,19 @@ use labkit::player::{Access, Player, Workload};
 use labkit::{Context, Explorer, Result, Scenario, Test};
 use rand::RngExt;
 
-use crate::service::{KEYS, Service, Setup, Work, on_service_with};
+use crate::service::{CallBatch, KEYS, Service, Setup, run_with_intervals};
 
-/// How the service is explored.
-pub(crate) const EXPLORER: Explorer = Explorer { needs: Kv::KIND, recovery_s: 90.0, play };
+/// The settings and the entry point for running fault scenarios against the key/value service.
+pub(crate) const EXPLORER: Explorer =
+    Explorer { needs: Kv::KIND, recovery_s: 90.0, play: run_scenario };
 
-/// The test that plays drawn scenarios.
-pub(crate) const DRAWN: Test = Test {
+/// The test that runs randomly generated fault scenarios.
+pub(crate) const RANDOM_SCENARIOS: Test = Test {
     course_name: "TestDrawnScenariosKv",
     run: |ctx| {
         let options = Options {
-            // No other test of the service has one server, or two.
+            // Include clusters of one and two servers, because no other test of the service has
+            // these sizes.
             servers: [&[1; 3][..], &[2], &[3; 8], &[5; 3]].concat(),
             clients: vec![2, 3, 4, 4],
             snapshots: true,
@@ -36,90 +38,100 @@ pub(crate) const DRAWN: Test = Test {
     ..drawn::TEST
 };
 
-/// So many clients share the [`KEYS`]. Each further one has its own key, because the checker's work
-/// grows exponentially with the calls that overlap on one key.
-const SHARING: usize = 4;
+/// Maximum number of clients that share the [`KEYS`]. Each further client uses a separate key,
+/// because the cost of the linearizability check grows exponentially with the number of overlapping
+/// calls on one key.
+const MAX_SHARING_CLIENTS: usize = 4;
 
-fn own_key(client: ServerId) -> String {
+fn key_for_client(client: ServerId) -> String {
     format!("k{client}")
 }
 
-fn play(ctx: &Context, scenario: &Scenario) -> Result {
+fn run_scenario(ctx: &Context, scenario: &Scenario) -> Result {
     let setup = Setup {
         servers: scenario.servers,
         clients: scenario.clients.max(1),
         snapshot_every: scenario.snapshot_interval(0),
     };
     let intervals = (0..scenario.servers).map(|server| scenario.snapshot_interval(server));
-    on_service_with(ctx, setup, intervals.collect(), |service| {
+    run_with_intervals(ctx, setup, intervals.collect(), |service| {
         let (cluster, reader) = (&service.cluster, scenario.servers);
         ctx.at("Safety phase");
-        let calls =
-            Calls { service, padding: scenario.value_bytes as usize, work: BTreeMap::new() };
-        let mut player = Player::new(cluster, calls);
+        let workload = KvWorkload {
+            service,
+            large_value_bytes: scenario.value_bytes as usize,
+            batches: BTreeMap::new(),
+        };
+        let mut player = Player::new(cluster, workload);
         player.play_and_heal(scenario)?;
 
         ctx.at("After everything has healed");
-        service.finish(std::mem::take(&mut player.workload.work).into_values())?;
-        let own_keys = cluster.clients().skip(SHARING).map(own_key);
-        service.run(reader, own_keys.map(Call::Get).collect())?;
+        service.wait_for_calls(std::mem::take(&mut player.workload.batches).into_values())?;
+        let client_keys = cluster.clients().skip(MAX_SHARING_CLIENTS).map(key_for_client);
+        service.run_calls(reader, client_keys.map(Call::Get).collect())?;
         service.read_all(reader)?;
-        service.check()?;
+        service.check_history()?;
         if cluster.size() > 2 {
-            let leader = service.leader()?;
+            let leader = service.wait_for_leader()?;
             player
                 .record_event(&format!("server {leader} crashes as leader, and all keys are read"));
             cluster.crash(leader);
             service.read_all(reader)?;
-            service.check()?;
+            service.check_history()?;
         }
         player.record_event("all servers restart, and all keys are read");
         service.restart_all()
     })
 }
 
-/// The service's meaning for the words of a scenario.
-struct Calls<'a> {
+/// Translates the client actions of a scenario into calls of the key/value service.
+struct KvWorkload<'a> {
     service: &'a Service,
-    /// The size of the values of the last key, which make snapshots large; 0 for none.
-    padding: usize,
-    /// The latest calls of each client.
-    work: BTreeMap<ServerId, Work>,
+    /// The size in bytes of the values that are appended to the last key, to make snapshots large.
+    /// 0 means that all values are short.
+    large_value_bytes: usize,
+    /// The latest batch of calls of each client.
+    batches: BTreeMap<ServerId, CallBatch>,
 }
 
-impl Calls<'_> {
-    /// Most calls use one key, so that each read can show each write. Only the last key has long
-    /// values, which keeps most violations readable.
-    fn draw(&self, client: ServerId, access: Access) -> Call {
-        let ([usual, other, large], own) = (KEYS, own_key(client));
+impl KvWorkload<'_> {
+    /// Generates a random read or write for `client`.
+    ///
+    /// Most calls use the same key, so that any read can reveal any write. Only the last key has
+    /// long values, which keeps most violation reports readable.
+    fn random_call(&self, client: ServerId, access: Access) -> Call {
+        let ([main_key, rare_key, large_key], client_key) = (KEYS, key_for_client(client));
         let key = match labrt::rand::rng().random_range(0..10) {
-            _ if client >= self.service.cluster.size() + SHARING => &own,
-            0..4 if self.padding > 0 => large,
-            9 => other,
-            _ => usual,
+            _ if client >= self.service.cluster.size() + MAX_SHARING_CLIENTS => &client_key,
+            0..4 if self.large_value_bytes > 0 => large_key,
+            9 => rare_key,
+            _ => main_key,
         };
         if access == Access::Read {
             return Call::Get(key.into());
         }
-        let fresh = self.service.fresh();
-        let times = if key == large { self.padding.div_ceil(fresh.len()) } else { 1 };
-        Call::Append(key.into(), fresh.repeat(times))
+        let value = self.service.unique_value();
+        let times = if key == large_key { self.large_value_bytes.div_ceil(value.len()) } else { 1 };
+        Call::Append(key.into(), value.repeat(times))
     }
 }
 
-impl Workload for Calls<'_> {
-    /// Clients choose their servers themselves, so the first idle one writes.
+impl Workload for KvWorkload<'_> {
+    /// Starts `count` writes at the first idle client. The list of servers is ignored, because
+    /// clients choose their servers themselves.
     fn submit(&mut self, _: &[ServerId], count: u32) -> String {
         let mut clients = self.service.cluster.clients();
         let writer = clients.find(|client| self.call(*client, Access::Write, count));
-        writer.map_or(": every client is in a call".into(), |it| format!(": client {it} writes"))
+        writer.map_or(": every client is in a call".into(), |client| {
+            format!(": client {client} writes")
+        })
     }
 
     fn call(&mut self, client: ServerId, access: Access, count: u32) -> bool {
-        let is_idle = self.work.get(&client).is_none_or(Work::is_done);
+        let is_idle = self.batches.get(&client).is_none_or(CallBatch::is_done);
         if is_idle {
-            let calls = (0..count).map(|_| self.draw(client, access)).collect();
-            self.work.insert(client, self.service.begin(client, calls));
+            let calls = (0..count).map(|_| self.random_call(client, access)).collect();
+            self.batches.insert(client, self.service.start_calls(client, calls));
         }
         is_idle
     }

@@ -1,6 +1,8 @@
-//! Clients at work while messages are lost, and servers are cut off or crash.
+//! Tests in which clients make calls while messages are lost, and while servers are partitioned or
+//! crash.
 //!
-//! Clients work in bursts, so that their calls overlap and each fault meets calls in flight.
+//! Clients make their calls in bursts, so that the calls overlap and each fault happens while calls
+//! are in flight.
 
 use kv_api::object::Call;
 use labkit::cluster::ServerId;
@@ -8,25 +10,25 @@ use labkit::{Result, Test};
 use rand::RngExt;
 use rand::seq::SliceRandom;
 
-use crate::DEFAULT;
-use crate::service::{Service, Setup, on_service, pause};
+use crate::DEFAULT_TEST;
+use crate::service::{Service, Setup, run_on_service, sleep_random};
 
-const THREE: Setup = Setup { servers: 3, clients: 4, snapshot_every: None };
-const FIVE: Setup = Setup { servers: 5, ..THREE };
+const THREE_SERVERS: Setup = Setup { servers: 3, clients: 4, snapshot_every: None };
+const FIVE_SERVERS: Setup = Setup { servers: 5, ..THREE_SERVERS };
 
 pub(crate) const BASIC: Test = Test {
     id: "basic",
     course_name: "TestBasicKv",
     description: "One client gets, puts and appends",
     steps: &["1. Read, put and append, also with empty, long and unusual texts"],
-    run: |ctx| on_service(ctx, Setup { clients: 1, ..THREE }, basic),
-    ..DEFAULT
+    run: |ctx| run_on_service(ctx, Setup { clients: 1, ..THREE_SERVERS }, basic),
+    ..DEFAULT_TEST
 };
 
 fn basic(service: &Service) -> Result {
     service.cluster.step(1);
     let long = "long".repeat(2000);
-    let texts = [
+    let pairs = [
         ("x", "a"),
         ("x", ""),
         ("", "no key"),
@@ -34,12 +36,12 @@ fn basic(service: &Service) -> Result {
         ("é", "東京"),
         ("y", &long),
     ];
-    for (key, value) in texts {
+    for (key, value) in pairs {
         let get = || Call::Get(key.into());
         let (put, append) =
             (Call::Put(key.into(), value.into()), Call::Append(key.into(), value.into()));
-        service.run(3, vec![get(), append.clone(), get(), put, get(), append, get()])?;
-        pause(1000);
+        service.run_calls(3, vec![get(), append.clone(), get(), put, get(), append, get()])?;
+        sleep_random(1000);
     }
     Ok(())
 }
@@ -49,15 +51,15 @@ pub(crate) const MANY_CLIENTS: Test = Test {
     course_name: "TestManyClientsKv",
     description: "Twelve clients use three keys at once",
     steps: &["1. Let all clients call at once"],
-    run: |ctx| on_service(ctx, Setup { clients: 12, ..THREE }, bursts),
-    ..DEFAULT
+    run: |ctx| run_on_service(ctx, Setup { clients: 12, ..THREE_SERVERS }, run_bursts),
+    ..DEFAULT_TEST
 };
 
-fn bursts(service: &Service) -> Result {
-    service.rounds(4, |_| {
+fn run_bursts(service: &Service) -> Result {
+    service.run_rounds(4, |_| {
         service.cluster.step(1);
-        service.finish(service.begin_all(3))?;
-        pause(2000);
+        service.wait_for_calls(service.start_random_calls(3))?;
+        sleep_random(2000);
         Ok(())
     })
 }
@@ -68,78 +70,84 @@ pub(crate) const LOST_REPLIES: Test = Test {
     description: "A call takes effect once, although requests and replies are lost",
     steps: &["1. Let all clients call at once, on an unreliable network"],
     run: |ctx| {
-        on_service(ctx, THREE, |service| {
+        run_on_service(ctx, THREE_SERVERS, |service| {
             service.cluster.reliable(false);
-            bursts(service)
+            run_bursts(service)
         })
     },
-    ..DEFAULT
+    ..DEFAULT_TEST
 };
 
 pub(crate) const PARTITIONS: Test = Test {
     id: "partitions",
     course_name: "TestPartitionsKv",
     description: "Servers and clients are partitioned while calls are in flight",
-    steps: STEPS,
-    run: |ctx| on_service(ctx, FIVE, |service| under(service, 6, partition)),
-    ..DEFAULT
+    steps: FAULT_STEPS,
+    run: |ctx| run_on_service(ctx, FIVE_SERVERS, |service| run_with_fault(service, 6, partition)),
+    ..DEFAULT_TEST
 };
 
 pub(crate) const CRASHES: Test = Test {
     id: "crashes",
     course_name: "TestCrashesKv",
     description: "The leader, or all servers, crash while calls are in flight",
-    steps: STEPS,
-    run: |ctx| on_service(ctx, THREE, |service| under(service, 6, crash)),
-    ..DEFAULT
+    steps: FAULT_STEPS,
+    run: |ctx| run_on_service(ctx, THREE_SERVERS, |service| run_with_fault(service, 6, crash)),
+    ..DEFAULT_TEST
 };
 
-pub(crate) const EVERYTHING: Test = Test {
+pub(crate) const ALL_FAULTS: Test = Test {
     id: "everything",
     course_name: "TestEverythingKv",
     description: "Crashes, partitions and an unreliable network, with frequent snapshots",
-    steps: STEPS,
+    steps: FAULT_STEPS,
     run: |ctx| {
-        on_service(ctx, Setup { snapshot_every: Some(5), ..FIVE }, |service| {
+        run_on_service(ctx, Setup { snapshot_every: Some(5), ..FIVE_SERVERS }, |service| {
             service.cluster.reliable(false);
-            under(service, 6, |service, leader| {
+            run_with_fault(service, 6, |service, leader| {
                 crash(service, leader)?;
                 partition(service, leader)
             })
         })
     },
-    ..DEFAULT
+    ..DEFAULT_TEST
 };
 
-const STEPS: &[&str] = &[
+const FAULT_STEPS: &[&str] = &[
     "1. Let all clients call at once",
     "2. Bring on the fault while they wait",
     "3. Heal everything, and wait for the calls",
 ];
 
-/// Meets each of so many bursts with a `fault`, which is told the leader.
-fn under(service: &Service, rounds: u32, fault: fn(&Service, ServerId) -> Result) -> Result {
+/// Runs `rounds` bursts of client calls, and injects `fault` during each burst. `fault` receives
+/// the ID of the current leader.
+fn run_with_fault(
+    service: &Service,
+    rounds: u32,
+    fault: fn(&Service, ServerId) -> Result,
+) -> Result {
     let cluster = &service.cluster;
-    service.rounds(rounds, |_| {
+    service.run_rounds(rounds, |_| {
         cluster.step(1);
-        let leader = service.leader()?;
-        let work = service.begin_all(3);
-        pause(20);
+        let leader = service.wait_for_leader()?;
+        let batches = service.start_random_calls(3);
+        sleep_random(20);
 
         cluster.step(2);
         fault(service, leader)?;
-        pause(3000);
+        sleep_random(3000);
 
         cluster.step(3);
         cluster.heal_links();
         for server in cluster.servers().filter(|server| !cluster.is_running(*server)) {
             cluster.restart(server)?;
         }
-        service.finish(work)
+        service.wait_for_calls(batches)
     })
 }
 
-/// Cuts off two servers, most often with the leader, and puts each client on one side or both.
+/// Partitions two servers from the other servers. The leader is usually one of these two. Each
+/// client can reach either one side or both sides.
 #[expect(clippy::unnecessary_wraps, reason = "other faults can fail")]
 fn partition(service: &Service, leader: ServerId) -> Result {
     let (cluster, mut rng) = (&service.cluster, labrt::rand::rng());

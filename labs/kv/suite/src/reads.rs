@@ -1,7 +1,9 @@
-//! Reads that do not go through the log: under a lease, or confirmed by a round of messages.
+//! Tests reads that bypass the log. Such reads rely on a lease, or on a round of messages that
+//! confirms the leadership.
 //!
-//! Most tests here end in one race. A new leader is elected, a write returns there, and at that
-//! moment a client reads at the old leader. They differ in why the old one may think that it leads.
+//! Most of these tests end with the same race. A new leader is elected and completes a write, and
+//! at that moment a client reads from the old leader. The tests differ in why the old leader may
+//! believe that it still leads.
 
 use kv_api::object::Call;
 use labkit::cluster::{Messages, ServerId};
@@ -11,113 +13,137 @@ use labrt::thread;
 use labrt::time::{Duration, Instant, MAX_DRIFT_PERCENT};
 use rand::RngExt;
 
-use crate::service::{PROGRESS, Service, Setup, Work, on_service};
-use crate::{KNOBS, UNWEIGHTED};
+use crate::service::{CallBatch, PROGRESS_TIMEOUT, Service, Setup, run_on_service};
+use crate::{KNOBS, UNWEIGHTED_TEST};
 
 const SETUP: Setup = Setup { servers: 3, clients: 4, snapshot_every: None };
 
-/// A call to the other side of a partition fails at once, so that a write can beat a lease.
-const QUICK: Test =
-    Test { knobs: Some(Knobs { unreachable: Duration::from_millis(5), ..KNOBS }), ..UNWEIGHTED };
+/// The defaults for tests in which an RPC across a partition fails quickly. This lets a write at
+/// the new leader finish before the old leader's lease expires.
+const FAST_FAILURE_TEST: Test = Test {
+    knobs: Some(Knobs { unreachable: Duration::from_millis(5), ..KNOBS }),
+    ..UNWEIGHTED_TEST
+};
 
-/// Long enough for a message to arrive and be handled.
-const DELIVERY: Duration = Duration::from_millis(5);
-/// Long enough for a leader to send a heartbeat.
-const HEARTBEAT: Duration = Duration::from_millis(150);
-/// Long enough for a follower to start an election.
-const ELECTION: Duration = Duration::from_secs(2);
+/// A time that is long enough for a message to arrive and be handled.
+const DELIVERY_TIME: Duration = Duration::from_millis(5);
+/// A time that is long enough for a leader to send a heartbeat.
+const HEARTBEAT_TIME: Duration = Duration::from_millis(150);
+/// A time that is long enough for a follower to start an election.
+const ELECTION_TIME: Duration = Duration::from_secs(2);
 
-/// A leader that all clients know, and the two sides into which its cluster will be split.
-struct Split<'a> {
+/// A planned partition of the cluster into a minority with the current leader, and a majority. All
+/// clients know that leader.
+struct PartitionPlan<'a> {
     service: &'a Service,
     leader: ServerId,
-    /// The leader and the most followers that are no majority with it.
+    /// The leader, and as many followers as possible without forming a majority.
     minority: Vec<ServerId>,
     majority: Vec<ServerId>,
-    /// Clients on the side of the leader.
+    /// The clients on the old leader's side of the partition.
     readers: [ServerId; 2],
-    /// Clients on the side of the majority.
+    /// The clients on the majority's side of the partition.
     writers: [ServerId; 2],
 }
 
-/// When the old leader is disturbed, relative to the read that is sent to it.
+/// The moment at which a test acts on the old leader, relative to the read that is sent to that
+/// leader.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Moment {
+enum ActionTiming {
     BeforeRead,
     DuringRead,
 }
 
-impl<'a> Split<'a> {
-    /// Lets the leader commit an entry of its term, and all clients and followers learn of it.
+impl<'a> PartitionPlan<'a> {
+    /// Plans the partition. First makes the leader commit an entry of its term, and lets all
+    /// clients and followers learn about that leader and the commit.
     fn prepare(service: &'a Service) -> Result<Self> {
         let cluster = &service.cluster;
-        let first = cluster.clients().start;
-        service.run(first, vec![service.append("x")])?;
-        service
-            .finish(cluster.clients().map(|it| service.begin(it, read())).collect::<Vec<_>>())?;
-        thread::sleep(HEARTBEAT);
-        service.check()?;
-        let leader = service.leader()?;
-        let mut minority: Vec<_> = cluster.servers().map(|it| cluster.after(leader, it)).collect();
+        let first_client = cluster.clients().start;
+        service.run_calls(first_client, vec![service.append_call("x")])?;
+        service.wait_for_calls(
+            cluster
+                .clients()
+                .map(|client| service.start_calls(client, read_calls()))
+                .collect::<Vec<_>>(),
+        )?;
+        thread::sleep(HEARTBEAT_TIME);
+        service.check_history()?;
+        let leader = service.wait_for_leader()?;
+        let mut minority: Vec<_> =
+            cluster.servers().map(|distance| cluster.after(leader, distance)).collect();
         let majority = minority.split_off(cluster.size() / 2);
-        let (readers, writers) = ([first, first + 1], [first + 2, first + 3]);
+        let (readers, writers) =
+            ([first_client, first_client + 1], [first_client + 2, first_client + 3]);
         Ok(Self { service, leader, minority, majority, readers, writers })
     }
 
     fn partition(&self) {
         let sides = [(&self.minority, self.readers), (&self.majority, self.writers)];
-        self.service.cluster.partition(&sides.map(|(it, clients)| [&it[..], &clients].concat()));
+        self.service
+            .cluster
+            .partition(&sides.map(|(servers, clients)| [&servers[..], &clients].concat()));
     }
 
-    /// Returns as soon as a write has returned on the side of the majority.
-    fn write_at_the_new_leader(&self) -> [Work; 2] {
+    /// Starts two writes on the majority's side of the partition, and returns as soon as one of
+    /// them has finished.
+    fn write_at_the_new_leader(&self) -> [CallBatch; 2] {
         let service = self.service;
-        let write = |client| service.begin(client, vec![service.append("x")]);
-        let early = write(self.writers[0]);
-        poll(DELIVERY, || service.current_leader().is_some_and(|it| self.majority.contains(&it)));
-        // The early one may be in a pause between two tries.
-        let writes = [early, write(self.writers[1])];
-        poll(DELIVERY / 2, || writes.iter().any(Work::is_done));
+        let write = |client| service.start_calls(client, vec![service.append_call("x")]);
+        let first_write = write(self.writers[0]);
+        poll_until(DELIVERY_TIME, || {
+            service.current_leader().is_some_and(|leader| self.majority.contains(&leader))
+        });
+        // Start a second write, because the first client may be sleeping between two retries.
+        let writes = [first_write, write(self.writers[1])];
+        poll_until(DELIVERY_TIME / 2, || writes.iter().any(CallBatch::is_done));
         writes
     }
 
-    /// Runs the race in a partitioned cluster, with `disturb` at its `moment`, and heals the
-    /// cluster. One stale read does not show that the `setting` is its cause, so that is told only
-    /// in the details.
-    fn race(&self, moment: Moment, disturb: impl Fn(), setting: &str) -> Result {
+    /// Writes at the new leader, reads from the old leader, and then heals the partition. `action`
+    /// runs before or during the read, as `timing` specifies.
+    ///
+    /// `setting` describes the circumstances of this round. It appears only in the details of a
+    /// failure, because one stale read does not prove that these circumstances caused it.
+    fn race_read_with_write(
+        &self,
+        timing: ActionTiming,
+        action: impl Fn(),
+        setting: &str,
+    ) -> Result {
         let service = self.service;
         let writes = self.write_at_the_new_leader();
-        if moment == Moment::BeforeRead {
-            disturb();
-            thread::sleep(DELIVERY);
+        if timing == ActionTiming::BeforeRead {
+            action();
+            thread::sleep(DELIVERY_TIME);
         }
-        let read = service.begin(self.readers[0], read());
-        thread::sleep(DELIVERY);
-        if moment == Moment::DuringRead {
-            disturb();
+        let pending_read = service.start_calls(self.readers[0], read_calls());
+        thread::sleep(DELIVERY_TIME);
+        if timing == ActionTiming::DuringRead {
+            action();
         }
-        thread::sleep(HEARTBEAT);
-        if read.is_done() {
-            let seen = format!("server {} answers a read after another was elected", self.leader);
-            service.check_with(&seen).map_err(|mut failure| {
+        thread::sleep(HEARTBEAT_TIME);
+        if pending_read.is_done() {
+            let cause = format!("server {} answers a read after another was elected", self.leader);
+            service.check_history_with(&cause).map_err(|mut failure| {
                 failure.details.push(format!("in this round, {setting}"));
                 failure
             })?;
         }
         service.cluster.heal();
-        service.finish(writes.into_iter().chain([read]))
+        service.wait_for_calls(writes.into_iter().chain([pending_read]))
     }
 }
 
-fn read() -> Vec<Call> {
+fn read_calls() -> Vec<Call> {
     vec![Call::Get("x".into())]
 }
 
-/// Waits for `condition`, at most as long as a call may take. If it never holds, a later call fails
-/// the test.
-fn poll(period: Duration, condition: impl Fn() -> bool) {
-    let began = Instant::now();
-    while !condition() && began.elapsed() < PROGRESS.time() {
+/// Polls `condition` every `period`, for at most the time that a client call may take. A timeout is
+/// not reported here, because a later call then fails the test.
+fn poll_until(period: Duration, condition: impl Fn() -> bool) {
+    let started_at = Instant::now();
+    while !condition() && started_at.elapsed() < PROGRESS_TIMEOUT.time() {
         thread::sleep(period);
     }
 }
@@ -131,41 +157,42 @@ pub(crate) const LEASE_AND_VOTES: Test = Test {
         "2. Cut the leader off once the other has answered a vote request",
         "3. Write at the new leader, and read at the old one",
     ],
-    run: |ctx| on_service(ctx, SETUP, lease_and_votes),
-    ..QUICK
+    run: |ctx| run_on_service(ctx, SETUP, lease_and_votes),
+    ..FAST_FAILURE_TEST
 };
 
 fn lease_and_votes(service: &Service) -> Result {
     let cluster = &service.cluster;
-    service.rounds(2, |round| {
+    service.run_rounds(2, |round| {
         cluster.step(1);
-        let split = Split::prepare(service)?;
-        let (voter, candidate) = (split.majority[0], split.majority[1]);
-        cluster.cut_both_ways(split.leader, candidate);
+        let plan = PartitionPlan::prepare(service)?;
+        let (voter, candidate) = (plan.majority[0], plan.majority[1]);
+        cluster.cut_both_ways(plan.leader, candidate);
         let votes = cluster.hold(Messages::replies().from(voter).method("RequestVote"));
         let setting = if round == 1 {
-            votes.wait_for(1, ELECTION);
+            votes.wait_for(1, ELECTION_TIME);
             "a follower was asked for its vote just after it had heard the old leader"
         } else {
-            // Each life of the voter answers one heartbeat, which the next knows nothing of.
-            let answers = cluster.hold(Messages::replies().from(voter).to(split.leader));
-            let began = Instant::now();
-            while !votes.wait_for(1, DELIVERY) && began.elapsed() < ELECTION {
-                if answers.count() > 0 {
+            // Restart the voter after each reply to a heartbeat, so that its next incarnation does
+            // not remember that heartbeat.
+            let replies = cluster.hold(Messages::replies().from(voter).to(plan.leader));
+            let started_at = Instant::now();
+            while !votes.wait_for(1, DELIVERY_TIME) && started_at.elapsed() < ELECTION_TIME {
+                if replies.count() > 0 {
                     cluster.restart(voter)?;
-                    while answers.release_oldest() {}
+                    while replies.release_oldest() {}
                 }
             }
-            answers.discard();
+            replies.discard();
             "a follower was restarted and asked for its vote just after it had heard the old leader"
         };
 
         cluster.step(2);
-        split.partition();
+        plan.partition();
         votes.release();
 
         cluster.step(3);
-        split.race(Moment::BeforeRead, || {}, setting)
+        plan.race_read_with_write(ActionTiming::BeforeRead, || {}, setting)
     })
 }
 
@@ -177,39 +204,45 @@ pub(crate) const LEASE_AND_CLOCKS: Test = Test {
         "1. Slow the leader's clock and speed up the others; in round 1, pause the leader instead",
         "2. Cut it off, write at the new leader, and read at the old one",
     ],
-    run: |ctx| on_service(ctx, SETUP, lease_and_clocks),
-    ..QUICK
+    run: |ctx| run_on_service(ctx, SETUP, lease_and_clocks),
+    ..FAST_FAILURE_TEST
 };
 
 fn lease_and_clocks(service: &Service) -> Result {
     let cluster = &service.cluster;
-    // A lease that is a little too long shows only if a follower draws a short timeout.
-    service.rounds(5, |round| {
+    // Run several rounds, because a lease that is slightly too long is detected only if a follower
+    // picks a short election timeout.
+    service.run_rounds(5, |round| {
         cluster.step(1);
-        let split = Split::prepare(service)?;
-        let leader = split.leader;
+        let plan = PartitionPlan::prepare(service)?;
+        let leader = plan.leader;
         if round == 1 {
             cluster.pause(leader);
         } else {
             let drift = MAX_DRIFT_PERCENT.cast_signed();
-            split.majority.iter().for_each(|server| cluster.drift(*server, drift));
+            plan.majority.iter().for_each(|server| cluster.drift(*server, drift));
             cluster.drift(leader, -drift);
-            // A read renews a lease that heartbeats do not.
-            service.run(split.readers[1], read())?;
-            thread::sleep(HEARTBEAT);
+            // Read once, because some implementations renew their lease on reads and not on
+            // heartbeats.
+            service.run_calls(plan.readers[1], read_calls())?;
+            thread::sleep(HEARTBEAT_TIME);
         }
 
         cluster.step(2);
-        split.partition();
+        plan.partition();
         if round == 1 {
             let setting = "the old leader was paused during the election";
-            return split.race(Moment::DuringRead, || cluster.resume(leader), setting);
+            return plan.race_read_with_write(
+                ActionTiming::DuringRead,
+                || cluster.resume(leader),
+                setting,
+            );
         }
         let setting = format!(
             "the old leader's clock ran {MAX_DRIFT_PERCENT} % slow, and the others' \
              {MAX_DRIFT_PERCENT} % fast"
         );
-        split.race(Moment::BeforeRead, || {}, &setting)
+        plan.race_read_with_write(ActionTiming::BeforeRead, || {}, &setting)
     })
 }
 
@@ -223,31 +256,33 @@ pub(crate) const OLD_REPLIES: Test = Test {
         "3. Deliver the replies just before another read at the old leader, or during it",
     ],
     run: old_replies,
-    ..QUICK
+    ..FAST_FAILURE_TEST
 };
 
 fn old_replies(ctx: &Context) -> Result {
-    // Of five servers, one follower stays with the leader, and its replies must count once.
+    // With five servers, one follower stays on the leader's side. This tests that the leader counts
+    // that follower's replies only once.
     let servers = if labrt::rand::rng().random_bool(0.5) { 3 } else { 5 };
-    on_service(ctx, Setup { servers, ..SETUP }, |service| {
+    run_on_service(ctx, Setup { servers, ..SETUP }, |service| {
         let cluster = &service.cluster;
-        service.rounds(2, |round| {
+        service.run_rounds(2, |round| {
             cluster.step(1);
-            let split = Split::prepare(service)?;
-            let replies = cluster.hold(Messages::replies().to(split.leader));
-            let early = service.begin(split.readers[1], read());
-            thread::sleep(HEARTBEAT);
+            let plan = PartitionPlan::prepare(service)?;
+            let replies = cluster.hold(Messages::replies().to(plan.leader));
+            let early_read = service.start_calls(plan.readers[1], read_calls());
+            thread::sleep(HEARTBEAT_TIME);
 
             cluster.step(2);
-            split.partition();
-            let moment = if round == 1 { Moment::BeforeRead } else { Moment::DuringRead };
+            plan.partition();
+            let timing =
+                if round == 1 { ActionTiming::BeforeRead } else { ActionTiming::DuringRead };
             let deliver = || {
                 cluster.step(3);
                 replies.release();
             };
             let setting = "the old leader got replies that were sent before the election";
-            split.race(moment, deliver, setting)?;
-            service.finish([early])
+            plan.race_read_with_write(timing, deliver, setting)?;
+            service.wait_for_calls([early_read])
         })
     })
 }
@@ -260,26 +295,26 @@ pub(crate) const NEW_LEADER: Test = Test {
         "1. Let a write return, and cut its leader off before it tells the followers",
         "2. Read at the others",
     ],
-    run: |ctx| on_service(ctx, SETUP, new_leader),
-    ..QUICK
+    run: |ctx| run_on_service(ctx, SETUP, new_leader),
+    ..FAST_FAILURE_TEST
 };
 
 fn new_leader(service: &Service) -> Result {
     let cluster = &service.cluster;
     cluster.step(1);
-    let split = Split::prepare(service)?;
-    let replies = cluster.hold(Messages::replies().to(split.leader));
-    let write = service.begin(split.readers[0], vec![service.append("x")]);
-    thread::sleep(4 * DELIVERY);
-    split.partition();
+    let plan = PartitionPlan::prepare(service)?;
+    let replies = cluster.hold(Messages::replies().to(plan.leader));
+    let write = service.start_calls(plan.readers[0], vec![service.append_call("x")]);
+    thread::sleep(4 * DELIVERY_TIME);
+    plan.partition();
     replies.release();
-    thread::sleep(HEARTBEAT);
+    thread::sleep(HEARTBEAT_TIME);
 
     cluster.step(2);
-    service.finish(split.writers.map(|client| service.begin(client, read())))?;
-    service.check_with("a read misses the last write of the leader before")?;
+    service.wait_for_calls(plan.writers.map(|client| service.start_calls(client, read_calls())))?;
+    service.check_history_with("a read misses the last write of the leader before")?;
     cluster.heal();
-    service.finish([write])
+    service.wait_for_calls([write])
 }
 
 pub(crate) const STALE_LOG: Test = Test {
@@ -290,25 +325,26 @@ pub(crate) const STALE_LOG: Test = Test {
         "1. Cut the leader off with two writes, and write at the new leader",
         "2. Heal the partition, hold back AppendEntries to the old leader, and read",
     ],
-    run: |ctx| on_service(ctx, SETUP, stale_log),
-    ..QUICK
+    run: |ctx| run_on_service(ctx, SETUP, stale_log),
+    ..FAST_FAILURE_TEST
 };
 
 fn stale_log(service: &Service) -> Result {
     let cluster = &service.cluster;
     cluster.step(1);
-    let split = Split::prepare(service)?;
-    split.partition();
-    let lost = split.readers.map(|client| service.begin(client, vec![service.append("x")]));
-    service.finish(split.write_at_the_new_leader())?;
+    let plan = PartitionPlan::prepare(service)?;
+    plan.partition();
+    let lost_writes =
+        plan.readers.map(|client| service.start_calls(client, vec![service.append_call("x")]));
+    service.wait_for_calls(plan.write_at_the_new_leader())?;
 
     cluster.step(2);
-    let repairs = cluster.hold(Messages::requests().to(split.leader).method("AppendEntries"));
+    let repairs = cluster.hold(Messages::requests().to(plan.leader).method("AppendEntries"));
     cluster.heal_links();
     for _ in 0..3 {
-        service.run(split.writers[0], read())?;
-        thread::sleep(HEARTBEAT / 3);
+        service.run_calls(plan.writers[0], read_calls())?;
+        thread::sleep(HEARTBEAT_TIME / 3);
     }
     repairs.discard();
-    service.finish(lost)
+    service.wait_for_calls(lost_writes)
 }

@@ -1,4 +1,5 @@
-//! A retry that comes after the service may have forgotten its client.
+//! Tests a retry that arrives after the service may have removed the client from its duplicate
+//! table.
 
 use kv_api::object::Call;
 use labkit::cluster::{Messages, Sent};
@@ -7,8 +8,8 @@ use labrt::time::Duration;
 use labrt::{Clock, thread, world};
 use rand::RngExt;
 
-use crate::UNWEIGHTED;
-use crate::service::{Service, Setup, on_service};
+use crate::UNWEIGHTED_TEST;
+use crate::service::{Service, Setup, run_on_service};
 
 pub(crate) const AFTER_MANY_CLIENTS: Test = Test {
     id: "retry-after-many-clients",
@@ -21,22 +22,26 @@ pub(crate) const AFTER_MANY_CLIENTS: Test = Test {
     ],
     run: |ctx| {
         let setup = Setup { servers: 3, clients: 3, snapshot_every: Some(20) };
-        on_service(ctx, setup, after_many_clients)
+        run_on_service(ctx, setup, after_many_clients)
     },
-    ..UNWEIGHTED
+    ..UNWEIGHTED_TEST
 };
 
 fn after_many_clients(service: &Service) -> Result {
     let cluster = &service.cluster;
-    let (waiting, answered, other) = (3, 4, 5);
+    let (waiting_client, answered_client, other_client) = (3, 4, 5);
     cluster.step(1);
-    cluster.clients().try_for_each(|client| service.run(client, vec![Call::Get("x".into())]))?;
-    let requests = cluster.record_requests(|| service.run(answered, vec![service.append("y")]))?;
-    let reply = cluster.hold(Messages::replies().to(waiting));
-    let append = service.begin(waiting, vec![service.append("x")]);
+    cluster
+        .clients()
+        .try_for_each(|client| service.run_calls(client, vec![Call::Get("x".into())]))?;
+    let requests = cluster
+        .record_requests(|| service.run_calls(answered_client, vec![service.append_call("y")]))?;
+    let reply = cluster.hold(Messages::replies().to(waiting_client));
+    let append = service.start_calls(waiting_client, vec![service.append_call("x")]);
     reply.wait_for(1, Duration::from_secs(1));
-    // A client that times out must not retry yet, which would keep it in the table.
-    cluster.servers().for_each(|server| cluster.cut(waiting, server));
+    // Disconnect the waiting client. Otherwise it would time out and retry, which would keep it in
+    // the duplicate table.
+    cluster.servers().for_each(|server| cluster.cut(waiting_client, server));
 
     cluster.step(2);
     if world::clock() == Clock::Sim {
@@ -44,25 +49,26 @@ fn after_many_clients(service: &Service) -> Result {
         thread::sleep(Duration::from_secs(61));
         cluster.servers().for_each(|server| cluster.resume(server));
     }
-    // Each client is a process where runs are isolated, so half of the runs make do with fewer.
+    // Use fewer clients in half of the runs, because each new client costs a process in an isolated
+    // run.
     let clients = if labrt::rand::rng().random_bool(0.5) { 40 } else { 140 };
     for _ in 0..clients {
-        cluster.restart(other)?;
-        service.run(other, vec![Call::Put("z".into(), service.fresh())])?;
+        cluster.restart(other_client)?;
+        service.run_calls(other_client, vec![Call::Put("z".into(), service.unique_value())])?;
     }
-    service.check()?;
+    service.check_history()?;
 
     cluster.step(3);
     cluster.heal_links();
     reply.discard();
-    service.finish([append])?;
-    let to = service.leader()?;
-    for sent in requests {
-        cluster.repeat(Sent { to, ..sent });
+    service.wait_for_calls([append])?;
+    let to = service.wait_for_leader()?;
+    for request in requests {
+        cluster.repeat(Sent { to, ..request });
     }
     thread::sleep(Duration::from_millis(250));
-    service.read_all(other)?;
-    service.check_with(&format!(
+    service.read_all(other_client)?;
+    service.check_history_with(&format!(
         "the service forgets a client, whose request came again after {clients} other clients"
     ))
 }

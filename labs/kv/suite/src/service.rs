@@ -1,4 +1,4 @@
-//! Servers and clients of a submission, and the history of their calls.
+//! Runs the servers and clients of a submission, and records the history of the clients' calls.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,36 +15,37 @@ use linearizability::{Model, kv};
 use raft_suite::RaftCheckers;
 use rand::RngExt;
 
-pub(crate) const PROGRESS: Limit =
+pub(crate) const PROGRESS_TIMEOUT: Limit =
     Limit::new("progress-s", 15.0, "seconds for a call, while a majority can be reached");
 
-/// The keys of most tests.
+/// The keys that most tests use.
 pub(crate) const KEYS: [&str; 3] = ["x", "y", "z"];
 
-/// A cluster with its clients.
+/// The key/value service under test: a cluster of servers, its clients, and the history of their
+/// calls.
 pub(crate) struct Service {
     pub(crate) cluster: Cluster<Objects<ReportingKv>>,
     raft: RaftCheckers,
     history: Arc<Recorder<kv::Kv>>,
-    /// The number of values that were made up.
-    values: AtomicU64,
+    /// Number of unique values that have been generated for writes.
+    value_count: AtomicU64,
 }
 
-/// The calls that one client is making.
-pub(crate) struct Work {
+/// A batch of calls that one client makes in sequence, in a background thread.
+pub(crate) struct CallBatch {
     client: ServerId,
-    /// The number of its calls so far, and the latest.
-    current: Arc<Lock<(usize, Option<kv::Call>)>>,
+    /// The number of calls that the client has started so far, and the latest of these calls.
+    progress: Arc<Lock<(usize, Option<kv::Call>)>>,
     done: Slot<()>,
 }
 
-impl Work {
+impl CallBatch {
     pub(crate) fn is_done(&self) -> bool {
         self.done.is_set()
     }
 }
 
-/// The size of a service.
+/// The number of servers and clients of a service, and its snapshot interval.
 #[derive(Clone, Copy)]
 pub(crate) struct Setup {
     pub(crate) servers: usize,
@@ -52,24 +53,26 @@ pub(crate) struct Setup {
     pub(crate) snapshot_every: Option<u64>,
 }
 
-/// Runs `test` on a fresh service, reads all keys, and checks the history.
-pub(crate) fn on_service(
+/// Starts a new service and runs `test` on it. Then reads all keys, and checks that the history is
+/// linearizable.
+pub(crate) fn run_on_service(
     ctx: &Context,
     setup: Setup,
     test: impl FnOnce(&Service) -> Result,
 ) -> Result {
-    on_service_with(ctx, setup, vec![setup.snapshot_every; setup.servers], test)
+    run_with_intervals(ctx, setup, vec![setup.snapshot_every; setup.servers], test)
 }
 
-/// Like [`on_service`], but each server takes snapshots as its entry of `intervals` says.
-pub(crate) fn on_service_with(
+/// Runs `test` like [`run_on_service`], but with a separate snapshot interval for each server in
+/// `intervals`.
+pub(crate) fn run_with_intervals(
     ctx: &Context,
     setup: Setup,
     intervals: Vec<Option<u64>>,
     test: impl FnOnce(&Service) -> Result,
 ) -> Result {
     let Setup { servers, clients, .. } = setup;
-    // Each life of a client's node is a new client.
+    // Each incarnation of a client node gets a new client ID.
     let next_client = AtomicU64::new(servers as u64);
     let init = move |node| {
         if node < servers {
@@ -81,80 +84,84 @@ pub(crate) fn on_service_with(
     let raft = RaftCheckers::new(ctx, servers);
     let objects = || raft.watch(Objects::new(init, |_, _| Ok(())), |update| Some(update));
     let cluster = Cluster::with_clients(ctx, servers, clients, objects)?;
-    let service = Service { cluster, raft, history: Arc::default(), values: AtomicU64::new(0) };
+    let service =
+        Service { cluster, raft, history: Arc::default(), value_count: AtomicU64::new(0) };
     test(&service)?;
     ctx.rounds_over();
     ctx.at("End: read all keys, and check the history");
     service.read_all(servers)?;
-    service.check()?;
+    service.check_history()?;
     service.cluster.stop();
     Ok(())
 }
 
 impl Service {
-    /// A value that no other call writes.
-    pub(crate) fn fresh(&self) -> String {
-        format!("{};", self.values.fetch_add(1, Ordering::Relaxed) + 1)
+    /// Returns a value that no other call writes.
+    pub(crate) fn unique_value(&self) -> String {
+        format!("{};", self.value_count.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
-    /// An append of a fresh value.
-    pub(crate) fn append(&self, key: &str) -> Call {
-        Call::Append(key.into(), self.fresh())
+    /// Returns a call that appends a unique value to `key`.
+    pub(crate) fn append_call(&self, key: &str) -> Call {
+        Call::Append(key.into(), self.unique_value())
     }
 
-    /// Lets every client begin `count` random calls. Puts are rare, since they hide mistakes.
-    pub(crate) fn begin_all(&self, count: usize) -> Vec<Work> {
+    /// Starts `count` random calls at every client. Puts are rare, because they overwrite the
+    /// evidence of earlier errors.
+    pub(crate) fn start_random_calls(&self, count: usize) -> Vec<CallBatch> {
         let mut rng = labrt::rand::rng();
-        let mut call = || {
+        let mut random_call = || {
             let key = KEYS[rng.random_range(0..KEYS.len())];
             match rng.random_range(0..20) {
-                0 => Call::Put(key.into(), self.fresh()),
+                0 => Call::Put(key.into(), self.unique_value()),
                 1..=8 => Call::Get(key.into()),
-                _ => self.append(key),
+                _ => self.append_call(key),
             }
         };
-        let begin = |client| self.begin(client, (0..count).map(|_| call()).collect());
-        self.cluster.clients().map(begin).collect()
+        let start_client =
+            |client| self.start_calls(client, (0..count).map(|_| random_call()).collect());
+        self.cluster.clients().map(start_client).collect()
     }
 
-    /// Lets `client` begin to make `calls`, one after the other.
-    pub(crate) fn begin(&self, client: ServerId, calls: Vec<Call>) -> Work {
+    /// Starts a thread in which `client` makes `calls` in sequence. Does not wait for the calls.
+    pub(crate) fn start_calls(&self, client: ServerId, calls: Vec<Call>) -> CallBatch {
         let (instance, _) = self.cluster.instance(client).expect("clients do not crash");
-        let (history, current, done) = (Arc::clone(&self.history), Arc::default(), Slot::new());
-        let work = Work { client, current: Arc::clone(&current), done: done.clone() };
+        let (history, progress, done) = (Arc::clone(&self.history), Arc::default(), Slot::new());
+        let batch = CallBatch { client, progress: Arc::clone(&progress), done: done.clone() };
         Builder::new().name(format!("caller of client {client}")).spawn(move || {
             for (number, call) in (1..).zip(calls) {
-                let modelled = match &call {
+                let model_call = match &call {
                     Call::Get(key) => kv::Call::get(key),
                     Call::Put(key, value) => kv::Call::put(key, value),
                     Call::Append(key, value) => kv::Call::append(key, value),
                     Call::Leads | Call::Kill => unreachable!("no call of a client"),
                 };
-                *current.lock() = (number, Some(modelled.clone()));
-                history.record(client, modelled, || match instance.call(&call) {
+                *progress.lock() = (number, Some(model_call.clone()));
+                history.record(client, model_call, || match instance.call(&call) {
                     Answer::Value(value) => Some(value.into()),
                     other @ Answer::Leads(..) => instance.unexpected(&other),
                 });
             }
             done.set(());
         });
-        work
+        batch
     }
 
-    /// Waits until the calls have returned. Their clients must be able to reach a majority.
-    pub(crate) fn finish(&self, all: impl IntoIterator<Item = Work>) -> Result {
-        for Work { client, current, done } in all {
-            let mut before = current.lock().0;
-            while done.wait_timeout(PROGRESS.time()).is_none() {
-                let (number, call) = current.lock().clone();
-                if std::mem::replace(&mut before, number) == number {
+    /// Waits until all calls in `batches` have returned, and fails if a client makes no progress.
+    /// The clients must be able to reach a majority of the servers.
+    pub(crate) fn wait_for_calls(&self, batches: impl IntoIterator<Item = CallBatch>) -> Result {
+        for CallBatch { client, progress, done } in batches {
+            let mut last_number = progress.lock().0;
+            while done.wait_timeout(PROGRESS_TIMEOUT.time()).is_none() {
+                let (number, call) = progress.lock().clone();
+                if std::mem::replace(&mut last_number, number) == number {
                     let call = call
                         .map(|call| kv::Kv::describe_operation(&call, None))
                         .unwrap_or_default();
-                    return Err(self.stuck(format!(
+                    return Err(self.no_progress_failure(format!(
                         "client {client}'s {call} has not returned for {} s, although it can reach \
                          a majority of the servers",
-                        PROGRESS.value()
+                        PROGRESS_TIMEOUT.value()
                     )));
                 }
             }
@@ -162,35 +169,40 @@ impl Service {
         Ok(())
     }
 
-    /// The failure of a service that makes no progress; a wrong answer before that says more.
-    fn stuck(&self, message: String) -> Failure {
+    /// Builds the failure for a service that makes no progress. If the history already has a wrong
+    /// answer, returns that failure instead, because it is more informative.
+    fn no_progress_failure(&self, message: String) -> Failure {
         let message = match self.raft.stuck_after_snapshot() {
             Some(cause) => format!("{cause}; {message}"),
             None => message,
         };
-        let stuck =
+        let liveness_failure =
             || Failure { kind: FailureKind::Liveness, ..self.cluster.ctx().overdue(message) };
-        self.check().err().filter(|it| it.kind == FailureKind::Safety).unwrap_or_else(stuck)
+        self.check_history()
+            .err()
+            .filter(|failure| failure.kind == FailureKind::Safety)
+            .unwrap_or_else(liveness_failure)
     }
 
-    /// Lets `client` make `calls`, and waits for them.
-    pub(crate) fn run(&self, client: ServerId, calls: Vec<Call>) -> Result {
-        self.finish([self.begin(client, calls)])
+    /// Makes `calls` at `client`, and waits until they have returned.
+    pub(crate) fn run_calls(&self, client: ServerId, calls: Vec<Call>) -> Result {
+        self.wait_for_calls([self.start_calls(client, calls)])
     }
 
-    /// Lets `client` read all [`KEYS`].
+    /// Reads all [`KEYS`] through `client`.
     pub(crate) fn read_all(&self, client: ServerId) -> Result {
-        self.run(client, KEYS.map(|key| Call::Get(key.into())).into())
+        self.run_calls(client, KEYS.map(|key| Call::Get(key.into())).into())
     }
 
-    /// Checks the history so far.
-    pub(crate) fn check(&self) -> Result {
+    /// Checks that the history of calls so far is linearizable.
+    pub(crate) fn check_history(&self) -> Result {
         self.history.check(self.cluster.ctx())
     }
 
-    /// The same, with what the test knows about the cause of a violation.
-    pub(crate) fn check_with(&self, cause: &str) -> Result {
-        self.check().map_err(|failure| match failure.kind {
+    /// Checks that the history of calls so far is linearizable. If it is not, the failure message
+    /// starts with `cause`, which is the test's explanation of the violation.
+    pub(crate) fn check_history_with(&self, cause: &str) -> Result {
+        self.check_history().map_err(|failure| match failure.kind {
             FailureKind::Safety => {
                 Failure { message: format!("{cause}: {}", failure.message), ..failure }
             }
@@ -198,7 +210,8 @@ impl Service {
         })
     }
 
-    /// The server that leads the latest term, of those that run and are not paused.
+    /// Returns the leader with the highest term among the servers that are running and not paused,
+    /// if any.
     pub(crate) fn current_leader(&self) -> Option<ServerId> {
         let claim = |server| {
             let (instance, _) = self.cluster.instance(server)?;
@@ -210,35 +223,36 @@ impl Service {
         self.cluster.responsive().into_iter().filter_map(claim).max().map(|(_, leader)| leader)
     }
 
-    /// Waits until there is a [current leader](Self::current_leader).
-    pub(crate) fn leader(&self) -> Result<ServerId> {
-        let began = Instant::now();
-        while began.elapsed() < PROGRESS.time() {
+    /// Waits until there is a [current leader](Self::current_leader), and returns its ID.
+    pub(crate) fn wait_for_leader(&self) -> Result<ServerId> {
+        let started_at = Instant::now();
+        while started_at.elapsed() < PROGRESS_TIMEOUT.time() {
             if let Some(leader) = self.current_leader() {
                 return Ok(leader);
             }
             thread::sleep(Duration::from_millis(200));
         }
-        Err(self.stuck(format!("no server leads after {} s", PROGRESS.value())))
+        Err(self
+            .no_progress_failure(format!("no server leads after {} s", PROGRESS_TIMEOUT.value())))
     }
 
-    /// Plays `round` so many times, with its number from 1.
-    pub(crate) fn rounds(&self, count: u32, mut round: impl FnMut(u32) -> Result) -> Result {
+    /// Calls `round` `count` times, and passes the round number, which starts at 1.
+    pub(crate) fn run_rounds(&self, count: u32, mut round: impl FnMut(u32) -> Result) -> Result {
         (1..=count).try_for_each(|number| {
             self.cluster.ctx().round(number, count);
             round(number)
         })
     }
 
-    /// Crashes all servers, and restarts them.
+    /// Crashes all servers, and then restarts them.
     pub(crate) fn restart_all(&self) -> Result {
         self.cluster.servers().for_each(|server| self.cluster.crash(server));
         self.cluster.servers().try_for_each(|server| self.cluster.restart(server))
     }
 }
 
-/// Sleeps for a random time of up to so many milliseconds, and at least a tenth of that.
-pub(crate) fn pause(most_ms: u64) {
-    let most = Duration::from_millis(most_ms);
-    thread::sleep(labrt::rand::rng().random_range(most / 10..=most));
+/// Sleeps for a random time between a tenth of `max_ms` and `max_ms` milliseconds.
+pub(crate) fn sleep_random(max_ms: u64) {
+    let max_time = Duration::from_millis(max_ms);
+    thread::sleep(labrt::rand::rng().random_range(max_time / 10..=max_time));
 }

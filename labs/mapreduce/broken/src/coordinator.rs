@@ -1,4 +1,5 @@
-//! The socket, the thread behind it, the contract.
+//! Implements the `Coordinator` trait. A background thread answers the requests that arrive at the
+//! socket.
 
 use std::fs::{self, File};
 use std::io;
@@ -14,26 +15,28 @@ use crate::rules::rules;
 use crate::tasks::Tasks;
 use crate::wire::{self, Answer, Question};
 
-/// How long a worker may take to say what it wants.
-const TIMEOUT: Duration = Duration::from_secs(5);
+/// Timeout for reading a worker's request.
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A coordinator.
-pub(crate) struct Plain {
+/// A coordinator that follows the `Rules` selected for this process.
+pub(crate) struct PlainCoordinator {
     tasks: Arc<Mutex<Tasks>>,
 }
 
-impl Coordinator for Plain {
+impl Coordinator for PlainCoordinator {
     fn make(job: Job) -> Result<Self, Error> {
         let inputs = if rules().checks_inputs { job.files.as_slice() } else { &[] };
-        inputs.iter().try_for_each(|file| readable(file).map_err(|error| named(file, error)))?;
-        prepare(&job).map_err(|error| named(&job.folder, error))?;
-        let listener = listen(&job.socket).map_err(|error| named(&job.socket, error))?;
+        inputs.iter().try_for_each(|file| {
+            check_readable(file).map_err(|error| error_with_path(file, error))
+        })?;
+        prepare_folder(&job).map_err(|error| error_with_path(&job.folder, error))?;
+        let listener = listen(&job.socket).map_err(|error| error_with_path(&job.socket, error))?;
         let tasks = Arc::new(Mutex::new(Tasks::new(&job)));
-        let shared = Arc::clone(&tasks);
+        let shared_tasks = Arc::clone(&tasks);
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                // A worker that says nothing sensible gets no answer.
-                let _ = answer(stream, &shared);
+                // Ignore errors. A worker that sends an invalid request gets no response.
+                let _ = handle_request(stream, &shared_tasks);
             }
         });
         Ok(Self { tasks })
@@ -41,26 +44,26 @@ impl Coordinator for Plain {
 
     fn done(&self) -> Result<bool, Error> {
         let tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
-        match &tasks.failed {
-            Some(why) => Err(why.clone().into()),
-            None => Ok(tasks.is_over()),
+        match &tasks.failure_reason {
+            Some(reason) => Err(reason.clone().into()),
+            None => Ok(tasks.is_done()),
         }
     }
 }
 
-fn named(path: &Path, error: io::Error) -> Error {
+fn error_with_path(path: &Path, error: io::Error) -> Error {
     format!("{}: {error}", path.display()).into()
 }
 
-fn readable(file: &Path) -> io::Result<()> {
+fn check_readable(file: &Path) -> io::Result<()> {
     if File::open(file)?.metadata()?.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
     }
     Ok(())
 }
 
-/// Shows that the folder can be written, and takes away what an earlier job left in it.
-fn prepare(job: &Job) -> io::Result<()> {
+/// Checks that the job's folder is writable, and removes the output files of an earlier job.
+fn prepare_folder(job: &Job) -> io::Result<()> {
     let probe = job.folder.join(".writable");
     fs::write(&probe, "")?;
     fs::remove_file(probe)?;
@@ -74,7 +77,7 @@ fn prepare(job: &Job) -> io::Result<()> {
 }
 
 fn listen(socket: &Path) -> io::Result<UnixListener> {
-    if !(rules().takes_socket)(UnixStream::connect(socket).is_ok()) {
+    if !(rules().may_replace_socket)(UnixStream::connect(socket).is_ok()) {
         return Err(io::Error::other("another coordinator listens there"));
     }
     match fs::remove_file(socket) {
@@ -83,20 +86,20 @@ fn listen(socket: &Path) -> io::Result<UnixListener> {
     }
 }
 
-fn answer(mut stream: UnixStream, tasks: &Mutex<Tasks>) -> io::Result<()> {
-    stream.set_read_timeout(Some(TIMEOUT))?;
-    let question = wire::receive(&mut stream)?;
+fn handle_request(mut stream: UnixStream, tasks: &Mutex<Tasks>) -> io::Result<()> {
+    stream.set_read_timeout(Some(READ_TIMEOUT))?;
+    let request = wire::receive(&mut stream)?;
     let mut tasks = tasks.lock().unwrap_or_else(PoisonError::into_inner);
-    let answer = match question {
-        Question::Ask => tasks.next(),
+    let response = match request {
+        Question::Ask => tasks.assign_next(),
         Question::Finished(task) => {
             tasks.finish(&task);
             Answer::Wait
         }
-        Question::Failed(why) => {
-            tasks.failed = Some(why);
+        Question::Failed(reason) => {
+            tasks.failure_reason = Some(reason);
             Answer::Over
         }
     };
-    wire::send(&mut stream, &answer)
+    wire::send(&mut stream, &response)
 }

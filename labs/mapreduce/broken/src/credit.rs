@@ -1,11 +1,11 @@
-//! The course's own application.
+//! Implements the `credit` application, which the course assigns.
 
 use contracts::mapreduce::apps::WordCount;
 use contracts::mapreduce::{Application, Error, Values};
 
 use crate::rules::rules;
 
-/// Counts the good scores of 2023 of each agency.
+/// An application that counts, for each agency, the good credit scores in 2023.
 pub(crate) struct Credit;
 
 impl Application for Credit {
@@ -20,7 +20,7 @@ impl Application for Credit {
             let [_, agency, year, score] = fields[..] else {
                 return Err(format!("{file}:{}: not four fields", number + 1).into());
             };
-            if year == "2023" && (rules().is_good)(score.parse()?) {
+            if year == "2023" && (rules().is_good_score)(score.parse()?) {
                 emit(agency, "1");
             }
         }

@@ -1,16 +1,18 @@
-//! A second MapReduce, small and plain, in which each rule is a value. A bug replaces one of them.
-//! `grader audit` and the toolkit's tests both run these bugs.
+//! A small MapReduce implementation into which known bugs can be injected.
 //!
-//! | module | what |
+//! Each decision that an implementation can get wrong is a field of `Rules`. A bug replaces one of
+//! these fields. Both `grader audit` and the toolkit's tests run the bugs.
+//!
+//! | module | purpose |
 //! | --- | --- |
-//! | `rules` | the rules, and the correct ones |
-//! | `bugs` | the broken rules, by name |
-//! | `wire` | messages between worker and coordinator |
-//! | `tasks` | the tasks and their states |
-//! | `coordinator` | the socket, the thread behind it, the contract |
+//! | `rules` | defines `Rules` and the correct value of each rule |
+//! | `bugs` | lists the name and the rules of each bug |
+//! | `wire` | defines the messages between worker and coordinator |
+//! | `tasks` | tracks the state of each task |
+//! | `coordinator` | implements the `Coordinator` trait and serves the socket |
 //! | `worker` | runs tasks |
-//! | `credit` | the course's own application |
-//! | `alone` | one worker does it all, and the others only look busy |
+//! | `credit` | implements the course's `credit` application |
+//! | `alone` | lets one worker do the whole job while the other workers pretend to work |
 
 #![allow(
     clippy::disallowed_methods,
@@ -30,38 +32,40 @@ mod worker;
 use contracts::Submission;
 use contracts::mapreduce::Worker;
 
-use coordinator::Plain;
+use coordinator::PlainCoordinator;
 use credit::Credit;
 use rules::rules;
 
-/// The name of the MapReduce that breaks no rule.
+/// Name that selects the correct implementation, without any bug.
 pub const RIGHT: &str = "plain-mapreduce";
 
-/// The names of all bugs.
+/// Returns the names of all bugs.
 pub fn bugs() -> impl Iterator<Item = &'static str> {
-    bugs::ALL.iter().map(|(name, _)| *name)
+    bugs::ALL_BUGS.iter().map(|(name, _)| *name)
 }
 
-/// The MapReduce with the bug `name`, or [`RIGHT`].
+/// Returns the MapReduce submission with the bug `name`. If `name` is [`RIGHT`], returns the
+/// correct submission.
 ///
 /// # Panics
-/// When there is none of that name, or this process has already made another.
+/// Panics if there is no bug with this name, or if this process has already created a submission
+/// with different rules.
 pub fn submission(name: &str) -> Submission {
-    rules::choose(bugs::find(name));
-    if rules().alone.is_some() {
-        return Submission::new(name).mapreduce::<alone::Idle>(|app, place| {
-            alone::work(&*app, &place, rules().alone.expect("checked above"))
+    rules::select_rules(bugs::find_rules(name));
+    if rules().fake_work.is_some() {
+        return Submission::new(name).mapreduce::<alone::Idle>(|app, workplace| {
+            alone::work(&*app, &workplace, rules().fake_work.expect("checked above"))
         });
     }
-    let submission = Submission::new(name).mapreduce::<Plain>(worker::work);
-    if rules().has_credit { submission.credit(Credit) } else { submission }
+    let submission = Submission::new(name).mapreduce::<PlainCoordinator>(worker::run_worker);
+    if rules().has_credit_app { submission.credit(Credit) } else { submission }
 }
 
-/// The correct coordinator with another worker.
+/// Returns a submission that combines the correct coordinator with the given `worker`.
 ///
 /// # Panics
-/// When this process has already made a MapReduce with a bug.
+/// Panics if this process has already created a MapReduce submission with a bug.
 pub fn with_worker(name: &str, worker: Worker) -> Submission {
-    rules::choose(bugs::find(RIGHT));
-    Submission::new(name).mapreduce::<Plain>(worker).credit(Credit)
+    rules::select_rules(bugs::find_rules(RIGHT));
+    Submission::new(name).mapreduce::<PlainCoordinator>(worker).credit(Credit)
 }

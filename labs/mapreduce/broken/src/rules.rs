@@ -1,102 +1,110 @@
-//! The rules of coordinator and worker, as values.
+//! Represents the decisions of the coordinator and the worker as values, so that a bug can replace
+//! a single decision.
 
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use contracts::mapreduce::{Application, Error, bucket};
 
-/// How far the tasks of a phase are.
+/// Task counts of the map phase or the reduce phase.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Progress {
     pub(crate) tasks: usize,
     pub(crate) handed_out: usize,
-    /// How many completions count.
+    /// Number of task completions that the coordinator has counted.
     pub(crate) finished: usize,
 }
 
-/// Behaviour of a worker when there is no task for it.
+/// Behaviour of a worker when the coordinator has no task to assign.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Idle {
-    /// It asks again after this time.
+pub(crate) enum IdleBehaviour {
+    /// The worker sleeps for this duration and then requests a task again.
     Sleep(Duration),
-    /// It asks again at once.
+    /// The worker immediately requests a task again.
     Spin,
-    /// It ends.
-    Leave,
+    /// The worker exits.
+    Exit,
 }
 
-/// The other workers' pretended work on the input files, while one does the whole job.
-pub(crate) type Pretence = fn(&dyn Application, &[&str]) -> Result<(), Error>;
+/// A callback that pretends to process the input files. The other workers call it while one worker
+/// does the whole job.
+pub(crate) type FakeWork = fn(&dyn Application, &[&str]) -> Result<(), Error>;
 
-/// The decisions that coordinator and worker can get wrong.
+/// The decisions that a coordinator or a worker can get wrong.
 #[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub(crate) struct Rules {
-    /// Whether a task that was handed out this long ago is handed out again.
-    pub(crate) is_due: fn(since: Duration, reissue_after: Duration) -> bool,
-    /// Whether a task may start while so many others of its phase run.
-    pub(crate) starts_beside: fn(running: usize) -> bool,
-    /// Whether the completion of a task counts.
-    pub(crate) counts: fn(already_finished: bool) -> bool,
-    /// Whether the reduces may start.
-    pub(crate) maps_are_over: fn(Progress) -> bool,
-    /// Whether the job is done.
-    pub(crate) reduces_are_over: fn(Progress) -> bool,
-    pub(crate) idle: Idle,
-    /// Whether a worker ends when it cannot reach the coordinator.
-    pub(crate) gives_up: bool,
-    /// The reduce task of a key.
+    /// Decides whether to reassign a running task, given the time since the task was assigned.
+    pub(crate) should_reissue: fn(since: Duration, reissue_after: Duration) -> bool,
+    /// Decides whether a task may start, given the number of running tasks in the same phase.
+    pub(crate) may_start_task: fn(running: usize) -> bool,
+    /// Decides whether a report that a task has finished increments the count of finished tasks.
+    pub(crate) counts_completion: fn(already_finished: bool) -> bool,
+    /// Decides whether the map phase is complete, so that the reduce tasks may start.
+    pub(crate) is_map_phase_done: fn(Progress) -> bool,
+    /// Decides whether the reduce phase is complete, so that the job is done.
+    pub(crate) is_reduce_phase_done: fn(Progress) -> bool,
+    pub(crate) idle_behaviour: IdleBehaviour,
+    /// Whether a worker exits when it cannot reach the coordinator.
+    pub(crate) exits_if_unreachable: bool,
+    /// Returns the number of the reduce task that handles a key.
     pub(crate) bucket: fn(key: &str, reduces: u32) -> u32,
-    /// The values of a key that are reduced.
-    pub(crate) values: fn(Vec<String>) -> Vec<String>,
-    /// The text of an input file; `None` if it is not text.
-    pub(crate) text: fn(Vec<u8>) -> Option<String>,
-    /// Whether an output file is written under another name first.
-    pub(crate) renames: bool,
-    pub(crate) heeds_write_errors: bool,
-    /// Whether a coordinator checks its input files before it starts.
+    /// Selects which values of a key are passed to the reduce function.
+    pub(crate) select_values: fn(Vec<String>) -> Vec<String>,
+    /// Decodes the bytes of an input file. Returns `None` if the bytes are not valid text.
+    pub(crate) decode_input: fn(Vec<u8>) -> Option<String>,
+    /// Whether a worker writes an output file under a temporary name and then renames the file.
+    pub(crate) writes_atomically: bool,
+    pub(crate) checks_write_errors: bool,
+    /// Whether the coordinator checks its input files before it starts.
     pub(crate) checks_inputs: bool,
-    /// Whether a coordinator may take over a socket.
-    pub(crate) takes_socket: fn(in_use: bool) -> bool,
-    /// Whether a worker tells the coordinator why a task failed.
-    pub(crate) reports: bool,
-    /// Whether the submission has the course's own application.
-    pub(crate) has_credit: bool,
-    /// Whether a credit score counts.
-    pub(crate) is_good: fn(score: u32) -> bool,
-    /// If set, there is no RPC, and one worker does the whole job.
-    pub(crate) alone: Option<Pretence>,
+    /// Decides whether a new coordinator may replace the socket, given whether another process is
+    /// listening on that socket.
+    pub(crate) may_replace_socket: fn(in_use: bool) -> bool,
+    /// Whether a worker reports the reason for a failed task to the coordinator.
+    pub(crate) reports_failures: bool,
+    /// Whether the submission provides the course's `credit` application.
+    pub(crate) has_credit_app: bool,
+    /// Decides whether a credit score is high enough to be counted.
+    pub(crate) is_good_score: fn(score: u32) -> bool,
+    /// If set, the submission uses no RPC. One worker does the whole job, and the other workers
+    /// call this function.
+    pub(crate) fake_work: Option<FakeWork>,
 }
 
-pub(crate) const CORRECT: Rules = Rules {
-    is_due: |since, reissue_after| since >= reissue_after,
-    starts_beside: |_| true,
-    counts: |already_finished| !already_finished,
-    maps_are_over: |maps| maps.finished >= maps.tasks,
-    reduces_are_over: |reduces| reduces.finished >= reduces.tasks,
-    idle: Idle::Sleep(Duration::from_millis(20)),
-    gives_up: true,
+pub(crate) const CORRECT_RULES: Rules = Rules {
+    should_reissue: |elapsed, reissue_after| elapsed >= reissue_after,
+    may_start_task: |_| true,
+    counts_completion: |already_finished| !already_finished,
+    is_map_phase_done: |maps| maps.finished >= maps.tasks,
+    is_reduce_phase_done: |reduces| reduces.finished >= reduces.tasks,
+    idle_behaviour: IdleBehaviour::Sleep(Duration::from_millis(20)),
+    exits_if_unreachable: true,
     bucket,
-    values: |values| values,
-    text: |bytes| String::from_utf8(bytes).ok(),
-    renames: true,
-    heeds_write_errors: true,
+    select_values: |values| values,
+    decode_input: |bytes| String::from_utf8(bytes).ok(),
+    writes_atomically: true,
+    checks_write_errors: true,
     checks_inputs: true,
-    takes_socket: |in_use| !in_use,
-    reports: true,
-    has_credit: true,
-    is_good: |score| score > 400,
-    alone: None,
+    may_replace_socket: |in_use| !in_use,
+    reports_failures: true,
+    has_credit_app: true,
+    is_good_score: |score| score > 400,
+    fake_work: None,
 };
 
-/// A static, because `Coordinator::make` and a worker get only their job.
-static CHOSEN: OnceLock<&Rules> = OnceLock::new();
+/// The rules selected for this process. They are stored in a static, because the signatures of
+/// `Coordinator::make` and the worker function have no parameter for rules.
+static SELECTED_RULES: OnceLock<&Rules> = OnceLock::new();
 
-/// Sets the rules of this process, and panics if it has others already.
-pub(crate) fn choose(rules: &'static Rules) {
-    assert!(std::ptr::eq(*CHOSEN.get_or_init(|| rules), rules), "a process has only one bug");
+/// Selects the rules for this process. Panics if different rules are already selected.
+pub(crate) fn select_rules(rules: &'static Rules) {
+    assert!(
+        std::ptr::eq(*SELECTED_RULES.get_or_init(|| rules), rules),
+        "a process has only one bug"
+    );
 }
 
-/// The rules of this process.
+/// Returns the rules selected for this process.
 pub(crate) fn rules() -> &'static Rules {
-    CHOSEN.get().expect("a submission has chosen them")
+    SELECTED_RULES.get().expect("a submission has chosen them")
 }

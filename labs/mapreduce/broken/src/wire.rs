@@ -1,4 +1,5 @@
-//! Messages between worker and coordinator: one question and one answer on a connection.
+//! Defines the messages between worker and coordinator. Each connection carries one request and one
+//! response.
 
 use std::io::{self, Read, Write};
 use std::net::Shutdown;
@@ -8,47 +9,48 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// A worker's question.
+/// A request from a worker to the coordinator.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Question {
-    /// It has nothing to do.
+    /// The worker is idle and requests a task.
     Ask,
-    /// It has finished this task.
+    /// The worker has finished this task.
     Finished(Task),
-    /// It cannot do its task, for this reason.
+    /// The worker's task failed. Contains the error message.
     Failed(String),
 }
 
-/// The coordinator's answer.
+/// The coordinator's response to a worker's request.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Answer {
-    /// Do this.
+    /// The worker must run this task.
     Do(Task),
-    /// There is nothing to do at the moment.
+    /// The coordinator assigns no task for now. This response also acknowledges a finished task.
     Wait,
-    /// There is nothing to do any more.
+    /// The job is done or has failed, so the worker must exit.
     Over,
 }
 
-/// A task.
+/// A map task or a reduce task, with the data that a worker needs to run the task.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Task {
-    /// Of the file with this number.
+    /// The map task for the input file with index `number`.
     Map { number: usize, file: PathBuf, reduces: u32 },
-    /// Of this number, over the output of so many maps.
+    /// The reduce task with index `number`. `maps` is the number of map tasks whose output must be
+    /// read.
     Reduce { number: usize, maps: usize },
 }
 
-/// Asks the coordinator at `socket`.
-pub(crate) fn ask(socket: &Path, question: &Question) -> io::Result<Answer> {
+/// Sends `request` to the coordinator at `socket`, and returns the response.
+pub(crate) fn call_coordinator(socket: &Path, request: &Question) -> io::Result<Answer> {
     let mut stream = UnixStream::connect(socket)?;
-    send(&mut stream, question)?;
+    send(&mut stream, request)?;
     stream.shutdown(Shutdown::Write)?;
     receive(&mut stream)
 }
 
-pub(crate) fn send(stream: &mut UnixStream, what: &impl Serialize) -> io::Result<()> {
-    let bytes = postcard::to_stdvec(what).map_err(io::Error::other)?;
+pub(crate) fn send(stream: &mut UnixStream, message: &impl Serialize) -> io::Result<()> {
+    let bytes = postcard::to_stdvec(message).map_err(io::Error::other)?;
     stream.write_all(&bytes)
 }
 

@@ -1,4 +1,4 @@
-//! Runs tasks.
+//! Implements the worker, which requests tasks from the coordinator and runs them.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -10,43 +10,44 @@ use std::time::Duration;
 
 use contracts::mapreduce::{Application, Error, Listed, Workplace, output_file};
 
-use crate::rules::{Idle, rules};
-use crate::wire::{Answer, Question, Task, ask};
+use crate::rules::{IdleBehaviour, rules};
+use crate::wire::{Answer, Question, Task, call_coordinator};
 
-/// How long a worker waits that tries again to reach the coordinator.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Time that a worker waits before it retries a failed call to the coordinator.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// A worker.
-pub(crate) fn work(
+/// Runs a worker, which requests and runs tasks until the job ends.
+pub(crate) fn run_worker(
     app: Arc<dyn Application>,
     Workplace { folder, socket }: Workplace,
 ) -> Result<(), Error> {
-    let mut question = Question::Ask;
+    let mut request = Question::Ask;
     loop {
-        let answer = match ask(&socket, &question) {
-            Ok(answer) => answer,
-            Err(_) if rules().gives_up => return Ok(()),
+        let response = match call_coordinator(&socket, &request) {
+            Ok(response) => response,
+            Err(_) if rules().exits_if_unreachable => return Ok(()),
             Err(_) => {
-                thread::sleep(PAUSE);
+                thread::sleep(RETRY_DELAY);
                 continue;
             }
         };
-        let asked = std::mem::replace(&mut question, Question::Ask);
-        match answer {
+        let last_request = std::mem::replace(&mut request, Question::Ask);
+        match response {
             Answer::Do(task) => {
-                if let Err(why) = run(&*app, &folder, &task) {
-                    if rules().reports {
-                        // A coordinator that is gone needs no report.
-                        let _ = ask(&socket, &Question::Failed(why.to_string()));
+                if let Err(error) = run_task(&*app, &folder, &task) {
+                    if rules().reports_failures {
+                        // Ignore an error of this call, because a coordinator that has exited needs
+                        // no report.
+                        let _ = call_coordinator(&socket, &Question::Failed(error.to_string()));
                     }
-                    return Err(why);
+                    return Err(error);
                 }
-                question = Question::Finished(task);
+                request = Question::Finished(task);
             }
-            Answer::Wait if matches!(asked, Question::Ask) => match rules().idle {
-                Idle::Sleep(pause) => thread::sleep(pause),
-                Idle::Spin => {}
-                Idle::Leave => return Ok(()),
+            Answer::Wait if matches!(last_request, Question::Ask) => match rules().idle_behaviour {
+                IdleBehaviour::Sleep(pause) => thread::sleep(pause),
+                IdleBehaviour::Spin => {}
+                IdleBehaviour::Exit => return Ok(()),
             },
             Answer::Wait => {}
             Answer::Over => return Ok(()),
@@ -54,16 +55,16 @@ pub(crate) fn work(
     }
 }
 
-fn run(app: &dyn Application, folder: &Path, task: &Task) -> Result<(), Error> {
+fn run_task(app: &dyn Application, folder: &Path, task: &Task) -> Result<(), Error> {
     match task {
-        Task::Map { number, file, reduces } => map(app, folder, *number, file, *reduces),
-        Task::Reduce { number, maps } => reduce(app, folder, *number, *maps),
+        Task::Map { number, file, reduces } => run_map_task(app, folder, *number, file, *reduces),
+        Task::Reduce { number, maps } => run_reduce_task(app, folder, *number, *maps),
     }
 }
 
 type Pairs = Vec<(String, String)>;
 
-fn map(
+fn run_map_task(
     app: &dyn Application,
     folder: &Path,
     number: usize,
@@ -71,7 +72,7 @@ fn map(
     reduces: u32,
 ) -> Result<(), Error> {
     let name = file.to_string_lossy();
-    let text = (rules().text)(fs::read(file).map_err(|error| format!("{name}: {error}"))?);
+    let text = (rules().decode_input)(fs::read(file).map_err(|error| format!("{name}: {error}"))?);
     let text = text.ok_or_else(|| format!("{name}: not UTF-8"))?;
     let mut buckets: Vec<Pairs> = vec![Pairs::new(); reduces as usize];
     app.map(&name, &text, &mut |key, value| {
@@ -79,67 +80,78 @@ fn map(
     })?;
     for (reduce, pairs) in buckets.iter().enumerate() {
         let bytes = postcard::to_stdvec(pairs)?;
-        let place = folder.join(format!("mr-{number}-{reduce}"));
+        let path = folder.join(format!("mr-{number}-{reduce}"));
         let write = |file: &mut BufWriter<File>| {
             file.write_all(&bytes)?;
             Ok(file.flush()?)
         };
-        renamed(&place, write).map_err(|error| format!("{}: {error}", place.display()))?;
+        write_atomically(&path, write).map_err(|error| format!("{}: {error}", path.display()))?;
     }
     Ok(())
 }
 
-fn reduce(app: &dyn Application, folder: &Path, number: usize, maps: usize) -> Result<(), Error> {
+fn run_reduce_task(
+    app: &dyn Application,
+    folder: &Path,
+    number: usize,
+    maps: usize,
+) -> Result<(), Error> {
     let mut values = BTreeMap::<String, Vec<String>>::new();
     for map in 0..maps {
-        let place = folder.join(format!("mr-{map}-{number}"));
-        // A map that has not ended has left none.
-        let Ok(bytes) = fs::read(place) else { continue };
+        let path = folder.join(format!("mr-{map}-{number}"));
+        // The intermediate file is missing if its map task has not finished. Skip the file in that
+        // case.
+        let Ok(bytes) = fs::read(path) else { continue };
         for (key, value) in postcard::from_bytes::<Pairs>(&bytes)? {
             values.entry(key).or_default().push(value);
         }
     }
-    let place = folder.join(output_file(number as u32));
+    let path = folder.join(output_file(number as u32));
     let write = |file: &mut BufWriter<File>| {
         for (key, values) in std::mem::take(&mut values) {
-            let value = app.reduce(&key, &mut Listed::new(&(rules().values)(values)))?;
-            heed(writeln!(file, "{key} {value}"))?;
+            let value = app.reduce(&key, &mut Listed::new(&(rules().select_values)(values)))?;
+            check_write(writeln!(file, "{key} {value}"))?;
         }
-        heed(file.flush())
+        check_write(file.flush())
     };
-    let written = if rules().renames { renamed(&place, write) } else { in_place(&place, write) };
-    written.map_err(|error| format!("{}: {error}", place.display()).into())
+    let write_result = if rules().writes_atomically {
+        write_atomically(&path, write)
+    } else {
+        write_in_place(&path, write)
+    };
+    write_result.map_err(|error| format!("{}: {error}", path.display()).into())
 }
 
-fn heed(written: io::Result<()>) -> Result<(), Error> {
-    match written {
-        Err(_) if !rules().heeds_write_errors => Ok(()),
-        written => Ok(written?),
+fn check_write(result: io::Result<()>) -> Result<(), Error> {
+    match result {
+        Err(_) if !rules().checks_write_errors => Ok(()),
+        result => Ok(result?),
     }
 }
 
-/// Writes another file, and gives it the name `place` when all of it is there.
-fn renamed(
-    place: &Path,
+/// Calls `write` on a temporary file, and renames the file to `path` when it is complete.
+fn write_atomically(
+    path: &Path,
     write: impl FnOnce(&mut BufWriter<File>) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let mut other = place.as_os_str().to_owned();
-    other.push(format!(".{}", std::process::id()));
-    let other = PathBuf::from(other);
-    let done = in_place(&other, write).and_then(|()| Ok(fs::rename(&other, place)?));
-    if done.is_err() {
-        let _ = fs::remove_file(&other);
+    let mut temp_path = path.as_os_str().to_owned();
+    temp_path.push(format!(".{}", std::process::id()));
+    let temp_path = PathBuf::from(temp_path);
+    let result = write_in_place(&temp_path, write).and_then(|()| Ok(fs::rename(&temp_path, path)?));
+    if result.is_err() {
+        let _ = fs::remove_file(&temp_path);
     }
-    done
+    result
 }
 
-fn in_place(
-    place: &Path,
+fn write_in_place(
+    path: &Path,
     write: impl FnOnce(&mut BufWriter<File>) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let mut file = BufWriter::new(File::create(place)?);
+    let mut file = BufWriter::new(File::create(path)?);
     write(&mut file)?;
-    // What is left in it after an error that was overlooked goes the same way.
+    // Discard the buffer without flushing it. The buffer can still contain data if a write error
+    // was ignored.
     let _ = file.into_parts();
     Ok(())
 }

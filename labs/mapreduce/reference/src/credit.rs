@@ -1,21 +1,26 @@
-//! The application `credit`, which the course asks for: of a table of credit scores, the rows of
-//! each agency with a score above 400 in 2023.
+//! Implements the `credit` application, which the course assigns. The application reads tables of
+//! credit scores. For each agency, it counts the rows with a score above 400 in 2023.
 
 use contracts::mapreduce::{Application, Error, Values, apps::WordCount};
 use csv::{ByteRecord, ReaderBuilder};
 
-/// The columns, as the header names them.
+/// The column names that the header row must contain.
 const HEADER: [&str; 4] = ["User ID", "Agency", "Year", "Credit Score"];
-const YEAR: i64 = 2023;
-/// A score must be above it.
-const SCORE: i64 = 400;
+const COUNTED_YEAR: i64 = 2023;
+/// A row is counted only if its credit score is greater than this threshold.
+const SCORE_THRESHOLD: i64 = 400;
 
-/// Counts, for each agency, the rows with a score above 400 in 2023.
+/// An application that counts, for each agency, the rows with a credit score above 400 in 2023.
 ///
-/// An input is a table in CSV (RFC 4180) whose first line is the header `User ID,Agency,Year,Credit
-/// Score`. Lines may end in LF or CRLF, the last one need not end, empty lines do not count, fields
-/// may be quoted and may have spaces around them, and a byte order mark may come first. A row that
-/// is anything else is an error that names file and line. An empty file is an empty table.
+/// Each input file is a CSV table (RFC 4180) whose first line is the header
+/// `User ID,Agency,Year,Credit Score`. The parser accepts these variations:
+///
+/// - Lines may end in LF or CRLF, and the last line needs no line ending.
+/// - Empty lines are skipped, and an empty file is an empty table.
+/// - Fields may be quoted, and may have spaces around them.
+/// - The file may start with a byte order mark.
+///
+/// Any other row causes an error that contains the file name and the line number.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Credit;
 
@@ -30,20 +35,22 @@ impl Application for Credit {
         let mut rows =
             ReaderBuilder::new().has_headers(false).flexible(true).from_reader(contents.as_bytes());
         let mut row = ByteRecord::new();
-        let mut header = true;
+        let mut expects_header = true;
         while rows.read_byte_record(&mut row)? {
-            let counted = fields(&row).and_then(|fields| match fields {
+            let parsed_agency = parse_fields(&row).and_then(|fields| match fields {
                 None => Ok(None),
-                Some(fields) if std::mem::take(&mut header) => check_header(&fields).map(|()| None),
-                Some(fields) => counted(&fields),
+                Some(fields) if std::mem::take(&mut expects_header) => {
+                    check_header(&fields).map(|()| None)
+                }
+                Some(fields) => agency_to_count(&fields),
             });
-            match counted {
+            match parsed_agency {
                 Ok(Some(agency)) => emit(agency, "1"),
                 Ok(None) => {}
-                Err(why) => {
+                Err(reason) => {
                     let start = row.position().map_or(0, |position| position.byte() as usize);
-                    let line = line_at(contents, start);
-                    return Err(format!("`{file}`, line {line}: {why}").into());
+                    let line = line_number_at(contents, start);
+                    return Err(format!("`{file}`, line {line}: {reason}").into());
                 }
             }
         }
@@ -55,9 +62,9 @@ impl Application for Credit {
     }
 }
 
-/// A row's fields, without the spaces around them; none of an empty line.
-fn fields(row: &ByteRecord) -> Result<Option<[&str; 4]>, Error> {
-    let texts: Result<Vec<&str>, Error> = row.iter().map(field).collect();
+/// Returns the four fields of a row without surrounding whitespace, or `None` if the line is empty.
+fn parse_fields(row: &ByteRecord) -> Result<Option<[&str; 4]>, Error> {
+    let texts: Result<Vec<&str>, Error> = row.iter().map(parse_field).collect();
     match texts?.as_slice() {
         [""] => Ok(None),
         &[user, agency, year, score] => Ok(Some([user, agency, year, score])),
@@ -65,10 +72,11 @@ fn fields(row: &ByteRecord) -> Result<Option<[&str; 4]>, Error> {
     }
 }
 
-fn field(bytes: &[u8]) -> Result<&str, Error> {
+fn parse_field(bytes: &[u8]) -> Result<&str, Error> {
     let text = std::str::from_utf8(bytes).map_err(|_| "a field is not UTF-8")?;
     let trimmed = text.trim();
-    // It would be part of the text, and a comma after it would end the field.
+    // Reject a quote that follows a space. The CSV parser treats such a quote as ordinary text, so
+    // a comma between the quotes would end the field.
     if text.starts_with(' ') && trimmed.starts_with('"') {
         return Err(format!("a quote after a space quotes nothing: {trimmed}").into());
     }
@@ -76,39 +84,47 @@ fn field(bytes: &[u8]) -> Result<&str, Error> {
 }
 
 fn check_header(fields: &[&str; 4]) -> Result<(), Error> {
-    let same = fields.iter().zip(HEADER).all(|(field, name)| field.eq_ignore_ascii_case(name));
-    if same { Ok(()) } else { Err(format!("expected the header `{}`", HEADER.join(",")).into()) }
+    let is_match = fields.iter().zip(HEADER).all(|(field, name)| field.eq_ignore_ascii_case(name));
+    if is_match {
+        Ok(())
+    } else {
+        Err(format!("expected the header `{}`", HEADER.join(",")).into())
+    }
 }
 
-/// The agency for which a row counts.
-fn counted<'a>(&[user, agency, year, score]: &[&'a str; 4]) -> Result<Option<&'a str>, Error> {
+/// Validates the fields of a data row. Returns the row's agency if the row must be counted, and
+/// `None` otherwise.
+fn agency_to_count<'a>(
+    &[user, agency, year, score]: &[&'a str; 4],
+) -> Result<Option<&'a str>, Error> {
     for (name, field) in [(HEADER[0], user), (HEADER[1], agency)] {
         if field.is_empty() {
             return Err(format!("the field {name} is empty").into());
         }
     }
-    let year = number(HEADER[2], year)?;
-    let score = number(HEADER[3], score)?;
-    Ok((year == YEAR && score > SCORE).then_some(agency))
+    let year = parse_integer(HEADER[2], year)?;
+    let score = parse_integer(HEADER[3], score)?;
+    Ok((year == COUNTED_YEAR && score > SCORE_THRESHOLD).then_some(agency))
 }
 
-fn number(name: &str, field: &str) -> Result<i64, Error> {
-    let wrong = |_| format!("the field {name} is no whole number: `{field}`");
-    Ok(field.parse().map_err(wrong)?)
+fn parse_integer(name: &str, field: &str) -> Result<i64, Error> {
+    let to_message = |_| format!("the field {name} is no whole number: `{field}`");
+    Ok(field.parse().map_err(to_message)?)
 }
 
-/// The number of the line, from 1, of the row that begins at or, past empty lines, after the byte
-/// `start`.
-fn line_at(text: &str, start: usize) -> usize {
+/// Returns the 1-based line number of the row that starts at byte offset `start`. Skips any empty
+/// lines at that offset.
+fn line_number_at(text: &str, start: usize) -> usize {
     let bytes = text.as_bytes();
-    let empty = bytes[start..].iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
-    let before = &bytes[..start + empty];
-    let ends = (0..before.len()).filter(|&at| match before[at] {
+    let newline_bytes =
+        bytes[start..].iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
+    let before = &bytes[..start + newline_bytes];
+    let line_ends = (0..before.len()).filter(|&offset| match before[offset] {
         b'\n' => true,
-        b'\r' => before.get(at + 1) != Some(&b'\n'),
+        b'\r' => before.get(offset + 1) != Some(&b'\n'),
         _ => false,
     });
-    1 + ends.count()
+    1 + line_ends.count()
 }
 
 #[cfg(test)]
@@ -117,14 +133,14 @@ mod tests {
 
     use super::*;
 
-    fn counts(table: &str) -> Result<BTreeMap<String, u64>, String> {
+    fn count_by_agency(table: &str) -> Result<BTreeMap<String, u64>, String> {
         let mut counts = BTreeMap::new();
         let mut count = |agency: &str, _: &str| *counts.entry(agency.to_owned()).or_default() += 1;
         Credit.map("t.csv", table, &mut count).map_err(|error| error.to_string())?;
         Ok(counts)
     }
 
-    fn of<const N: usize>(counts: [(&str, u64); N]) -> BTreeMap<String, u64> {
+    fn expected_counts<const N: usize>(counts: [(&str, u64); N]) -> BTreeMap<String, u64> {
         counts.into_iter().map(|(agency, count)| (agency.to_owned(), count)).collect()
     }
 
@@ -133,7 +149,7 @@ mod tests {
         let table = "User ID,Agency,Year,Credit Score\n\
                      1,Equifax,2023,401\n2,Equifax,2023,400\n\
                      3,Equifax,2022,800\n4,Experian,2023,850\n";
-        assert_eq!(counts(table), Ok(of([("Equifax", 1), ("Experian", 1)])));
+        assert_eq!(count_by_agency(table), Ok(expected_counts([("Equifax", 1), ("Experian", 1)])));
     }
 
     #[test]
@@ -142,22 +158,23 @@ mod tests {
                      1, Yellow Banana ,2023, 660 \r\n\
                      2,\"Yellow, \"\"Banana\"\"\",2023,\"660\"\r\n\
                      3,\"Two\r\nlines\",2023,660\r\n\n4,Equifax,2023,660";
-        let expected = of([
+        let expected = expected_counts([
             ("Yellow Banana", 1),
             ("Yellow, \"Banana\"", 1),
             ("Two\r\nlines", 1),
             ("Equifax", 1),
         ]);
-        assert_eq!(counts(table), Ok(expected));
-        assert_eq!(counts(""), Ok(of([])));
-        assert_eq!(counts("\n\n"), Ok(of([])));
-        assert_eq!(counts("User ID,Agency,Year,Credit Score"), Ok(of([])));
+        assert_eq!(count_by_agency(table), Ok(expected));
+        assert_eq!(count_by_agency(""), Ok(expected_counts([])));
+        assert_eq!(count_by_agency("\n\n"), Ok(expected_counts([])));
+        assert_eq!(count_by_agency("User ID,Agency,Year,Credit Score"), Ok(expected_counts([])));
     }
 
     #[test]
     fn a_row_that_is_none_is_named() {
-        let refused = |rows: &str| counts(&format!("User ID,Agency,Year,Credit Score\n{rows}"));
-        for (rows, why) in [
+        let count_rows =
+            |rows: &str| count_by_agency(&format!("User ID,Agency,Year,Credit Score\n{rows}"));
+        for (rows, reason) in [
             ("1,Equifax,2023,660\n2,Equifax,2023\n", "line 3: expected 4 fields, found 3"),
             ("\r\n\r\n1,Equifax,2023,660,9", "line 4: expected 4 fields, found 5"),
             (
@@ -169,9 +186,9 @@ mod tests {
             ("1, \"Yellow\",2023,660", "line 2: a quote after a space quotes nothing: \"Yellow\""),
             ("1,\"Equifax,2023,660\n2,Equifax,2023,660\n", "line 2: expected 4 fields, found 2"),
         ] {
-            assert_eq!(refused(rows), Err(format!("`t.csv`, {why}")), "{rows:?}");
+            assert_eq!(count_rows(rows), Err(format!("`t.csv`, {reason}")), "{rows:?}");
         }
         let header = "`t.csv`, line 1: expected the header `User ID,Agency,Year,Credit Score`";
-        assert_eq!(counts("1,Equifax,2023,660\n"), Err(header.to_owned()));
+        assert_eq!(count_by_agency("1,Equifax,2023,660\n"), Err(header.to_owned()));
     }
 }

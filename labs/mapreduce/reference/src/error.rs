@@ -1,56 +1,58 @@
-//! Errors, each in one line that names the culprit.
+//! Defines the error type. Each error message is a single line that identifies the cause, such as
+//! the affected file.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Why a job, a task or a worker failed.
+/// The reason why a job, a task or a worker failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// A file or folder, or the socket.
+    /// An I/O operation on a file, folder or socket failed.
     #[error("cannot {what} `{}`: {source}", path.display())]
     File {
-        /// The action that failed: "read".
+        /// The action that failed, such as "read".
         what: &'static str,
         /// Path of the file, folder or socket.
         path: PathBuf,
-        /// Reason for the failure.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// An input that is not text.
+    /// An input file is not valid UTF-8.
     #[error("the input `{}` is not UTF-8: byte {offset} (counted from 0) is wrong", file.display())]
     NotUtf8 {
-        /// The input.
+        /// Path of the input file.
         file: PathBuf,
-        /// The first byte that is wrong.
+        /// Offset of the first invalid byte in the file.
         offset: usize,
     },
-    /// An intermediate file that does not hold what was written.
+    /// An intermediate file is truncated or corrupt.
     #[error("the intermediate file `{}` is damaged: {what}", path.display())]
     Damaged {
-        /// The file.
+        /// Path of the damaged file.
         path: PathBuf,
-        /// Description of the damage.
+        /// Description of how the file is damaged.
         what: &'static str,
     },
-    /// The application refused its input.
+    /// The application's map or reduce function returned an error.
     #[error("{0}")]
     Application(contracts::mapreduce::Error),
-    /// Anything else that one line says.
+    /// Any other error, described by a one-line message.
     #[error("{0}")]
     Other(String),
 }
 
-/// A result whose error is an [`Error`], unless it names another.
+/// A `Result` whose error type defaults to [`Error`].
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// Names the file that an [`io::Error`] is about.
-pub(crate) trait About<T> {
-    /// The error of not being able to `what` the file at `path`.
-    fn about(self, what: &'static str, path: &Path) -> Result<T>;
+/// Extension trait that adds the failed action and the path to an [`io::Error`].
+pub(crate) trait IoContext<T> {
+    /// Converts an I/O error to `Error::File`. `action` is a verb phrase, such as "read", that
+    /// describes the failed operation on `path`.
+    fn with_path(self, action: &'static str, path: &Path) -> Result<T>;
 }
 
-impl<T> About<T> for io::Result<T> {
-    fn about(self, what: &'static str, path: &Path) -> Result<T> {
-        self.map_err(|source| Error::File { what, path: path.to_owned(), source })
+impl<T> IoContext<T> for io::Result<T> {
+    fn with_path(self, action: &'static str, path: &Path) -> Result<T> {
+        self.map_err(|source| Error::File { what: action, path: path.to_owned(), source })
     }
 }

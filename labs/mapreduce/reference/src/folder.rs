@@ -1,17 +1,19 @@
-//! Files of a job in the folder that coordinator and workers share.
+//! Manages a job's files in the folder that the coordinator and the workers share.
 //!
-//! | name | what |
+//! | name | contents |
 //! | --- | --- |
 //! | `mr-out-Y` | the output of reduce task `Y` |
-//! | `mr-job-…/` | everything of the job that is not output; gone when the job has ended |
+//! | `mr-job-…/` | the job folder, with all files except the output; removed when the job ends |
 //! | `mr-job-…/mr-X-Y` | the pairs of map task `X` for reduce task `Y`, a [run](crate::sort::run) |
-//! | `mr-job-…/attempt-…/` | files that one worker writes while it runs one task |
-//! | `mr-job.lock` | held while the job runs |
+//! | `mr-job-…/attempt-…/` | the files that one worker writes while it runs one task |
+//! | `mr-job.lock` | a lock file that is held while the job runs |
 //!
-//! A file is written in its attempt's folder and then renamed to its place, so it is there as a
-//! whole or not at all, and two workers with the same task do not meet. As no job's folder has the
-//! name of another's, a worker that outlives its job can do nothing to the next one: the folder
-//! into and out of which it would rename is gone.
+//! A worker writes each file in the folder of its attempt, and then renames the file to its final
+//! path. The file therefore appears completely or not at all, and two workers that run the same
+//! task do not interfere with each other.
+//!
+//! Each job folder has a unique name, so a worker that outlives its job cannot affect the next job.
+//! The worker's renames fail, because its job folder no longer exists.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -20,181 +22,194 @@ use std::path::{Path, PathBuf};
 use contracts::mapreduce::output_file;
 use tempfile::TempDir;
 
-use crate::error::{About, Error, Result};
-use crate::lock::Lock;
+use crate::error::{Error, IoContext, Result};
+use crate::lock::LockFile;
 
-/// Prefix of the name of a job's own folder.
-const JOB: &str = "mr-job-";
-const LOCK: &str = "mr-job.lock";
+/// Prefix of the name of each job's temporary folder.
+const JOB_FOLDER_PREFIX: &str = "mr-job-";
+const LOCK_FILE: &str = "mr-job.lock";
 
-/// Checks that there is such a folder.
-pub(crate) fn check(folder: &Path) -> Result<()> {
-    fs::read_dir(folder).about("use the folder", folder).map(drop)
+/// Checks that `folder` exists and can be read.
+pub(crate) fn check_readable(folder: &Path) -> Result<()> {
+    fs::read_dir(folder).with_path("use the folder", folder).map(drop)
 }
 
-/// A job's place in the folder, from the side of the process that leads it.
+/// A job's temporary folder and its lock on the shared folder. The coordinator or the sequential
+/// runner owns this value. Dropping the value removes the temporary folder.
 #[derive(Debug)]
 pub(crate) struct JobFolder {
-    folder: PathBuf,
-    /// The job's own folder in it.
-    job: PathBuf,
-    _lock: Lock,
+    shared_folder: PathBuf,
+    /// Path of the job's temporary folder, inside the shared folder.
+    temp_folder: PathBuf,
+    _lock: LockFile,
 }
 
 impl JobFolder {
-    /// Makes room in `folder`: takes away what earlier jobs left there, their output included.
-    /// `inputs` are the job's input files.
+    /// Locks the shared `folder`, removes the files of earlier jobs (including their output), and
+    /// creates a temporary folder for the new job. Fails if one of the job's `inputs` would be
+    /// removed.
     pub(crate) fn open(folder: &Path, inputs: &[PathBuf]) -> Result<Self> {
-        check(folder)?;
-        let lock = Lock::take(&folder.join(LOCK)).about("write to the folder", folder)?;
+        check_readable(folder)?;
+        let lock = LockFile::try_acquire(&folder.join(LOCK_FILE))
+            .with_path("write to the folder", folder)?;
         let Some(lock) = lock else {
             let folder = folder.display();
             return Err(Error::Other(format!("another job is running in the folder `{folder}`")));
         };
-        let old = leftovers(folder)?;
-        if let Some(input) = inputs.iter().find(|input| is_among(input, &old)) {
+        let old_paths = find_leftovers(folder)?;
+        if let Some(input) = inputs.iter().find(|input| is_one_of(input, &old_paths)) {
             let input = input.display();
             return Err(Error::Other(format!(
                 "the input `{input}` has the name of an output and is in the output's folder: it \
                  would be replaced; choose another folder for the output"
             )));
         }
-        for path in old {
-            let is_folder = path.symlink_metadata().is_ok_and(|what| what.is_dir());
-            let removed =
-                if is_folder { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-            removed.about("remove what an earlier job left:", &path)?;
+        for path in old_paths {
+            let is_folder = path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
+            let result = if is_folder { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+            result.with_path("remove what an earlier job left:", &path)?;
         }
-        let job = tempfile::Builder::new().prefix(JOB).tempdir_in(folder);
-        let job = job.about("write to the folder", folder)?.keep();
-        Ok(Self { folder: folder.to_owned(), job, _lock: lock })
+        let temp_folder = tempfile::Builder::new().prefix(JOB_FOLDER_PREFIX).tempdir_in(folder);
+        let temp_folder = temp_folder.with_path("write to the folder", folder)?.keep();
+        Ok(Self { shared_folder: folder.to_owned(), temp_folder, _lock: lock })
     }
 
-    /// The folder that all share.
-    pub(crate) fn folder(&self) -> &Path {
-        &self.folder
+    /// Returns the folder that the coordinator and the workers share.
+    pub(crate) fn shared_folder(&self) -> &Path {
+        &self.shared_folder
     }
 
-    /// The name of the job's own folder in it.
+    /// Returns the name of the job's temporary folder, which is inside the shared folder.
     pub(crate) fn name(&self) -> &OsStr {
-        self.job.file_name().unwrap_or_default()
+        self.temp_folder.file_name().unwrap_or_default()
     }
 
-    /// Moves the intermediate files to the shared folder, for people to look at.
+    /// Moves the intermediate files to the shared folder, so that the user can inspect them after
+    /// the job.
     pub(crate) fn keep_intermediate(&self) -> Result<()> {
-        for entry in fs::read_dir(&self.job).about("read", &self.job)?.flatten() {
-            if is_numbered(&entry.file_name()) {
-                let kept = self.folder.join(entry.file_name());
-                fs::rename(entry.path(), &kept).about("write", &kept)?;
+        for entry in fs::read_dir(&self.temp_folder).with_path("read", &self.temp_folder)?.flatten()
+        {
+            if is_task_file_name(&entry.file_name()) {
+                let destination = self.shared_folder.join(entry.file_name());
+                fs::rename(entry.path(), &destination).with_path("write", &destination)?;
             }
         }
         Ok(())
     }
 
-    /// Takes away the output, which is not whole.
+    /// Removes the output files of a job whose output is incomplete.
     pub(crate) fn remove_output(&self, reduces: u32) {
         for reduce in 0..reduces {
-            let _ = fs::remove_file(self.folder.join(output_file(reduce)));
+            let _ = fs::remove_file(self.shared_folder.join(output_file(reduce)));
         }
     }
 
-    /// Makes the job's folder unreachable for its workers: from now on none of them changes
-    /// anything.
+    /// Renames the job's temporary folder, so that the workers can no longer change any of the
+    /// job's files.
     pub(crate) fn close(&self) {
-        let _ = fs::rename(&self.job, self.closed());
+        let _ = fs::rename(&self.temp_folder, self.closed_path());
     }
 
-    fn closed(&self) -> PathBuf {
-        let mut closed = self.job.clone().into_os_string();
-        closed.push("-over");
-        closed.into()
+    fn closed_path(&self) -> PathBuf {
+        let mut path = self.temp_folder.clone().into_os_string();
+        path.push("-over");
+        path.into()
     }
 }
 
 impl Drop for JobFolder {
     fn drop(&mut self) {
         self.close();
-        // Whatever cannot be removed, the next job in this folder tries to remove again.
-        let _ = fs::remove_dir_all(self.closed());
+        // Ignore errors, because the next job in the shared folder tries again to remove any
+        // leftover files.
+        let _ = fs::remove_dir_all(self.closed_path());
     }
 }
 
-/// Finds the files and folders that earlier jobs left in `folder`.
-fn leftovers(folder: &Path) -> Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(folder).about("read the folder", folder)? {
-        let entry = entry.about("read the folder", folder)?;
-        let is_folder = entry.file_type().is_ok_and(|what| what.is_dir());
+/// Returns the files and folders that earlier jobs left in `folder`.
+fn find_leftovers(folder: &Path) -> Result<Vec<PathBuf>> {
+    let mut leftovers = Vec::new();
+    for entry in fs::read_dir(folder).with_path("read the folder", folder)? {
+        let entry = entry.with_path("read the folder", folder)?;
+        let is_folder = entry.file_type().is_ok_and(|file_type| file_type.is_dir());
         let name = entry.file_name();
-        let ours = if is_folder { is_job(&name) } else { is_numbered(&name) };
-        if ours {
-            found.push(entry.path());
+        let is_leftover =
+            if is_folder { is_job_folder_name(&name) } else { is_task_file_name(&name) };
+        if is_leftover {
+            leftovers.push(entry.path());
         }
     }
-    Ok(found)
+    Ok(leftovers)
 }
 
-/// Whether a folder's name is that of a job.
-fn is_job(name: &OsStr) -> bool {
-    name.as_encoded_bytes().starts_with(JOB.as_bytes())
+/// Returns whether `name` has the prefix of a job's temporary folder.
+fn is_job_folder_name(name: &OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(JOB_FOLDER_PREFIX.as_bytes())
 }
 
-/// Whether a file's name is `mr-out-Y` or `mr-X-Y`.
-fn is_numbered(name: &OsStr) -> bool {
+/// Returns whether `name` is the name of an output file (`mr-out-Y`) or an intermediate file
+/// (`mr-X-Y`).
+fn is_task_file_name(name: &OsStr) -> bool {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let numbers = name.to_str().and_then(|name| name.strip_prefix("mr-")?.split_once('-'));
     numbers.is_some_and(|(x, y)| (x == "out" || is_number(x)) && is_number(y))
 }
 
-/// Whether `file` is one of `others`, by whatever name.
-fn is_among(file: &Path, others: &[PathBuf]) -> bool {
+/// Returns whether `file` is one of `paths`, after all paths are canonicalized.
+fn is_one_of(file: &Path, paths: &[PathBuf]) -> bool {
     let Ok(file) = file.canonicalize() else { return false };
-    others.iter().any(|other| other.canonicalize().is_ok_and(|other| other == file))
+    paths.iter().any(|other| other.canonicalize().is_ok_and(|other| other == file))
 }
 
-/// A job's place in the folder, from the side of one attempt at a task. What the attempt leaves is
-/// gone when this is dropped.
+/// The folders that one attempt at a task uses. Dropping this value removes the attempt's scratch
+/// folder and all unpublished files.
 #[derive(Debug)]
 pub(crate) struct Attempt<'a> {
-    folder: &'a Path,
-    job: &'a Path,
+    shared_folder: &'a Path,
+    job_folder: &'a Path,
     scratch: TempDir,
 }
 
 impl<'a> Attempt<'a> {
-    /// A new attempt, in the job's own folder `job` within `folder`.
-    pub(crate) fn begin(folder: &'a Path, job: &'a Path) -> Result<Self> {
-        let scratch = tempfile::Builder::new().prefix("attempt-").tempdir_in(job);
-        Ok(Self { folder, job, scratch: scratch.about("write to the folder", job)? })
+    /// Starts an attempt by creating a scratch folder in `job_folder`, which is inside
+    /// `shared_folder`.
+    pub(crate) fn begin(shared_folder: &'a Path, job_folder: &'a Path) -> Result<Self> {
+        let scratch = tempfile::Builder::new().prefix("attempt-").tempdir_in(job_folder);
+        Ok(Self {
+            shared_folder,
+            job_folder,
+            scratch: scratch.with_path("write to the folder", job_folder)?,
+        })
     }
 
-    /// A folder for what is written.
-    pub(crate) fn scratch(&self) -> &Path {
+    /// Returns the folder in which the attempt writes its files before it publishes them.
+    pub(crate) fn scratch_folder(&self) -> &Path {
         self.scratch.path()
     }
 
-    /// Path of the file with the pairs of map task `map` for reduce task `reduce`.
-    pub(crate) fn intermediate(&self, map: u32, reduce: u32) -> PathBuf {
-        self.job.join(intermediate_file(map, reduce))
+    /// Returns the path of the file that contains the pairs of map task `map` for reduce task
+    /// `reduce`.
+    pub(crate) fn intermediate_path(&self, map: u32, reduce: u32) -> PathBuf {
+        self.job_folder.join(intermediate_file(map, reduce))
     }
 
-    /// Puts a file that was written to its place in the job's folder.
+    /// Moves a finished intermediate file from the scratch folder to the job's folder.
     pub(crate) fn publish_intermediate(&self, map: u32, reduce: u32) -> Result<()> {
-        self.publish(&intermediate_file(map, reduce), self.job)
+        self.publish(&intermediate_file(map, reduce), self.job_folder)
     }
 
-    /// Puts an output that was written to its place in the shared folder.
+    /// Moves a finished output file from the scratch folder to the shared folder.
     pub(crate) fn publish_output(&self, reduce: u32) -> Result<()> {
-        self.publish(&output_file(reduce), self.folder)
+        self.publish(&output_file(reduce), self.shared_folder)
     }
 
     fn publish(&self, name: &str, folder: &Path) -> Result<()> {
-        let place = folder.join(name);
-        fs::rename(self.scratch().join(name), &place).about("write", &place)
+        let destination = folder.join(name);
+        fs::rename(self.scratch_folder().join(name), &destination).with_path("write", &destination)
     }
 }
 
-/// The name of what map task `map` has for reduce task `reduce`.
+/// Returns the name of the intermediate file that map task `map` writes for reduce task `reduce`.
 pub(crate) fn intermediate_file(map: u32, reduce: u32) -> String {
     format!("mr-{map}-{reduce}")
 }
@@ -205,15 +220,15 @@ mod tests {
 
     #[test]
     fn names_of_files_that_a_job_may_remove() {
-        for ours in ["mr-out-0", "mr-out-12", "mr-3-4", "mr-10-0"] {
-            assert!(is_numbered(OsStr::new(ours)), "{ours}");
+        for name in ["mr-out-0", "mr-out-12", "mr-3-4", "mr-10-0"] {
+            assert!(is_task_file_name(OsStr::new(name)), "{name}");
         }
-        for other in ["mr-out-", "mr-out-1.txt", "mr-out", "mr--1", "mr-a-1", "my-out-1", "mr-1"] {
-            assert!(!is_numbered(OsStr::new(other)), "{other}");
+        for name in ["mr-out-", "mr-out-1.txt", "mr-out", "mr--1", "mr-a-1", "my-out-1", "mr-1"] {
+            assert!(!is_task_file_name(OsStr::new(name)), "{name}");
         }
     }
 
-    fn names(folder: &Path) -> Vec<String> {
+    fn sorted_file_names(folder: &Path) -> Vec<String> {
         let entries = fs::read_dir(folder).expect("a folder").flatten();
         let mut names: Vec<_> =
             entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -232,7 +247,7 @@ mod tests {
         let job = JobFolder::open(path, &[path.join("book.txt")]).expect("room");
         fs::create_dir(path.join(job.name()).join("attempt-2")).expect("made");
         drop(job);
-        assert_eq!(names(path), ["book.txt", "mr-out-7.txt"]);
+        assert_eq!(sorted_file_names(path), ["book.txt", "mr-out-7.txt"]);
     }
 
     #[test]
@@ -261,10 +276,10 @@ mod tests {
         let job = JobFolder::open(folder.path(), &[]).expect("room");
         let path = folder.path().join(job.name());
         let attempt = Attempt::begin(folder.path(), &path).expect("an attempt");
-        fs::write(attempt.scratch().join("mr-out-0"), "late").expect("written");
+        fs::write(attempt.scratch_folder().join("mr-out-0"), "late").expect("written");
         drop(job);
         attempt.publish_output(0).expect_err("too late");
         drop(attempt);
-        assert_eq!(names(folder.path()), [""; 0]);
+        assert_eq!(sorted_file_names(folder.path()), [""; 0]);
     }
 }

@@ -1,33 +1,34 @@
-//! The input files of a job, checked before anything begins.
+//! Validates the input files of a job before the job starts.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use crate::error::{About, Error, Result};
+use crate::error::{Error, IoContext, Result};
 
-/// An input file.
+/// The name and path of a validated input file.
 #[derive(Clone, Debug)]
-pub(crate) struct Input {
-    /// Name of the file as the job was given it, which the application gets to see. A name that is
-    /// not UTF-8 has replacement characters.
+pub(crate) struct InputFile {
+    /// Name of the file as specified in the job. The application's map function receives this name.
+    /// Bytes that are not valid UTF-8 are converted to replacement characters.
     pub(crate) name: String,
-    /// Absolute path, which is right whatever a worker's current folder is.
+    /// Absolute path of the file, so that the path is valid in every worker's working directory.
     pub(crate) path: PathBuf,
 }
 
-/// Checks that all can be read, and makes their paths absolute.
-pub(crate) fn check(files: &[PathBuf]) -> Result<Vec<Input>> {
-    files.iter().map(|file| check_one(file)).collect()
+/// Checks that all `files` can be read, and returns them with absolute paths.
+pub(crate) fn validate_all(files: &[PathBuf]) -> Result<Vec<InputFile>> {
+    files.iter().map(|file| validate_file(file)).collect()
 }
 
-fn check_one(file: &Path) -> Result<Input> {
-    let what = file.metadata().about("read the input", file)?;
-    // A pipe could be read once and by one process, and a task may be run by many.
-    if !what.is_file() {
-        let what = if what.is_dir() { "a folder" } else { "no regular file" };
-        return Err(Error::Other(format!("the input `{}` is {what}", file.display())));
+fn validate_file(file: &Path) -> Result<InputFile> {
+    let metadata = file.metadata().with_path("read the input", file)?;
+    // Accept only regular files. A pipe can be read only once, but several workers may run the same
+    // task.
+    if !metadata.is_file() {
+        let kind = if metadata.is_dir() { "a folder" } else { "no regular file" };
+        return Err(Error::Other(format!("the input `{}` is {kind}", file.display())));
     }
-    File::open(file).about("read the input", file)?;
-    let path = std::path::absolute(file).about("find the input", file)?;
-    Ok(Input { name: file.to_string_lossy().into_owned(), path })
+    File::open(file).with_path("read the input", file)?;
+    let path = std::path::absolute(file).with_path("find the input", file)?;
+    Ok(InputFile { name: file.to_string_lossy().into_owned(), path })
 }

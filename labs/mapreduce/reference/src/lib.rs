@@ -1,28 +1,29 @@
-//! The reference MapReduce: CS350 HW3. Section numbers (§) are those of the MapReduce paper.
+//! The reference solution of the MapReduce lab (CS350 homework 3). Section numbers (§) refer to the
+//! MapReduce paper.
 //!
 //! ```text
 //!  input files ──map──► mr-X-Y, sorted ──reduce──► mr-out-Y
 //!                 ▲                       ▲
-//!              workers ── RPC ── coordinator: who runs which task, and until when
+//!              workers ── RPC ── coordinator (assigns tasks and tracks their deadlines)
 //! ```
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `coordinator` | hands out tasks, and notices when they are not done |
-//! | `tasks` | which task is whose |
-//! | `worker` | asks for tasks and runs them |
-//! | `rpc` | how the two talk |
-//! | `sequential` | one task after the other: what the others must agree with |
-//! | `run` | a map and a reduce |
-//! | `sort` | any number of pairs, by key, in bounded memory |
-//! | `folder` | files of a job in the folder that all share |
-//! | `input` | input files, checked |
-//! | `files` | files front to back |
-//! | `lock` | a file that at most one process holds |
-//! | `error` | errors, each in one line |
-//! | `credit` | the application that the course asks for |
+//! | `coordinator` | assigns tasks, and reassigns tasks that are not finished in time |
+//! | `tasks` | tracks the state of each task |
+//! | `worker` | requests tasks and runs them |
+//! | `rpc` | implements the calls from worker to coordinator |
+//! | `sequential` | runs a job in one process; a distributed run must give the same output |
+//! | `run` | calls the application's map and reduce functions |
+//! | `sort` | sorts any number of key-value pairs in bounded memory |
+//! | `folder` | manages a job's files in the shared folder |
+//! | `input` | validates the input files |
+//! | `files` | reads and writes files sequentially |
+//! | `lock` | implements lock files |
+//! | `error` | defines the error type |
+//! | `credit` | implements the application that the course assigns |
 //!
-//! `docs/mapreduce.md` tells people how to run it.
+//! `docs/mapreduce.md` explains how to run the reference solution.
 
 #![allow(
     clippy::disallowed_methods,
@@ -51,7 +52,7 @@ pub use sequential::sequential;
 pub use tasks::Progress;
 pub use worker::{Ended, WorkerOptions, work, worker};
 
-/// The reference as a submission.
+/// Returns the reference solution as a `Submission`.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("reference-mapreduce")
         .mapreduce::<Coordinator>(worker)

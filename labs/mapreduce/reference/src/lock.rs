@@ -1,21 +1,22 @@
-//! A file that at most one process holds.
+//! Implements a lock file, which at most one process can hold at a time.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// A lock file that is held. It is gone when it is dropped, and free when its process dies.
+/// An acquired lock file. Dropping this value removes the file. If the process dies, the operating
+/// system releases the lock.
 #[derive(Debug)]
-pub(crate) struct Lock {
+pub(crate) struct LockFile {
     path: PathBuf,
-    /// The locked file.
+    /// The open file, which holds the lock until it is closed.
     _file: File,
 }
 
-impl Lock {
-    /// Takes the lock at `path`; `None` when somebody else holds it.
-    pub(crate) fn take(path: &Path) -> io::Result<Option<Self>> {
+impl LockFile {
+    /// Tries to acquire the lock file at `path`. Returns `None` if the file is already locked.
+    pub(crate) fn try_acquire(path: &Path) -> io::Result<Option<Self>> {
         loop {
             let file = OpenOptions::new().create(true).truncate(false).write(true).open(path)?;
             match file.try_lock() {
@@ -23,27 +24,28 @@ impl Lock {
                 Err(TryLockError::WouldBlock) => return Ok(None),
                 Err(TryLockError::Error(error)) => return Err(error),
             }
-            // Whoever held it before may have removed the file after we opened it.
-            if is_at(&file, path)? {
+            // The previous holder of the lock may have removed the file after this process opened
+            // it. In that case, retry with a new file.
+            if is_same_file(&file, path)? {
                 return Ok(Some(Self { path: path.to_owned(), _file: file }));
             }
         }
     }
 }
 
-/// Whether `path` leads to `file`.
-fn is_at(file: &File, path: &Path) -> io::Result<bool> {
+/// Returns whether `path` refers to the open `file`.
+fn is_same_file(file: &File, path: &Path) -> io::Result<bool> {
     let file = file.metadata()?;
     match std::fs::metadata(path) {
-        Ok(found) => Ok((found.dev(), found.ino()) == (file.dev(), file.ino())),
+        Ok(metadata) => Ok((metadata.dev(), metadata.ino()) == (file.dev(), file.ino())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(error),
     }
 }
 
-impl Drop for Lock {
+impl Drop for LockFile {
     fn drop(&mut self) {
-        // The next one to take the lock manages with the file, too.
+        // Ignore errors, because the lock can be acquired again even if the file still exists.
         let _ = std::fs::remove_file(&self.path);
     }
 }
@@ -56,11 +58,11 @@ mod tests {
     fn one_at_a_time_holds_it() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("lock");
-        let held = Lock::take(&path).expect("a lock").expect("free");
-        assert!(Lock::take(&path).expect("a look").is_none());
-        drop(held);
+        let lock = LockFile::try_acquire(&path).expect("a lock").expect("free");
+        assert!(LockFile::try_acquire(&path).expect("a look").is_none());
+        drop(lock);
         assert!(!path.exists());
-        assert!(Lock::take(&path).expect("a lock").is_some());
+        assert!(LockFile::try_acquire(&path).expect("a lock").is_some());
     }
 
     #[test]
@@ -68,7 +70,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("lock");
         std::fs::write(&path, "").expect("written");
-        assert!(Lock::take(&path).expect("a lock").is_some());
+        assert!(LockFile::try_acquire(&path).expect("a lock").is_some());
     }
 
     #[test]
@@ -82,7 +84,7 @@ mod tests {
             for _ in 0..4 {
                 scope.spawn(|| {
                     for _ in 0..500 {
-                        if let Some(_lock) = Lock::take(&path).expect("a look") {
+                        if let Some(_lock) = LockFile::try_acquire(&path).expect("a look") {
                             assert_eq!(holders.fetch_add(1, Ordering::SeqCst), 0);
                             holders.fetch_sub(1, Ordering::SeqCst);
                         }

@@ -1,6 +1,6 @@
-//! The command `mapreduce`: runs jobs on this machine.
+//! The `mapreduce` command, which runs MapReduce jobs on the local machine.
 //!
-//! See [`command`] for the table of its modules, and `docs/mapreduce.md` for people.
+//! See [`command`] for a table of the modules, and `docs/mapreduce.md` for the user guide.
 
 #![allow(
     clippy::disallowed_methods,

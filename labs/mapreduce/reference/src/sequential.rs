@@ -1,42 +1,44 @@
-//! One task after the other, in this process: what a distributed run must agree with.
+//! Runs a job sequentially in the current process. A distributed run must produce the same output
+//! lines.
 
 use std::path::{Path, PathBuf};
 
 use contracts::mapreduce::{Application, output_file};
 
 use crate::error::{Error, Result};
-use crate::files::Output;
+use crate::files::FileWriter;
 use crate::folder::{Attempt, JobFolder};
 use crate::sort::collector::Collector;
 use crate::sort::groups::Groups;
 use crate::{input, run};
 
-/// Runs a job on `files` and leaves its output in the file `mr-out-0` of `folder`, a line `key
-/// value` for each key in the order of their bytes. Uses about `memory` bytes beside one input
-/// file.
+/// Runs a job on `files` in the current process, and writes the output to the file `mr-out-0` in
+/// `folder`. The output has one line `key value` for each key, sorted by the bytes of the key.
 ///
-/// Output of earlier jobs in the folder is removed.
+/// Uses about `memory` bytes in addition to the contents of one input file. Removes the output of
+/// earlier jobs from `folder`.
 ///
 /// # Errors
-/// When a file cannot be read or written or is not UTF-8, another job is running in the folder, or
-/// the application fails. The error names the culprit, and there is no output then.
+/// Returns an error if a file cannot be read or written, an input is not UTF-8, another job is
+/// running in the folder, or the application fails. The error identifies the cause, and no output
+/// is written.
 pub fn sequential(
     app: &dyn Application,
     files: &[PathBuf],
     folder: &Path,
     memory: usize,
 ) -> Result<(), Error> {
-    let inputs = input::check(files)?;
+    let inputs = input::validate_all(files)?;
     let job = JobFolder::open(folder, files)?;
     let path = folder.join(job.name());
     let attempt = Attempt::begin(folder, &path)?;
     let mut groups = Groups::default();
-    let mut collector = Collector::new(1, memory, attempt.scratch(), &mut groups);
+    let mut collector = Collector::new(1, memory, attempt.scratch_folder(), &mut groups);
     for input in &inputs {
         run::map(app, &input.name, &input.path, &mut collector)?;
     }
-    let mut output = Output::create(attempt.scratch().join(output_file(0)))?;
-    run::reduce(app, collector.into_runs()?, attempt.scratch(), &mut output)?;
+    let mut output = FileWriter::create(attempt.scratch_folder().join(output_file(0)))?;
+    run::reduce(app, collector.into_runs()?, attempt.scratch_folder(), &mut output)?;
     output.finish()?;
     attempt.publish_output(0)
 }

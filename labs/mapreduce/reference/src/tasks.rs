@@ -1,140 +1,158 @@
-//! Which task is whose: the coordinator's table (§3.2).
+//! Implements the coordinator's table of task states (§3.2).
 //!
-//! It knows nothing of threads, sockets or the clock: it is told the time.
+//! This module uses no threads or sockets, and does not read the clock. The caller passes the
+//! current time as an argument.
 
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-/// A task, by its number among those of its kind, from 0.
+/// Identifies a task by its kind and its 0-based number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Task {
-    /// Of one input file.
+    /// A map task, which processes one input file.
     Map(u32),
-    /// Of one share of the keys.
+    /// A reduce task, which processes one partition of the keys.
     Reduce(u32),
 }
 
-/// The answer to a worker that asks for a task.
+/// The action that a worker must take after it requests a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
-    /// Run this.
+pub(crate) enum NextAction {
+    /// The worker must run this task.
     Run(Task),
-    /// Nothing to do yet. At this moment, if nothing else happens before, there may be.
+    /// No task is available yet. Contains the time at which the oldest running task becomes
+    /// overdue, if there is such a time.
     Wait(Option<Instant>),
-    /// Nothing to do any more.
-    Over,
+    /// All tasks are done.
+    AllDone,
 }
 
-/// How far a job is.
+/// The numbers of finished tasks and of all tasks in a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// Map tasks that are done.
+    /// Number of map tasks that are done.
     pub maps_done: u32,
-    /// Map tasks.
+    /// Total number of map tasks.
     pub maps: u32,
-    /// Reduce tasks that are done.
+    /// Number of reduce tasks that are done.
     pub reduces_done: u32,
-    /// Reduce tasks.
+    /// Total number of reduce tasks.
     pub reduces: u32,
 }
 
-/// The tasks of a job.
+/// The states of all map tasks and reduce tasks of a job.
 #[derive(Debug)]
 pub(crate) struct Tasks {
     maps: Phase,
     reduces: Phase,
 }
 
-/// The tasks of one kind.
+/// The states of the tasks in the map phase or in the reduce phase.
 #[derive(Debug)]
 struct Phase {
-    states: Vec<State>,
-    done: u32,
+    states: Vec<TaskState>,
+    done_count: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
+enum TaskState {
     Idle,
     Running {
-        /// When it was handed out last.
-        since: Instant,
-        /// Whether it was handed out again although it was not late (§3.6).
-        backed_up: bool,
+        /// Time at which the task was last assigned to a worker.
+        assigned_at: Instant,
+        /// Whether the task was assigned to a second worker as a backup task, before it was overdue
+        /// (§3.6).
+        has_backup: bool,
     },
     Done,
 }
 
 impl Tasks {
-    /// All tasks, idle.
+    /// Creates a table in which all tasks are idle.
     pub(crate) fn new(maps: u32, reduces: u32) -> Self {
         Self { maps: Phase::new(maps), reduces: Phase::new(reduces) }
     }
 
-    /// A task for a worker that asks at the time `now`. A task that was handed out longer than
-    /// `reissue_after` ago counts as lost. With `backup`, a worker that would have to wait gets the
-    /// running task that was handed out first, once more (§3.6).
-    pub(crate) fn next(&mut self, now: Instant, reissue_after: Duration, backup: bool) -> Next {
-        let (phase, task): (_, fn(u32) -> Task) = match (&mut self.maps, &mut self.reduces) {
-            // No reduce task before the last map task has ended.
+    /// Selects a task for a worker that requests one at the time `now`, and marks the task as
+    /// running.
+    ///
+    /// A task that has been running for `reissue_after` or longer is considered lost, and is
+    /// assigned again. If `use_backups` is set and no other task is available, the worker gets a
+    /// copy of the longest-running task that has no backup yet (§3.6).
+    pub(crate) fn assign_next(
+        &mut self,
+        now: Instant,
+        reissue_after: Duration,
+        use_backups: bool,
+    ) -> NextAction {
+        let (phase, make_task): (_, fn(u32) -> Task) = match (&mut self.maps, &mut self.reduces) {
+            // Reduce tasks must not start until all map tasks are done.
             (maps, _) if !maps.is_done() => (maps, Task::Map),
             (_, reduces) if !reduces.is_done() => (reduces, Task::Reduce),
-            _ => return Next::Over,
+            _ => return NextAction::AllDone,
         };
-        if let Some(number) = phase.idle().or_else(|| phase.late(now, reissue_after)) {
-            phase.states[number] = State::Running { since: now, backed_up: false };
-            return Next::Run(task(number as u32));
+        if let Some(number) =
+            phase.first_idle_task().or_else(|| phase.overdue_task(now, reissue_after))
+        {
+            phase.states[number] = TaskState::Running { assigned_at: now, has_backup: false };
+            return NextAction::Run(make_task(number as u32));
         }
-        if let Some(number) = phase.straggler().filter(|_| backup) {
-            phase.states[number] = State::Running { since: now, backed_up: true };
-            return Next::Run(task(number as u32));
+        if let Some(number) = phase.backup_candidate().filter(|_| use_backups) {
+            phase.states[number] = TaskState::Running { assigned_at: now, has_backup: true };
+            return NextAction::Run(make_task(number as u32));
         }
-        Next::Wait(phase.oldest().and_then(|since| since.checked_add(reissue_after)))
+        NextAction::Wait(
+            phase
+                .oldest_assignment_time()
+                .and_then(|assigned_at| assigned_at.checked_add(reissue_after)),
+        )
     }
 
-    /// A worker has finished a task. Whoever finishes it first counts; false when it was done
-    /// already.
+    /// Marks `task` as done. Only the first report for a task has an effect. Returns `false` if the
+    /// task was already done or does not exist.
     pub(crate) fn finish(&mut self, task: Task) -> bool {
-        let (phase, number) = self.find(task);
-        let Some(state @ (State::Idle | State::Running { .. })) = phase.states.get_mut(number)
+        let (phase, number) = self.phase_and_index(task);
+        let Some(state @ (TaskState::Idle | TaskState::Running { .. })) =
+            phase.states.get_mut(number)
         else {
             return false;
         };
-        *state = State::Done;
-        phase.done += 1;
+        *state = TaskState::Done;
+        phase.done_count += 1;
         true
     }
 
-    /// A task that was handed out did not reach its worker.
-    pub(crate) fn give_back(&mut self, task: Task) {
-        let (phase, number) = self.find(task);
-        if let Some(state @ State::Running { .. }) = phase.states.get_mut(number) {
-            *state = State::Idle;
+    /// Marks a running `task` as idle again, because the assignment did not reach the worker.
+    pub(crate) fn unassign(&mut self, task: Task) {
+        let (phase, number) = self.phase_and_index(task);
+        if let Some(state @ TaskState::Running { .. }) = phase.states.get_mut(number) {
+            *state = TaskState::Idle;
         }
     }
 
-    /// Whether the task is yet to be finished.
+    /// Returns whether `task` exists and is not done yet.
     pub(crate) fn is_pending(&mut self, task: Task) -> bool {
-        let (phase, number) = self.find(task);
-        phase.states.get(number).is_some_and(|state| *state != State::Done)
+        let (phase, number) = self.phase_and_index(task);
+        phase.states.get(number).is_some_and(|state| *state != TaskState::Done)
     }
 
-    /// Whether all are done.
+    /// Returns whether all map tasks and reduce tasks are done.
     pub(crate) fn all_done(&self) -> bool {
         self.maps.is_done() && self.reduces.is_done()
     }
 
-    /// How far they are.
+    /// Returns the numbers of finished tasks and of all tasks in both phases.
     pub(crate) fn progress(&self) -> Progress {
         Progress {
-            maps_done: self.maps.done,
+            maps_done: self.maps.done_count,
             maps: self.maps.states.len() as u32,
-            reduces_done: self.reduces.done,
+            reduces_done: self.reduces.done_count,
             reduces: self.reduces.states.len() as u32,
         }
     }
 
-    fn find(&mut self, task: Task) -> (&mut Phase, usize) {
+    fn phase_and_index(&mut self, task: Task) -> (&mut Phase, usize) {
         match task {
             Task::Map(number) => (&mut self.maps, number as usize),
             Task::Reduce(number) => (&mut self.reduces, number as usize),
@@ -144,40 +162,44 @@ impl Tasks {
 
 impl Phase {
     fn new(tasks: u32) -> Self {
-        Self { states: vec![State::Idle; tasks as usize], done: 0 }
+        Self { states: vec![TaskState::Idle; tasks as usize], done_count: 0 }
     }
 
     fn is_done(&self) -> bool {
-        self.done as usize == self.states.len()
+        self.done_count as usize == self.states.len()
     }
 
-    fn idle(&self) -> Option<usize> {
-        self.states.iter().position(|state| *state == State::Idle)
+    fn first_idle_task(&self) -> Option<usize> {
+        self.states.iter().position(|state| *state == TaskState::Idle)
     }
 
-    /// Running tasks, and since when.
-    fn running(&self) -> impl Iterator<Item = (usize, Instant, bool)> {
+    /// Returns the number, the assignment time and the backup flag of each running task.
+    fn running_tasks(&self) -> impl Iterator<Item = (usize, Instant, bool)> {
         self.states.iter().enumerate().filter_map(|(number, state)| match *state {
-            State::Running { since, backed_up } => Some((number, since, backed_up)),
-            State::Idle | State::Done => None,
+            TaskState::Running { assigned_at, has_backup } => {
+                Some((number, assigned_at, has_backup))
+            }
+            TaskState::Idle | TaskState::Done => None,
         })
     }
 
-    /// A running task that counts as lost.
-    fn late(&self, now: Instant, reissue_after: Duration) -> Option<usize> {
-        let (number, since, _) = self.running().min_by_key(|&(_, since, _)| since)?;
-        (now.saturating_duration_since(since) >= reissue_after).then_some(number)
+    /// Returns the number of the longest-running task, if that task has been running for
+    /// `reissue_after` or longer.
+    fn overdue_task(&self, now: Instant, reissue_after: Duration) -> Option<usize> {
+        let (number, assigned_at, _) =
+            self.running_tasks().min_by_key(|&(_, assigned_at, _)| assigned_at)?;
+        (now.saturating_duration_since(assigned_at) >= reissue_after).then_some(number)
     }
 
-    /// The running task that was handed out first, of those that one worker has.
-    fn straggler(&self) -> Option<usize> {
-        let alone = self.running().filter(|&(_, _, backed_up)| !backed_up);
-        alone.min_by_key(|&(_, since, _)| since).map(|(number, _, _)| number)
+    /// Returns the number of the longest-running task that has no backup yet.
+    fn backup_candidate(&self) -> Option<usize> {
+        let without_backup = self.running_tasks().filter(|&(_, _, has_backup)| !has_backup);
+        without_backup.min_by_key(|&(_, assigned_at, _)| assigned_at).map(|(number, _, _)| number)
     }
 
-    /// When the running task that was handed out first was.
-    fn oldest(&self) -> Option<Instant> {
-        self.running().map(|(_, since, _)| since).min()
+    /// Returns the time at which the longest-running task was assigned.
+    fn oldest_assignment_time(&self) -> Option<Instant> {
+        self.running_tasks().map(|(_, assigned_at, _)| assigned_at).min()
     }
 }
 
@@ -185,51 +207,51 @@ impl Phase {
 mod tests {
     use super::*;
 
-    const LIMIT: Duration = Duration::from_secs(10);
+    const REISSUE_AFTER: Duration = Duration::from_secs(10);
 
     struct Table {
         tasks: Tasks,
         start: Instant,
-        backup: bool,
+        use_backups: bool,
     }
 
     impl Table {
         fn new(maps: u32, reduces: u32) -> Self {
-            Self { tasks: Tasks::new(maps, reduces), start: Instant::now(), backup: false }
+            Self { tasks: Tasks::new(maps, reduces), start: Instant::now(), use_backups: false }
         }
 
-        fn at(&self, seconds: u64) -> Instant {
+        fn instant_at(&self, seconds: u64) -> Instant {
             self.start + Duration::from_secs(seconds)
         }
 
-        fn next(&mut self, seconds: u64) -> Next {
-            self.tasks.next(self.at(seconds), LIMIT, self.backup)
+        fn next(&mut self, seconds: u64) -> NextAction {
+            self.tasks.assign_next(self.instant_at(seconds), REISSUE_AFTER, self.use_backups)
         }
     }
 
     #[test]
     fn no_reduce_before_the_last_map_has_ended() {
         let mut table = Table::new(2, 1);
-        assert_eq!(table.next(0), Next::Run(Task::Map(0)));
-        assert_eq!(table.next(1), Next::Run(Task::Map(1)));
+        assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
+        assert_eq!(table.next(1), NextAction::Run(Task::Map(1)));
         assert!(table.tasks.finish(Task::Map(1)));
-        assert_eq!(table.next(2), Next::Wait(Some(table.at(10))));
+        assert_eq!(table.next(2), NextAction::Wait(Some(table.instant_at(10))));
         assert!(table.tasks.finish(Task::Map(0)));
-        assert_eq!(table.next(3), Next::Run(Task::Reduce(0)));
+        assert_eq!(table.next(3), NextAction::Run(Task::Reduce(0)));
         assert!(!table.tasks.all_done());
         assert!(table.tasks.finish(Task::Reduce(0)));
-        assert_eq!(table.next(4), Next::Over);
+        assert_eq!(table.next(4), NextAction::AllDone);
         assert!(table.tasks.all_done());
     }
 
     #[test]
     fn a_task_is_handed_out_again_when_its_time_is_over_and_not_before() {
         let mut table = Table::new(1, 1);
-        assert_eq!(table.next(0), Next::Run(Task::Map(0)));
-        assert_eq!(table.next(9), Next::Wait(Some(table.at(10))));
-        assert_eq!(table.next(10), Next::Run(Task::Map(0)));
-        assert_eq!(table.next(19), Next::Wait(Some(table.at(20))));
-        assert_eq!(table.next(20), Next::Run(Task::Map(0)));
+        assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
+        assert_eq!(table.next(9), NextAction::Wait(Some(table.instant_at(10))));
+        assert_eq!(table.next(10), NextAction::Run(Task::Map(0)));
+        assert_eq!(table.next(19), NextAction::Wait(Some(table.instant_at(20))));
+        assert_eq!(table.next(20), NextAction::Run(Task::Map(0)));
     }
 
     #[test]
@@ -238,9 +260,9 @@ mod tests {
         table.next(0);
         table.next(10);
         assert!(table.tasks.finish(Task::Map(0)));
-        assert_eq!(table.next(11), Next::Run(Task::Reduce(0)));
+        assert_eq!(table.next(11), NextAction::Run(Task::Reduce(0)));
         assert!(!table.tasks.finish(Task::Map(0)));
-        assert_eq!(table.next(12), Next::Run(Task::Reduce(1)));
+        assert_eq!(table.next(12), NextAction::Run(Task::Reduce(1)));
         assert!(!table.tasks.is_pending(Task::Map(0)));
         let progress = table.tasks.progress();
         assert_eq!((progress.maps_done, progress.reduces_done), (1, 0));
@@ -250,22 +272,22 @@ mod tests {
     fn a_task_that_reached_nobody_is_free_at_once() {
         let mut table = Table::new(1, 1);
         table.next(0);
-        table.tasks.give_back(Task::Map(0));
-        assert_eq!(table.next(1), Next::Run(Task::Map(0)));
+        table.tasks.unassign(Task::Map(0));
+        assert_eq!(table.next(1), NextAction::Run(Task::Map(0)));
         assert!(table.tasks.finish(Task::Map(0)));
-        table.tasks.give_back(Task::Map(0));
-        assert_eq!(table.next(2), Next::Run(Task::Reduce(0)));
+        table.tasks.unassign(Task::Map(0));
+        assert_eq!(table.next(2), NextAction::Run(Task::Reduce(0)));
     }
 
     #[test]
     fn backups_go_to_the_longest_running_task_and_each_task_has_one() {
         let mut table = Table::new(2, 1);
-        table.backup = true;
-        assert_eq!(table.next(0), Next::Run(Task::Map(0)));
-        assert_eq!(table.next(1), Next::Run(Task::Map(1)));
-        assert_eq!(table.next(2), Next::Run(Task::Map(0)));
-        assert_eq!(table.next(3), Next::Run(Task::Map(1)));
-        assert_eq!(table.next(4), Next::Wait(Some(table.at(12))));
+        table.use_backups = true;
+        assert_eq!(table.next(0), NextAction::Run(Task::Map(0)));
+        assert_eq!(table.next(1), NextAction::Run(Task::Map(1)));
+        assert_eq!(table.next(2), NextAction::Run(Task::Map(0)));
+        assert_eq!(table.next(3), NextAction::Run(Task::Map(1)));
+        assert_eq!(table.next(4), NextAction::Wait(Some(table.instant_at(12))));
     }
 
     #[test]
@@ -277,6 +299,6 @@ mod tests {
 
     #[test]
     fn a_job_without_inputs_still_has_outputs() {
-        assert_eq!(Table::new(0, 1).next(0), Next::Run(Task::Reduce(0)));
+        assert_eq!(Table::new(0, 1).next(0), NextAction::Run(Task::Reduce(0)));
     }
 }

@@ -1,24 +1,25 @@
-//! The application of a job.
+//! Defines which application a test job runs.
 
 use mapreduce_api::Application;
 
-use super::probe::Plan;
-use super::results::Credit;
+use super::probe::ProbePlan;
+use super::results::CreditModel;
 
-/// The application that a job runs.
+/// The MapReduce application that a test job runs.
 #[derive(Clone)]
 pub(super) enum App {
-    /// The submission's own application, in the workers.
+    /// The submission's own `credit` application, which runs in the workers.
     Credit,
-    /// A probe, in the judge.
-    Probe(Plan),
+    /// An instrumented test application (a probe), whose functions run in the judge.
+    Probe(ProbePlan),
 }
 
 impl App {
-    /// An application that computes the same, does nothing besides, and needs no submission.
-    pub(super) fn pure(&self) -> &dyn Application {
+    /// Returns an application that computes the same results without side effects and without code
+    /// of the submission.
+    pub(super) fn model(&self) -> &dyn Application {
         match self {
-            Self::Credit => &Credit,
+            Self::Credit => &CreditModel,
             Self::Probe(plan) => &plan.app,
         }
     }

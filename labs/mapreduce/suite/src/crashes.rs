@@ -1,12 +1,12 @@
-//! Workers that crash, stall and deliver too late.
+//! Tests jobs whose workers crash, stall, or finish a task after it was reassigned.
 
 use labkit::suite::test;
 use labkit::{Context, Failure, Test};
 use labrt::time::{Duration, Instant};
 
 use super::app::App;
-use super::job::{JOB, REISSUE, SOON, TestJob};
-use super::probe::{Act, Entry, EventKind, Phase};
+use super::job::{DEFAULT_REISSUE_AFTER, JOB_TIMEOUT, SHORT_TIMEOUT, TestJob};
+use super::probe::{EventKind, JournalEntry, Phase, ProbeAction};
 use super::texts::add_texts;
 
 pub(super) const CRASH: Test = Test {
@@ -17,7 +17,14 @@ pub(super) const CRASH: Test = Test {
         "TestCrashMapReduce",
         "Workers crash or stall in two of three tasks, and the output is that of a sequential run",
         &CRASH_STEPS,
-        |ctx| crashes(ctx, REISSUE, Duration::from_secs(10), Duration::from_mins(3)),
+        |ctx| {
+            run_crash_test(
+                ctx,
+                DEFAULT_REISSUE_AFTER,
+                Duration::from_secs(10),
+                Duration::from_mins(3),
+            )
+        },
     )
 };
 
@@ -26,7 +33,7 @@ pub(super) const CRASH_FAST: Test = test(
     "TestCrashFastMapReduce",
     "The same with tasks handed out again after 2 s, so that many workers deliver too late",
     &CRASH_STEPS,
-    |ctx| crashes(ctx, FAST_REISSUE, Duration::from_secs(4), Duration::from_secs(40)),
+    |ctx| run_crash_test(ctx, FAST_REISSUE_AFTER, Duration::from_secs(4), Duration::from_secs(40)),
 );
 
 const CRASH_STEPS: [&str; 3] = [
@@ -35,68 +42,70 @@ const CRASH_STEPS: [&str; 3] = [
     "3. Compare the output with that of a sequential run, and wait for the workers to end",
 ];
 
-const FAST_REISSUE: Duration = Duration::from_secs(2);
-/// How long after a worker another may be started in the place of one that has ended.
-const BETWEEN_WORKERS: Duration = Duration::from_millis(100);
+const FAST_REISSUE_AFTER: Duration = Duration::from_secs(2);
+/// Minimum time between starting two replacement workers.
+const MIN_RESTART_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A job whose workers crash or stall for up to `stall`.
-fn crashes(
+/// Runs a job whose workers randomly crash or stall for up to `max_stall`, and checks the output.
+/// The job must end within `time_limit`.
+fn run_crash_test(
     ctx: &Context,
     reissue_after: Duration,
-    stall: Duration,
-    limit: Duration,
+    max_stall: Duration,
+    time_limit: Duration,
 ) -> Result<(), Failure> {
     ctx.step(1);
     let mut job = TestJob::new(ctx)?;
     job.reissue_after = reissue_after;
     for number in 1..=8 {
-        job.input(&format!("text-{number}.txt"), &"may or must fail now\n".repeat(number))?;
+        job.add_input(&format!("text-{number}.txt"), &"may or must fail now\n".repeat(number))?;
     }
-    let act = |certainly: &str| Act::Crash {
-        certainly: certainly.into(),
+    let crash_action = |forced_crash_name: &str| ProbeAction::Crash {
+        forced_crash_name: forced_crash_name.into(),
         crash_percent: 33,
         stall_percent: 33,
-        stall_ms: stall.as_millis() as u64,
+        max_stall_ms: max_stall.as_millis() as u64,
     };
-    let mut plan = job.plan();
-    plan.in_map.push(act("text-1.txt"));
-    plan.in_reduce.push(act("must"));
+    let mut plan = job.probe_plan();
+    plan.map_actions.push(crash_action("text-1.txt"));
+    plan.reduce_actions.push(crash_action("must"));
     let app = App::Probe(plan);
     job.start_job(3, &app)?;
 
     ctx.step(2);
-    let mut last_worker = Instant::now();
-    let (mut events, mut last_event) = (0, Instant::now());
-    let timeout = reissue_after + stall + SOON.time();
-    job.wait_for("the job to end", limit, |job| {
-        if last_worker.elapsed() > BETWEEN_WORKERS && job.replace_worker(&app)? {
-            last_worker = Instant::now();
+    let mut last_worker_start = Instant::now();
+    let (mut event_count, mut last_event_time) = (0, Instant::now());
+    let timeout = reissue_after + max_stall + SHORT_TIMEOUT.time();
+    job.wait_for("the job to end", time_limit, |job| {
+        if last_worker_start.elapsed() > MIN_RESTART_INTERVAL && job.replace_worker(&app)? {
+            last_worker_start = Instant::now();
         }
-        let now = job.journal().len();
-        if now > events {
-            (events, last_event) = (now, Instant::now());
-        } else if last_event.elapsed() > timeout {
-            return Err(job.stuck(timeout, reissue_after));
+        let current_count = job.journal().len();
+        if current_count > event_count {
+            (event_count, last_event_time) = (current_count, Instant::now());
+        } else if last_event_time.elapsed() > timeout {
+            return Err(job.no_progress_failure(timeout, reissue_after));
         }
         Ok(job.is_job_over()?.then_some(()))
     })?;
 
     ctx.step(3);
     job.expect_output(&app)?;
-    job.wait_for_workers(stall + SOON.time())?;
+    job.wait_for_workers(max_stall + SHORT_TIMEOUT.time())?;
     job.expect_output(&app)
 }
 
 impl TestJob<'_> {
-    /// A job that does not go on, although there are workers and lost tasks are due.
-    fn stuck(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
+    /// Returns the failure for a job that has made no progress for `timeout`, although workers are
+    /// available and lost tasks should have been reassigned.
+    fn no_progress_failure(&mut self, timeout: Duration, reissue_after: Duration) -> Failure {
         let message = format!(
             "the job has not ended, and no map or reduce has begun or ended for {} s; a task whose \
              worker does not finish it must be handed out again after {} s",
             timeout.as_secs(),
             reissue_after.as_secs()
         );
-        self.overdue(message)
+        self.timeout_failure(message)
     }
 }
 
@@ -114,64 +123,67 @@ pub(super) const REISSUE_LATE: Test = test(
     |ctx| {
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
-        job.reissue_after = FAST_REISSUE;
+        job.reissue_after = FAST_REISSUE_AFTER;
         add_texts(&mut job, &["late.txt", "held.txt", "text-1.txt", "text-2.txt"])?;
-        let mut plan = job.plan();
-        plan.in_map.extend([job.gate("late.txt", true), job.gate("held.txt", false)]);
-        plan.in_reduce.push(job.gate("alpha", true));
+        let mut plan = job.probe_plan();
+        plan.map_actions
+            .extend([job.gate_action("late.txt", true), job.gate_action("held.txt", false)]);
+        plan.reduce_actions.push(job.gate_action("alpha", true));
         let app = App::Probe(plan);
         job.start_coordinator()?;
         let start = Instant::now();
-        // Both unfinished maps may be handed out again in either order, so two workers must be free
-        // for them.
+        // Start four workers. Two workers block in map calls, and both map tasks may be reassigned
+        // in either order, so two more workers must be free.
         for _ in 0..4 {
             job.start_worker(&app)?;
         }
-        job.wait_for("the maps of late.txt and held.txt to begin", JOB.time(), |job| {
+        job.wait_for("the maps of late.txt and held.txt to begin", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
-            let has = |name| calls(&entries, Phase::Map, EventKind::Begin, name) > 0;
-            Ok((has("late.txt") && has("held.txt")).then_some(()))
+            let has_begun = |name| count_events(&entries, Phase::Map, EventKind::Begin, name) > 0;
+            Ok((has_begun("late.txt") && has_begun("held.txt")).then_some(()))
         })?;
 
         ctx.step(2);
-        let what =
+        let expectation =
             "the unfinished map of late.txt to go to another worker after 2 s, and to end there";
-        job.wait_for(what, FAST_REISSUE + SOON.time(), |job| {
+        job.wait_for(expectation, FAST_REISSUE_AFTER + SHORT_TIMEOUT.time(), |job| {
             let entries = job.journal();
-            let again = calls(&entries, Phase::Map, EventKind::Begin, "late.txt") > 1;
-            if again && start.elapsed() < FAST_REISSUE {
-                let after = start.elapsed().as_secs_f64();
-                let what = format!(
-                    "the map of late.txt was handed out again {after:.1} s after the first worker \
-                     was started; it is due 2 s after it was handed out"
+            let was_reassigned =
+                count_events(&entries, Phase::Map, EventKind::Begin, "late.txt") > 1;
+            if was_reassigned && start.elapsed() < FAST_REISSUE_AFTER {
+                let elapsed_s = start.elapsed().as_secs_f64();
+                let message = format!(
+                    "the map of late.txt was handed out again {elapsed_s:.1} s after the first \
+                     worker was started; it is due 2 s after it was handed out"
                 );
-                return Err(job.failure(what));
+                return Err(job.failure(message));
             }
-            Ok((calls(&entries, Phase::Map, EventKind::End, "late.txt") > 0).then_some(()))
+            Ok((count_events(&entries, Phase::Map, EventKind::End, "late.txt") > 0).then_some(()))
         })?;
 
         ctx.step(3);
-        job.open("late.txt");
-        job.wait_for("the first map of late.txt to end", SOON.time(), |job| {
-            let ended = calls(&job.journal(), Phase::Map, EventKind::End, "late.txt");
-            Ok((ended > 1).then_some(()))
+        job.open_gate("late.txt");
+        job.wait_for("the first map of late.txt to end", SHORT_TIMEOUT.time(), |job| {
+            let end_count = count_events(&job.journal(), Phase::Map, EventKind::End, "late.txt");
+            Ok((end_count > 1).then_some(()))
         })?;
         job.watch_for(Duration::from_secs(1), |job| job.expect_no_reduce("held.txt"))?;
 
         ctx.step(4);
-        job.open("held.txt");
+        job.open_gate("held.txt");
         job.wait_for_job(&app)?;
         job.expect_output(&app)?;
 
         ctx.step(5);
-        job.open("alpha");
-        job.wait_for_workers(SOON.time())?;
+        job.open_gate("alpha");
+        job.wait_for_workers(SHORT_TIMEOUT.time())?;
         job.expect_output(&app)
     },
 );
 
-/// How many calls of `phase` for `name` have done `what`.
-fn calls(entries: &[Entry], phase: Phase, what: EventKind, name: &str) -> usize {
-    let is = |e: &&Entry| e.phase == phase && e.what == what && e.name == name;
-    entries.iter().filter(is).count()
+/// Returns the number of events of the given `kind` in calls of `phase` for the file or key `name`.
+fn count_events(entries: &[JournalEntry], phase: Phase, kind: EventKind, name: &str) -> usize {
+    let is_match =
+        |entry: &&JournalEntry| entry.phase == phase && entry.kind == kind && entry.name == name;
+    entries.iter().filter(is_match).count()
 }

@@ -1,4 +1,4 @@
-//! Tasks run side by side, and each runs once.
+//! Tests that tasks run in parallel on different workers, and that each task runs only once.
 
 use labkit::suite::test;
 use labkit::{Context, Failure, Test};
@@ -6,29 +6,31 @@ use labrt::thread::sleep;
 use labrt::time::Duration;
 
 use super::app::App;
-use super::job::{JOB, LATE_REISSUE, TestJob};
-use super::probe::{Act, Entry, Phase, in_company, twice, workers};
-use super::texts::texts;
+use super::job::{JOB_TIMEOUT, LONG_REISSUE_AFTER, TestJob};
+use super::probe::{
+    JournalEntry, Phase, ProbeAction, count_overlapping_calls, first_repeated_call, worker_pids,
+};
+use super::texts::add_numbered_texts;
 
-pub(super) const MAPS: Test = test(
+pub(super) const MAP_PARALLELISM: Test = test(
     "map-parallelism",
     "TestMapParallelismMapReduce",
     "Two workers run maps at the same time",
     &STEPS,
     |ctx| {
-        let entries = two_workers(ctx, Phase::Map)?;
-        expect_company(ctx, &entries, Phase::Map, "maps")
+        let entries = run_with_two_workers(ctx, Phase::Map)?;
+        expect_parallel_calls(ctx, &entries, Phase::Map, "maps")
     },
 );
 
-pub(super) const REDUCES: Test = test(
+pub(super) const REDUCE_PARALLELISM: Test = test(
     "reduce-parallelism",
     "TestReduceParallelismMapReduce",
     "Two workers run reduces at the same time",
     &STEPS,
     |ctx| {
-        let entries = two_workers(ctx, Phase::Reduce)?;
-        expect_company(ctx, &entries, Phase::Reduce, "reduces")
+        let entries = run_with_two_workers(ctx, Phase::Reduce)?;
+        expect_parallel_calls(ctx, &entries, Phase::Reduce, "reduces")
     },
 );
 
@@ -38,17 +40,19 @@ const STEPS: [&str; 3] = [
     "3. Expect calls in both workers, some at the same time, and none twice",
 ];
 
-/// A job over eight texts in which calls of `phase` wait for each other; what its calls did.
-fn two_workers(ctx: &Context, phase: Phase) -> Result<Vec<Entry>, Failure> {
+/// Runs a job with two workers and eight input files. Each call of `phase` waits until both workers
+/// have started such a call. Returns the recorded call events.
+fn run_with_two_workers(ctx: &Context, phase: Phase) -> Result<Vec<JournalEntry>, Failure> {
     ctx.step(1);
     let mut job = TestJob::new(ctx)?;
-    // Who runs one task at a time must not get out of it by handing a task out again.
-    job.reissue_after = LATE_REISSUE;
-    texts(&mut job, 8)?;
-    let mut plan = job.plan();
+    // Use a long reissue timeout. Otherwise a coordinator that runs one task at a time could pass
+    // the test by reassigning the blocked task.
+    job.reissue_after = LONG_REISSUE_AFTER;
+    add_numbered_texts(&mut job, 8)?;
+    let mut plan = job.probe_plan();
     match phase {
-        Phase::Map => plan.in_map.push(Act::Meet),
-        Phase::Reduce => plan.in_reduce.push(Act::Meet),
+        Phase::Map => plan.map_actions.push(ProbeAction::Rendezvous),
+        Phase::Reduce => plan.reduce_actions.push(ProbeAction::Rendezvous),
     }
     let app = App::Probe(plan);
     job.start_job(2, &app)?;
@@ -58,23 +62,25 @@ fn two_workers(ctx: &Context, phase: Phase) -> Result<Vec<Entry>, Failure> {
     Ok(job.journal())
 }
 
-fn expect_company(
+fn expect_parallel_calls(
     ctx: &Context,
-    entries: &[Entry],
+    entries: &[JournalEntry],
     phase: Phase,
-    what: &str,
+    calls_label: &str,
 ) -> Result<(), Failure> {
-    // Else somebody could do all of it, and the others the same once more for show.
-    if let Some(name) = twice(entries, phase) {
-        let message = format!("expected {what} to run once each; that of {name} ran twice");
+    // Reject repeated calls. Otherwise one worker could do the whole job while the other worker
+    // repeats calls only to appear busy.
+    if let Some(name) = first_repeated_call(entries, phase) {
+        let message = format!("expected {calls_label} to run once each; that of {name} ran twice");
         return Err(ctx.failure(message));
     }
-    let how = match (workers(entries, phase).len(), in_company(entries, phase)) {
+    let problem = match (worker_pids(entries, phase).len(), count_overlapping_calls(entries, phase))
+    {
         (2, 1..) => return Ok(()),
         (2, 0) => "each ran alone".into(),
-        (workers, _) => format!("they ran in {workers} of the 2 workers"),
+        (worker_count, _) => format!("they ran in {worker_count} of the 2 workers"),
     };
-    Err(ctx.failure(format!("expected {what} in two workers at the same time; {how}")))
+    Err(ctx.failure(format!("expected {calls_label} in two workers at the same time; {problem}")))
 }
 
 pub(super) const JOB_COUNT: Test = test(
@@ -89,30 +95,30 @@ pub(super) const JOB_COUNT: Test = test(
     |ctx| {
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
-        texts(&mut job, 8)?;
-        let mut plan = job.plan();
-        plan.in_map.push(Act::Pause { least_ms: 2000, most_ms: 5000 });
+        add_numbered_texts(&mut job, 8)?;
+        let mut plan = job.probe_plan();
+        plan.map_actions.push(ProbeAction::Pause { min_ms: 2000, max_ms: 5000 });
         let app = App::Probe(plan);
         job.start_coordinator()?;
         for _ in 0..4 {
             job.start_worker(&app)?;
-            sleep(BETWEEN_WORKERS);
+            sleep(WORKER_START_INTERVAL);
         }
 
         ctx.step(2);
-        job.wait_for("the job to end", JOB.time(), |job| {
+        job.wait_for("the job to end", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
-            if let Some(name) = twice(&entries, Phase::Map) {
-                let what = format!(
+            if let Some(name) = first_repeated_call(&entries, Phase::Map) {
+                let message = format!(
                     "the map of {name} ran twice; a task may be handed out again only after 10 s"
                 );
-                return Err(job.failure(what));
+                return Err(job.failure(message));
             }
             Ok(job.is_job_over()?.then_some(()))
         })?;
-        if workers(&job.journal(), Phase::Map).len() == 1 {
-            let what = "one worker ran all maps, one after the other, and the others got none";
-            return Err(job.failure(what));
+        if worker_pids(&job.journal(), Phase::Map).len() == 1 {
+            let message = "one worker ran all maps, one after the other, and the others got none";
+            return Err(job.failure(message));
         }
 
         ctx.step(3);
@@ -120,4 +126,4 @@ pub(super) const JOB_COUNT: Test = test(
     },
 );
 
-const BETWEEN_WORKERS: Duration = Duration::from_millis(200);
+const WORKER_START_INTERVAL: Duration = Duration::from_millis(200);

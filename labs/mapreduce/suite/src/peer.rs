@@ -1,35 +1,37 @@
-//! The judge's end of the connection to one process.
+//! Implements the judge's end of the connection to one worker process.
 
 use std::io::{self, Read};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
-/// Two ends of a new connection: the judge's, and one to start a process with.
-pub(super) fn connection() -> io::Result<(UnixStream, OwnedFd)> {
-    let (ours, theirs) = UnixStream::pair()?;
+/// Creates a connected socket pair. Returns the judge's end, and the file descriptor to pass to a
+/// new child process.
+pub(super) fn socket_pair() -> io::Result<(UnixStream, OwnedFd)> {
+    let (judge_end, child_end) = UnixStream::pair()?;
     #[cfg(target_os = "linux")]
-    linux::name_senders(&ours)?;
-    Ok((ours, theirs.into()))
+    linux::enable_sender_credentials(&judge_end)?;
+    Ok((judge_end, child_end.into()))
 }
 
-/// Reads what one process sends. What another one sends over the same connection, which it was
-/// handed or has inherited, is an error, where the system says who has sent it: Linux does.
-pub(super) struct Peer {
+/// A reader that accepts data from only one process. On Linux, a read fails if the data was sent by
+/// another process that inherited or received the connection. Other systems do not report the
+/// sender.
+pub(super) struct PeerReader {
     pub(super) stream: UnixStream,
-    /// The id of the process.
-    pub(super) process: u32,
+    /// ID of the process that is allowed to send data.
+    pub(super) pid: u32,
 }
 
-impl Read for Peer {
+impl Read for PeerReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         #[cfg(target_os = "linux")]
-        let (read, sender) = linux::read(&self.stream, buffer)?;
+        let (bytes_read, sender) = linux::read(&self.stream, buffer)?;
         #[cfg(not(target_os = "linux"))]
         let (read, sender) = (self.stream.read(buffer)?, self.process);
-        if read > 0 && sender != self.process {
+        if bytes_read > 0 && sender != self.pid {
             return Err(io::Error::other("it came from another process"));
         }
-        Ok(read)
+        Ok(bytes_read)
     }
 }
 
@@ -43,19 +45,23 @@ mod linux {
         ControlMessageOwned, MsgFlags, UnixCredentials, recvmsg, setsockopt, sockopt,
     };
 
-    /// Of everything that comes here, the kernel says from now on which process has sent it.
-    pub(super) fn name_senders(stream: &UnixStream) -> io::Result<()> {
+    /// Enables `SO_PASSCRED`, so that the kernel reports the sending process for all data that
+    /// `stream` receives.
+    pub(super) fn enable_sender_credentials(stream: &UnixStream) -> io::Result<()> {
         Ok(setsockopt(stream, sockopt::PassCred, &true)?)
     }
 
-    /// How many bytes came, and from which process; 0 from 0 at the end.
+    /// Reads from `stream`, and returns the number of bytes and the process ID of the sender.
+    /// Returns `(0, 0)` at the end of the stream.
     pub(super) fn read(stream: &UnixStream, buffer: &mut [u8]) -> io::Result<(usize, u32)> {
-        let mut space = nix::cmsg_space!(UnixCredentials);
+        let mut control_buffer = nix::cmsg_space!(UnixCredentials);
         let mut parts = [IoSliceMut::new(buffer)];
         let flags = MsgFlags::MSG_CMSG_CLOEXEC;
-        let message = recvmsg::<()>(stream.as_raw_fd(), &mut parts, Some(&mut space), flags)?;
-        // Descriptors that came along have no room, which is an error, too.
-        let sender = message.cmsgs()?.find_map(|said| match said {
+        let message =
+            recvmsg::<()>(stream.as_raw_fd(), &mut parts, Some(&mut control_buffer), flags)?;
+        // The control buffer has room only for credentials, so `cmsgs` returns an error if the peer
+        // also sent file descriptors.
+        let sender = message.cmsgs()?.find_map(|control_message| match control_message {
             ControlMessageOwned::ScmCredentials(sender) => Some(sender.pid().cast_unsigned()),
             _ => None,
         });
@@ -69,21 +75,25 @@ mod tests {
 
     use super::*;
 
-    /// The text that comes from a shell that runs `script`; its standard input is its connection.
-    fn said(script: &str) -> io::Result<String> {
-        let (stream, theirs) = connection()?;
+    /// Runs `script` in a shell whose standard input is the connection, and returns the text that
+    /// the shell sends over that connection.
+    fn read_from_shell(script: &str) -> io::Result<String> {
+        let (stream, child_end) = socket_pair()?;
         let mut child =
-            Command::new("sh").args(["-c", script]).stdin(Stdio::from(theirs)).spawn()?;
+            Command::new("sh").args(["-c", script]).stdin(Stdio::from(child_end)).spawn()?;
         let mut text = String::new();
-        let read = Peer { stream, process: child.id() }.read_to_string(&mut text);
+        let result = PeerReader { stream, pid: child.id() }.read_to_string(&mut text);
         child.wait()?;
-        read.map(|_| text)
+        result.map(|_| text)
     }
 
     #[test]
     fn a_process_speaks_for_itself_only() {
-        assert_eq!(said("echo one >&0; echo two >&0").expect("its own words"), "one\ntwo\n");
-        let error = said("(echo one >&0); echo two >&0").expect_err("words of another");
+        assert_eq!(
+            read_from_shell("echo one >&0; echo two >&0").expect("its own words"),
+            "one\ntwo\n"
+        );
+        let error = read_from_shell("(echo one >&0); echo two >&0").expect_err("words of another");
         assert!(error.to_string().contains("another process"), "{error}");
     }
 }

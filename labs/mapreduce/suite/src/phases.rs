@@ -1,5 +1,5 @@
-//! Processes that wait until others are ready: nobody goes on too early, nobody leaves, nobody
-//! spins.
+//! Tests that processes wait correctly for an unfinished task. No process may start a reduce too
+//! early, exit too early or busy-wait.
 
 use std::path::Path;
 
@@ -9,20 +9,23 @@ use labrt::time::{Duration, Instant};
 use protocol::Schedule;
 
 use super::app::App;
-use super::job::{JOB, LATE_REISSUE, TestJob};
-use super::probe::{Entry, Phase, begun, has_ended};
-use super::texts::{add_texts, texts};
+use super::job::{JOB_TIMEOUT, LONG_REISSUE_AFTER, TestJob};
+use super::probe::{JournalEntry, Phase, has_ended, started_calls};
+use super::texts::{add_numbered_texts, add_texts};
 
-/// How long a call is held up while everybody else has nothing to do.
-const HELD_UP: Duration = Duration::from_secs(3);
-/// The part of that time in which at least one of them may want a processor core.
-pub(super) const MUCH: Limit = Limit::new("idle-share", 0.2, "part of a core that idlers may want");
-/// Who uses less than this part of a core does not spin, however long it waits for its turns.
-const SOME_WORK: f64 = 0.03;
-/// How often that is measured before it counts as too much.
-const CHANCES: u32 = 2;
-/// How often to look whether there is a new measurement.
-const LOOK: Duration = Duration::from_millis(50);
+/// How long the test blocks one call while all other workers are idle.
+const BLOCK_DURATION: Duration = Duration::from_secs(3);
+/// Maximum fraction of `BLOCK_DURATION` during which at least one of the idle processes may demand
+/// a CPU core.
+pub(super) const MAX_IDLE_CPU_SHARE: Limit =
+    Limit::new("idle-share", 0.2, "part of a core that idlers may want");
+/// Minimum CPU usage, as a fraction of one core, at which processes can be considered to busy-wait.
+/// Below this usage, the time spent waiting for a core is ignored.
+const MIN_SPIN_CPU_USAGE: f64 = 0.03;
+/// Number of measurements that must all show too much CPU usage before the test fails.
+const MAX_CPU_MEASUREMENTS: u32 = 2;
+/// Interval between checks for a new sample of the processes' CPU times.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) const PHASES: Test = test(
     "phases",
@@ -37,31 +40,37 @@ pub(super) const PHASES: Test = test(
     |ctx| {
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
-        job.reissue_after = LATE_REISSUE;
-        texts(&mut job, 4)?;
+        job.reissue_after = LONG_REISSUE_AFTER;
+        add_numbered_texts(&mut job, 4)?;
         add_texts(&mut job, &["held.txt"])?;
-        let mut plan = job.plan();
-        plan.in_map.push(job.gate("held.txt", false));
+        let mut plan = job.probe_plan();
+        plan.map_actions.push(job.gate_action("held.txt", false));
         let app = App::Probe(plan);
         job.start_job(3, &app)?;
 
         ctx.step(2);
-        job.wait_for("all maps but one to end, and that one to begin", JOB.time(), |job| {
-            let entries = job.journal();
-            let others = (1..=4).map(|number| format!("text-{number}.txt"));
-            let held = begun(&entries, Phase::Map).any(|entry| entry.name == "held.txt");
-            let ended = others.into_iter().all(|name| has_ended(&entries, Phase::Map, &name));
-            Ok((held && ended).then_some(()))
-        })?;
+        job.wait_for(
+            "all maps but one to end, and that one to begin",
+            JOB_TIMEOUT.time(),
+            |job| {
+                let entries = job.journal();
+                let other_files = (1..=4).map(|number| format!("text-{number}.txt"));
+                let blocked_map_began =
+                    started_calls(&entries, Phase::Map).any(|entry| entry.name == "held.txt");
+                let other_maps_ended =
+                    other_files.into_iter().all(|name| has_ended(&entries, Phase::Map, &name));
+                Ok((blocked_map_began && other_maps_ended).then_some(()))
+            },
+        )?;
 
         ctx.step(3);
         job.expect_idle(|job| {
             job.expect_no_reduce("held.txt")?;
-            job.expect_all_there("while a map was still running")
+            job.expect_all_running("while a map was still running")
         })?;
 
         ctx.step(4);
-        job.open("held.txt");
+        job.open_gate("held.txt");
         job.finish(&app)
     },
 );
@@ -80,85 +89,104 @@ pub(super) const EARLY_EXIT: Test = test(
     |ctx| {
         ctx.step(1);
         let mut job = TestJob::new(ctx)?;
-        texts(&mut job, 8)?;
-        job.input("sherlock.txt", "sherlock tom sherlock\n")?;
-        let mut plan = job.plan();
-        plan.in_reduce.push(job.gate("sherlock", false));
+        add_numbered_texts(&mut job, 8)?;
+        job.add_input("sherlock.txt", "sherlock tom sherlock\n")?;
+        let mut plan = job.probe_plan();
+        plan.reduce_actions.push(job.gate_action("sherlock", false));
         let app = App::Probe(plan);
         job.start_job(3, &app)?;
 
         ctx.step(2);
-        job.wait_for("the reduce of `sherlock` to begin", JOB.time(), |job| {
+        job.wait_for("the reduce of `sherlock` to begin", JOB_TIMEOUT.time(), |job| {
             let entries = job.journal();
-            let slow = |entry: &Entry| entry.name == "sherlock";
-            Ok(begun(&entries, Phase::Reduce).any(slow).then_some(()))
+            let is_blocked_key = |entry: &JournalEntry| entry.name == "sherlock";
+            Ok(started_calls(&entries, Phase::Reduce).any(is_blocked_key).then_some(()))
         })?;
 
         ctx.step(3);
-        job.watch_for(HELD_UP, |job| job.expect_all_there("while a reduce was still running"))?;
+        job.watch_for(BLOCK_DURATION, |job| {
+            job.expect_all_running("while a reduce was still running")
+        })?;
 
         ctx.step(4);
-        job.open("sherlock");
-        let then = job.wait_for("a process to end", JOB.time(), |job| {
-            if job.processes().all(|process| process.end().is_none()) {
+        job.open_gate("sherlock");
+        let output_at_first_exit = job.wait_for("a process to end", JOB_TIMEOUT.time(), |job| {
+            if job.processes().all(|process| process.poll_exit().is_none()) {
                 return Ok(None);
             }
-            job.output().map(Some)
+            job.read_output().map(Some)
         })?;
 
         ctx.step(5);
         job.finish(&app)?;
-        match then.difference(&job.output()?) {
+        match output_at_first_exit.difference(&job.read_output()?) {
             None => Ok(()),
-            Some(how) => {
-                let what =
-                    format!("the output was not complete when the first process ended: {how}");
-                Err(job.failure(what))
+            Some(difference) => {
+                let message = format!(
+                    "the output was not complete when the first process ended: {difference}"
+                );
+                Err(job.failure(message))
             }
         }
     },
 );
 
 impl TestJob<'_> {
-    /// Nobody has ended.
-    fn expect_all_there(&mut self, when: &str) -> Result<(), Failure> {
-        let gone = self.processes().find_map(|p| p.end().map(|_| p.name.clone()));
-        match gone {
+    /// Fails if the coordinator or any worker has exited. `when` describes the situation for the
+    /// failure message.
+    fn expect_all_running(&mut self, when: &str) -> Result<(), Failure> {
+        let exited_name =
+            self.processes().find_map(|process| process.poll_exit().map(|_| process.name.clone()));
+        match exited_name {
             Some(name) => Err(self.failure(format!("{name} ended {when}"))),
             None => Ok(()),
         }
     }
 
-    /// Nobody wants much of the processor for a while in which `holds` is true all the time. A
-    /// worker that is still busy with its own start gets another chance.
+    /// Fails if the processes use too much CPU time while they should be idle. Calls
+    /// `check_invariant` repeatedly during the measurement. A high measurement is repeated, because
+    /// a worker may still be starting up.
     fn expect_idle(
         &mut self,
-        mut holds: impl FnMut(&mut Self) -> Result<(), Failure>,
+        mut check_invariant: impl FnMut(&mut Self) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        for chance in 1.. {
-            // What is there already may be older than a process.
-            let Some(old) = self.scheduled(0, &mut holds)? else { break };
-            let Some(before) = self.scheduled(old.at_ns + 1, &mut holds)? else { break };
-            let end_ns = before.at_ns + HELD_UP.as_nanos() as u64;
-            let Some(after) = self.scheduled(end_ns, &mut holds)? else { break };
+        for attempt in 1.. {
+            // Skip the existing CPU sample, because it may have been taken before one of the
+            // processes started.
+            let Some(old_sample) = self.wait_for_cpu_sample(0, &mut check_invariant)? else {
+                break;
+            };
+            let Some(before) =
+                self.wait_for_cpu_sample(old_sample.at_ns + 1, &mut check_invariant)?
+            else {
+                break;
+            };
+            let end_ns = before.at_ns + BLOCK_DURATION.as_nanos() as u64;
+            let Some(after) = self.wait_for_cpu_sample(end_ns, &mut check_invariant)? else {
+                break;
+            };
             if after.is_blank() {
                 break;
             }
             let processes = self.processes().map(|process| (process.id(), process.name.clone()));
             let processes: Vec<(u32, String)> = processes.collect();
-            let all = after.used(&before, |id| processes.iter().any(|process| process.0 == id));
-            if all.worked < SOME_WORK || all.wanted < MUCH.value() {
+            let total_usage =
+                after.used(&before, |id| processes.iter().any(|process| process.0 == id));
+            if total_usage.worked < MIN_SPIN_CPU_USAGE
+                || total_usage.wanted < MAX_IDLE_CPU_SHARE.value()
+            {
                 return Ok(());
             }
-            if chance == CHANCES {
-                let worked = |one: &(u32, String)| after.used(&before, |id| id == one.0).worked;
-                let most = processes.iter().max_by(|a, b| worked(a).total_cmp(&worked(b)));
+            if attempt == MAX_CPU_MEASUREMENTS {
+                let cpu_usage =
+                    |process: &(u32, String)| after.used(&before, |id| id == process.0).worked;
+                let busiest = processes.iter().max_by(|a, b| cpu_usage(a).total_cmp(&cpu_usage(b)));
                 return Err(self.failure(format!(
                     "the processes had nothing to do for {} s, but wanted the processor for \
                      {:.0} % of that time, most of all {}: they spin instead of sleeping",
-                    HELD_UP.as_secs(),
-                    100.0 * all.wanted,
-                    most.map_or_else(String::new, |(_, name)| name.clone()),
+                    BLOCK_DURATION.as_secs(),
+                    100.0 * total_usage.wanted,
+                    busiest.map_or_else(String::new, |(_, name)| name.clone()),
                 )));
             }
         }
@@ -169,32 +197,35 @@ impl TestJob<'_> {
         Ok(())
     }
 
-    /// Waits, while `holds` is true, for what the processes have had of the processor at `at_ns` or
-    /// later; none where nobody looks.
-    fn scheduled(
+    /// Waits for a sample of the processes' CPU times that was taken at `at_ns` or later, and calls
+    /// `check_invariant` while waiting. Returns `None` if CPU times are not monitored or no such
+    /// sample arrives in time.
+    fn wait_for_cpu_sample(
         &mut self,
         at_ns: u64,
-        holds: &mut impl FnMut(&mut Self) -> Result<(), Failure>,
+        check_invariant: &mut impl FnMut(&mut Self) -> Result<(), Failure>,
     ) -> Result<Option<Schedule>, Failure> {
         let Some(file) = self.ctx.schedule().map(Path::to_owned) else { return Ok(None) };
-        let mut seen = None;
+        let mut sample = None;
         let start = Instant::now();
-        while seen.is_none() && start.elapsed() < 3 * HELD_UP {
-            self.watch_for(LOOK, &mut *holds)?;
-            seen = Schedule::read(&file).filter(|seen| seen.at_ns >= at_ns);
+        while sample.is_none() && start.elapsed() < 3 * BLOCK_DURATION {
+            self.watch_for(POLL_INTERVAL, &mut *check_invariant)?;
+            sample = Schedule::read(&file).filter(|sample| sample.at_ns >= at_ns);
         }
-        Ok(seen)
+        Ok(sample)
     }
 
-    /// No reduce has begun, since the map of the file `held` goes on.
-    pub(super) fn expect_no_reduce(&mut self, held: &str) -> Result<(), Failure> {
+    /// Fails if any reduce call has started. No reduce may start yet, because the map call for
+    /// `blocked_file` is still running.
+    pub(super) fn expect_no_reduce(&mut self, blocked_file: &str) -> Result<(), Failure> {
         let entries = self.journal();
-        match begun(&entries, Phase::Reduce).next() {
+        match started_calls(&entries, Phase::Reduce).next() {
             Some(entry) => {
                 let key = &entry.name;
-                let what =
-                    format!("the reduce of `{key}` began before the map of {held} had ended");
-                Err(self.failure(what))
+                let message = format!(
+                    "the reduce of `{key}` began before the map of {blocked_file} had ended"
+                );
+                Err(self.failure(message))
             }
             None => Ok(()),
         }

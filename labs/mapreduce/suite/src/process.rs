@@ -1,4 +1,4 @@
-//! A process of a job, started from the submission's program.
+//! Spawns and monitors a coordinator or worker process, which runs the submission's program.
 
 use std::io;
 use std::os::unix::process::ExitStatusExt;
@@ -13,60 +13,66 @@ use nix::libc::{SIGKILL, SIGSEGV};
 use protocol::trace::stderr::{OVERFLOW_ADVICE, Panic};
 use protocol::{EXIT_NOT_IMPLEMENTED, Role, Unwritten};
 
-use super::printed::Printed;
+use super::stderr_capture::StderrCapture;
 
-/// The process. It is killed when this is dropped.
+/// A coordinator or worker process. Dropping this value kills the process.
 pub(super) struct Process {
-    /// `coordinator`, `worker 1`.
+    /// Name of the process in messages, such as `coordinator` or `worker 1`.
     pub(super) name: String,
-    handle: Handle,
-    printed: Printed,
-    end: Option<End>,
+    handle: ProcessHandle,
+    stderr: StderrCapture,
+    exit: Option<ProcessExit>,
 }
 
-/// A process, as those share it who may end it or must know whether it has.
+/// A cloneable handle through which other threads can kill a process or check whether it has
+/// exited.
 #[derive(Clone)]
-pub(super) struct Handle(Arc<Shared>);
+pub(super) struct ProcessHandle(Arc<SharedProcessState>);
 
-struct Shared {
+struct SharedProcessState {
     id: u32,
     child: Mutex<Child>,
-    /// Whether it was to crash.
-    crashed: AtomicBool,
+    /// Whether the test has deliberately killed the process to simulate a crash.
+    crash_requested: AtomicBool,
 }
 
-impl Handle {
+impl ProcessHandle {
     fn new(child: Child) -> Self {
         let id = child.id();
-        Self(Arc::new(Shared { id, child: Mutex::new(child), crashed: AtomicBool::new(false) }))
+        Self(Arc::new(SharedProcessState {
+            id,
+            child: Mutex::new(child),
+            crash_requested: AtomicBool::new(false),
+        }))
     }
 
     pub(super) fn id(&self) -> u32 {
         self.0.id
     }
 
-    /// How it ended, if it has.
+    /// Returns the exit status of the process, or `None` if the process is still running.
     pub(super) fn status(&self) -> Option<ExitStatus> {
         self.0.child.lock().try_wait().ok().flatten()
     }
 
-    /// Ends it as planned: by SIGKILL, so that it can do nothing more.
+    /// Simulates a crash by killing the process with SIGKILL, which the process cannot handle.
+    /// Marks the crash as planned.
     pub(super) fn crash(&self) {
-        self.0.crashed.store(true, Ordering::Relaxed);
+        self.0.crash_requested.store(true, Ordering::Relaxed);
         let _ = self.0.child.lock().kill();
     }
 }
 
-/// How a process ended.
+/// The exit status of a process, and whether the test caused the exit.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct End {
+pub(super) struct ProcessExit {
     pub(super) status: ExitStatus,
-    /// Whether the test wanted it to crash, and it did.
-    pub(super) planned: bool,
+    /// Whether the process died because the test deliberately crashed it.
+    pub(super) is_planned_crash: bool,
 }
 
 impl Process {
-    /// Starts it from `program`.
+    /// Spawns the submission's program in the role that `part` specifies.
     pub(super) fn start(
         name: String,
         ctx: &Context,
@@ -83,72 +89,73 @@ impl Process {
             .stderr(Stdio::piped())
             .spawn()?;
         let pipe = child.stderr.take().expect("it was asked for");
-        let printed = Printed::new(&name, pipe);
-        Ok(Self { name, handle: Handle::new(child), printed, end: None })
+        let stderr = StderrCapture::new(&name, pipe);
+        Ok(Self { name, handle: ProcessHandle::new(child), stderr, exit: None })
     }
 
     pub(super) fn id(&self) -> u32 {
         self.handle.id()
     }
 
-    pub(super) fn handle(&self) -> Handle {
+    pub(super) fn handle(&self) -> ProcessHandle {
         self.handle.clone()
     }
 
-    /// How it ended, if it has.
-    pub(super) fn end(&mut self) -> Option<End> {
-        if self.end.is_none() {
+    /// Returns how the process exited, or `None` if the process is still running.
+    pub(super) fn poll_exit(&mut self) -> Option<ProcessExit> {
+        if self.exit.is_none() {
             let status = self.handle.status()?;
-            let crashed = self.handle.0.crashed.load(Ordering::Relaxed);
-            let planned = crashed && status.signal() == Some(SIGKILL);
-            self.end = Some(End { status, planned });
-            self.printed.wait_for_rest();
-            self.expect_written(status);
+            let crash_requested = self.handle.0.crash_requested.load(Ordering::Relaxed);
+            let is_planned_crash = crash_requested && status.signal() == Some(SIGKILL);
+            self.exit = Some(ProcessExit { status, is_planned_crash });
+            self.stderr.wait_for_eof();
+            self.expect_implemented(status);
         }
-        self.end
+        self.exit
     }
 
-    /// Ends the run when the process ended because it reached code that is not written: whatever
-    /// the test expects of it, it will not see that.
-    fn expect_written(&self, status: ExitStatus) {
+    /// Ends the run with a `NotImplemented` failure if the process exited because it reached
+    /// unimplemented code. The test cannot observe the expected behaviour in that case.
+    fn expect_implemented(&self, status: ExitStatus) {
         if status.code() != Some(EXIT_NOT_IMPLEMENTED) {
             return;
         }
-        let said = self.last_line().unwrap_or_default();
-        if let Ok(Unwritten { message, location }) = serde_json::from_str(&said) {
+        let last_line = self.last_line().unwrap_or_default();
+        if let Ok(Unwritten { message, location }) = serde_json::from_str(&last_line) {
             let kind = FailureKind::NotImplemented;
             labrt::world::end(Failure { kind, location, ..Failure::check(message) });
         }
     }
 
-    /// Ends it with SIGKILL.
+    /// Kills the process with SIGKILL, and waits for it to exit.
     pub(super) fn kill(&mut self) {
-        if self.end.is_none() {
+        if self.exit.is_none() {
             let mut child = self.handle.0.child.lock();
             let _ = child.kill();
             let _ = child.wait();
         }
     }
 
-    /// The last line that it has printed on standard error.
+    /// Returns the last non-blank line that the process printed to standard error.
     pub(super) fn last_line(&self) -> Option<String> {
-        self.printed.last_line()
+        self.stderr.last_line()
     }
 
-    /// How it fares, in words.
+    /// Describes the state of the process for a failure message. If the process has exited, the
+    /// description includes the exit status and either a panic message or the last printed line.
     pub(super) fn describe(&mut self) -> String {
-        let how = match self.end().map(|end| end.status) {
-            None => return still_running(&self.name),
-            Some(status) => describe(status),
+        let status_text = match self.poll_exit().map(|exit| exit.status) {
+            None => return still_running_message(&self.name),
+            Some(status) => describe_status(status),
         };
-        let said = match (self.printed.panic(), self.last_line()) {
+        let details = match (self.stderr.panic(), self.last_line()) {
             (Some(Panic { location, message, .. }), _) => {
                 format!("; it panicked at {location}: {message}")
             }
             (None, Some(line)) => format!("; its last line: {line}"),
             (None, None) => String::new(),
         };
-        format!("{} {how}{said}", self.name)
+        format!("{} {status_text}{details}", self.name)
     }
 }
 
@@ -158,12 +165,12 @@ impl Drop for Process {
     }
 }
 
-pub(super) fn still_running(name: &str) -> String {
+pub(super) fn still_running_message(name: &str) -> String {
     format!("{name} is still running")
 }
 
-/// How a process ended, in words.
-pub(super) fn describe(status: ExitStatus) -> String {
+/// Describes an exit status for a failure message.
+pub(super) fn describe_status(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
         (Some(code), _) => format!("ended with status {code}"),
         (None, Some(SIGSEGV)) => {

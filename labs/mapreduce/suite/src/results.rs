@@ -1,4 +1,4 @@
-//! Jobs whose output is all that counts.
+//! Tests that run a job without any faults and check its output.
 
 use labkit::suite::test;
 use labkit::{Failure, Test};
@@ -6,8 +6,8 @@ use mapreduce_api::{Application, Error, Values};
 use rand::{Rng, RngExt};
 
 use super::app::App;
-use super::job::{SOON, TestJob};
-use super::probe::Of;
+use super::job::{SHORT_TIMEOUT, TestJob};
+use super::probe::AppKind;
 
 pub(super) const WC: Test = test(
     "wc",
@@ -16,9 +16,9 @@ pub(super) const WC: Test = test(
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
-        books(&mut job)?;
-        let app = App::Probe(job.plan());
-        output(job, 3, &app)
+        add_books(&mut job)?;
+        let app = App::Probe(job.probe_plan());
+        run_and_check_output(job, 3, &app)
     },
 );
 
@@ -29,10 +29,10 @@ pub(super) const INDEXER: Test = test(
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
-        books(&mut job)?;
-        let mut plan = job.plan();
-        plan.app.of = Of::Indexer;
-        output(job, 2, &App::Probe(plan))
+        add_books(&mut job)?;
+        let mut plan = job.probe_plan();
+        plan.app.kind = AppKind::Indexer;
+        run_and_check_output(job, 2, &App::Probe(plan))
     },
 );
 
@@ -43,8 +43,8 @@ pub(super) const CREDIT: Test = test(
     &STEPS,
     |ctx| {
         let mut job = TestJob::new(ctx)?;
-        tables(&mut job)?;
-        output(job, 2, &App::Credit)
+        add_credit_tables(&mut job)?;
+        run_and_check_output(job, 2, &App::Credit)
     },
 );
 
@@ -54,7 +54,7 @@ const STEPS: [&str; 3] = [
     "3. Compare the output with that of a sequential run, and wait for the workers to end",
 ];
 
-fn output(mut job: TestJob<'_>, workers: usize, app: &App) -> Result<(), Failure> {
+fn run_and_check_output(mut job: TestJob<'_>, workers: usize, app: &App) -> Result<(), Failure> {
     let ctx = job.ctx;
     ctx.step(1);
     job.start_job(workers, app)?;
@@ -62,45 +62,48 @@ fn output(mut job: TestJob<'_>, workers: usize, app: &App) -> Result<(), Failure
     job.wait_for_job(app)?;
     ctx.step(3);
     job.expect_output(app)?;
-    job.wait_for_workers(SOON.time())
+    job.wait_for_workers(SHORT_TIMEOUT.time())
 }
 
-/// Eight books of one language, of which the sixth has the line ends of another system and the last
-/// is empty.
-fn books(job: &mut TestJob<'_>) -> Result<(), Failure> {
-    let text = inputs::book(labrt::rand::rng().next_u64(), BOOKS * BOOK_BYTES);
+/// Adds eight generated books with the same vocabulary as input files. The sixth book has CRLF line
+/// endings, and the last book is empty.
+fn add_books(job: &mut TestJob<'_>) -> Result<(), Failure> {
+    let text = inputs::book(labrt::rand::rng().next_u64(), BOOK_COUNT * BOOK_BYTES);
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
-    for (place, lines) in lines.chunks(lines.len().div_ceil(BOOKS)).enumerate() {
+    for (index, lines) in lines.chunks(lines.len().div_ceil(BOOK_COUNT)).enumerate() {
         let mut book = lines.concat();
-        if place == 5 {
+        if index == 5 {
             book = book.replace('\n', "\r\n");
         }
-        job.input(&format!("book-{}.txt", place + 1), &book)?;
+        job.add_input(&format!("book-{}.txt", index + 1), &book)?;
     }
-    job.input("book-8.txt", "")
+    job.add_input("book-8.txt", "")
 }
 
-/// How many books are not empty, and how long each is.
-const BOOKS: usize = 7;
+/// Number of non-empty books in the input.
+const BOOK_COUNT: usize = 7;
+/// Approximate length of each non-empty book in bytes.
 const BOOK_BYTES: usize = 40_000;
 
-/// Four tables, of which the last has no line end at its end.
-fn tables(job: &mut TestJob<'_>) -> Result<(), Failure> {
+/// Adds four generated CSV tables of credit scores as input files. The last table has no trailing
+/// newline.
+fn add_credit_tables(job: &mut TestJob<'_>) -> Result<(), Failure> {
     let mut rng = labrt::rand::rng();
     for number in 1..=4 {
         let mut text = inputs::credit(rng.next_u64(), rng.random_range(300..800));
         if number == 4 {
             text.truncate(text.trim_end().len());
         }
-        job.input(&format!("credit-{number}.csv"), &text)?;
+        job.add_input(&format!("credit-{number}.csv"), &text)?;
     }
     Ok(())
 }
 
-/// The model for `credit`. It reads tables that are made here, and so are known to be plain.
-pub(super) struct Credit;
+/// A simple `credit` application that computes the expected output. It needs no full CSV parser,
+/// because it reads only the plain tables that this suite generates.
+pub(super) struct CreditModel;
 
-impl Application for Credit {
+impl Application for CreditModel {
     fn map(
         &self,
         _file: &str,

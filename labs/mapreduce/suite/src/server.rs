@@ -1,4 +1,4 @@
-//! Answers the calls that the application of one worker's process makes.
+//! Answers the map and reduce calls that one worker process forwards to the judge.
 
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -11,46 +11,46 @@ use labrt::time::Duration;
 use mapreduce_api::process::wire::{Answer, Call, Function, Part};
 use protocol::node::frame::{Broken, Channel, Receiver, Sender};
 
-use super::peer::Peer;
-use super::probe::{Probe, Stop};
-use super::process::Handle;
+use super::peer::PeerReader;
+use super::probe::{CallError, Probe};
+use super::process::ProcessHandle;
 
-/// How many calls of one process are answered at the same time; the others wait.
-const MOST_CALLS: usize = 64;
-const TICK: Duration = Duration::from_millis(1);
+/// Maximum number of calls from one process that are handled concurrently. Further calls wait.
+const MAX_CONCURRENT_CALLS: usize = 64;
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 struct Server {
     ctx: Context,
-    /// Of the process, for people.
+    /// Name of the worker process, for failure messages.
     name: String,
-    process: Handle,
+    process: ProcessHandle,
     probe: Probe,
-    to: Mutex<Sender<UnixStream>>,
-    under_way: AtomicUsize,
+    sender: Mutex<Sender<UnixStream>>,
+    active_calls: AtomicUsize,
 }
 
-/// Answers the calls of `process` from now on, until it ends. What is no call of the job ends the
-/// run.
+/// Spawns a thread that answers the calls of `process` until the process exits. The run fails if
+/// the process sends anything other than a valid map or reduce call for this job.
 pub(super) fn serve(
     ctx: &Context,
     name: &str,
-    process: Handle,
+    process: ProcessHandle,
     probe: Probe,
     stream: UnixStream,
 ) -> std::io::Result<()> {
-    let peer = Peer { stream: stream.try_clone()?, process: process.id() };
-    let (mut from, to) = Channel::new(peer, stream).split();
+    let peer = PeerReader { stream: stream.try_clone()?, pid: process.id() };
+    let (mut receiver, sender) = Channel::new(peer, stream).split();
     let server = Arc::new(Server {
         ctx: ctx.clone(),
         name: name.to_owned(),
         process,
         probe,
-        to: Mutex::new(to),
-        under_way: AtomicUsize::new(0),
+        sender: Mutex::new(sender),
+        active_calls: AtomicUsize::new(0),
     });
     thread::spawn(move || {
-        while let Some(call) = server.receive(&mut from) {
-            if !server.probe.waits() {
+        while let Some(call) = server.receive(&mut receiver) {
+            if !server.probe.may_block() {
                 server.answer(call);
                 continue;
             }
@@ -62,45 +62,48 @@ pub(super) fn serve(
 }
 
 impl Server {
-    /// The next call, once there is room for it; none when the process has ended.
-    fn receive(&self, from: &mut Receiver<Peer>) -> Option<Call> {
-        while self.under_way.load(Ordering::Relaxed) >= MOST_CALLS {
-            thread::sleep(TICK);
+    /// Waits until fewer than `MAX_CONCURRENT_CALLS` calls are active, and then receives the next
+    /// call. Returns `None` if the process has closed the connection.
+    fn receive(&self, receiver: &mut Receiver<PeerReader>) -> Option<Call> {
+        while self.active_calls.load(Ordering::Relaxed) >= MAX_CONCURRENT_CALLS {
+            thread::sleep(POLL_INTERVAL);
         }
-        self.under_way.fetch_add(1, Ordering::Relaxed);
-        match from.receive() {
+        self.active_calls.fetch_add(1, Ordering::Relaxed);
+        match receiver.receive() {
             Ok(call) => Some(call),
             Err(Broken::Closed) => None,
             Err(error) => {
-                let what = format!("sent the test something that is not a function call: {error}");
-                self.accuse(&what)
+                let violation =
+                    format!("sent the test something that is not a function call: {error}");
+                self.fail_run(&violation)
             }
         }
     }
 
     fn answer(&self, Call { number, function }: Call) {
         let send = |part| {
-            // A process that has ended needs no answer.
-            let _ = self.to.lock().send(&Answer { number, part });
+            // Ignore send errors, because a process that has exited needs no answer.
+            let _ = self.sender.lock().send(&Answer { number, part });
         };
         let emit = |pairs| send(Part::Emitted(pairs));
-        let end = match &function {
+        let result = match &function {
             Function::Map { file, contents } => {
                 self.probe.map(&self.process, file, contents, emit).map(|()| String::new())
             }
             Function::Reduce { key, values } => self.probe.reduce(&self.process, key, values),
         };
-        match end {
+        match result {
             Ok(value) => send(Part::Returned(value)),
-            Err(Stop::Refusal(why)) => send(Part::Refused(why)),
-            Err(Stop::Breach(what)) => self.accuse(&what),
-            Err(Stop::Ended) => {}
+            Err(CallError::AppError(reason)) => send(Part::Refused(reason)),
+            Err(CallError::Violation(violation)) => self.fail_run(&violation),
+            Err(CallError::ProcessExited) => {}
         }
-        self.under_way.fetch_sub(1, Ordering::Relaxed);
+        self.active_calls.fetch_sub(1, Ordering::Relaxed);
     }
 
-    /// Ends the run: the process did what no worker may do.
-    fn accuse(&self, what: &str) -> ! {
-        self.ctx.fail(self.ctx.failure(format!("{} {what}", self.name)))
+    /// Ends the run with a failure, because the worker process broke a rule. `violation` describes
+    /// what the process did.
+    fn fail_run(&self, violation: &str) -> ! {
+        self.ctx.fail(self.ctx.failure(format!("{} {violation}", self.name)))
     }
 }

@@ -1,13 +1,13 @@
-//! How many runs see a bug with the checkers that watch a cluster, and without them, as a table.
+//! Prints a table of how many runs detect each bug, with and without the cluster's safety checkers.
 //!
 //! ```text
 //! cargo build -p broken-raft --example checkers
 //! target/debug/examples/checkers | xargs -P2 -n1 target/debug/examples/checkers
 //! ```
 //!
-//! Without an argument it lists the bugs, and with the name of one it gives that line of the table:
-//! the figures of the best test of `part1` to `part4`, in 50 runs. Threads of a run that failed are
-//! never ended, so each bug has a process of its own.
+//! Without an argument, the program lists the bugs. With the name of a bug, it prints the table row
+//! for that bug. The row shows how many of 50 runs fail for the most effective test in `part1` to
+//! `part4`. Each bug needs a separate process, because the threads of a failed run never exit.
 
 #![allow(clippy::disallowed_methods, reason = "it lives outside every world")]
 
@@ -23,9 +23,9 @@ use raft_suite::{part1, part2, part3, part4};
 
 use run::run_with;
 
-const RUNS: u64 = 50;
+const DEFAULT_RUNS: u64 = 50;
 
-/// The Raft without a bug, and those in the table.
+/// Names of the Rafts in the table. The first is the correct Raft, and the others are bugs.
 const BUGS: &[&str] = &[
     RIGHT,
     "votes-twice-in-a-term",
@@ -52,24 +52,24 @@ fn main() {
         println!("{}", BUGS.join("\n"));
         return;
     };
-    let (alone, _) = best(&bug, Context::without_checkers);
-    let (watched, properties) = best(&bug, |context| context);
+    let (without_checkers, _) = measure_detection(&bug, Context::without_checkers);
+    let (with_checkers, properties) = measure_detection(&bug, |context| context);
     let properties: Vec<_> = properties.into_iter().collect();
-    println!("| `{bug}` | {alone} | {watched} | {} |", properties.join(", "));
+    println!("| `{bug}` | {without_checkers} | {with_checkers} | {} |", properties.join(", "));
 }
 
-/// The failed runs of the test that fails most often, and the properties that the runs of all tests
-/// name.
-fn best(bug: &str, adapt: fn(Context) -> Context) -> (u64, BTreeSet<Box<str>>) {
-    let (mut failed, mut properties) = (BTreeMap::<_, u64>::new(), BTreeSet::new());
+/// Runs every test on the Raft with `bug`. Returns the highest number of failed runs for a single
+/// test, and the properties that any run reported as violated.
+fn measure_detection(bug: &str, adapt: fn(Context) -> Context) -> (u64, BTreeSet<Box<str>>) {
+    let (mut failures_by_test, mut properties) = (BTreeMap::<_, u64>::new(), BTreeSet::new());
     for suite in [&part1::SUITE, &part2::SUITE, &part3::SUITE, &part4::SUITE] {
         for test in suite.tests {
-            for seed in 0..RUNS {
+            for seed in 0..DEFAULT_RUNS {
                 let run = run_with(adapt, closed(bug), (suite, test), seed);
-                *failed.entry(test.id).or_default() += u64::from(run.failed.is_some());
+                *failures_by_test.entry(test.id).or_default() += u64::from(run.failed.is_some());
                 properties.extend(run.property);
             }
         }
     }
-    (failed.into_values().max().unwrap_or_default(), properties)
+    (failures_by_test.into_values().max().unwrap_or_default(), properties)
 }

@@ -1,12 +1,13 @@
-//! How many faulty Rafts the suites still catch when these speak in messages of their own.
+//! Counts the bugs that the suites still detect when a faulty Raft uses custom RPC messages (a
+//! `Dialect`) instead of the contract's messages.
 //!
 //! ```text
 //! cargo run -p broken-raft --example dialects [RUNS]
 //! ```
 //!
-//! A bug is caught if a test fails in one of `RUNS` runs, or warns where the bug is only a waste.
-//! `p2unit` does not count, since it sends no messages. Threads of a failed run are never ended, so
-//! each bug has a process of its own.
+//! A bug is detected if a test fails in at least one of `RUNS` runs. For a bug that only wastes
+//! resources, a warning is enough. The `p2unit` suite is skipped, because it sends no messages.
+//! Each bug needs a separate process, because the threads of a failed run never exit.
 
 #![allow(clippy::disallowed_methods, reason = "it lives outside every world")]
 
@@ -21,22 +22,22 @@ use broken_raft::{Dialect, RIGHT, bugs, closed};
 use contracts::Submission;
 use run::{About, Found, cluster_tests, run};
 
-const RUNS: &str = "5";
+const DEFAULT_RUNS: &str = "5";
 
 fn main() {
-    let words: Vec<String> = env::args().skip(1).collect();
-    let runs = words.first().map_or(RUNS, String::as_str);
-    if let Some(bug) = words.get(1) {
+    let args: Vec<String> = env::args().skip(1).collect();
+    let runs = args.first().map_or(DEFAULT_RUNS, String::as_str);
+    if let Some(bug) = args.get(1) {
         return print_row(bug, runs.parse().expect("a number of runs"));
     }
-    let row = |bug| {
+    let measure_bug = |bug| {
         let program = env::current_exe().expect("a path");
         let output = Command::new(program).args([runs, bug]).output().expect("it starts");
         assert!(output.status.success(), "{bug}: {}", String::from_utf8_lossy(&output.stderr));
         eprintln!("{} {bug}", String::from_utf8_lossy(&output.stdout));
         (bug, output.stdout)
     };
-    let rows: Vec<_> = bugs().map(row).filter(|(_, row)| row[0] == b'+').collect();
+    let rows: Vec<_> = bugs().map(measure_bug).filter(|(_, row)| row[0] == b'+').collect();
     println!("{} of {} are caught in the contract's messages", rows.len(), bugs().count());
     for (column, dialect) in (1..).zip(Dialect::ALL) {
         let missed = rows.iter().filter(|(_, row)| row[column] != b'+').map(|(bug, _)| *bug);
@@ -45,25 +46,28 @@ fn main() {
     }
 }
 
-/// Prints `+` or `-` for the contract's messages, and then for each dialect.
+/// Prints `+` if the tests detect `bug` and `-` if they do not, first for the contract's messages
+/// and then for each dialect. Skips the dialects if the first result is `-`.
 fn print_row(bug: &str, runs: u64) {
-    let about = About::of(bug);
-    let mut tests: Vec<Found> = about.tests.iter().copied().chain(cluster_tests()).collect();
+    let bug_info = About::of(bug);
+    let mut tests: Vec<Found> = bug_info.tests.iter().copied().chain(cluster_tests()).collect();
     tests.retain(|(suite, _)| suite.id != "p2unit");
     let dialects = [None].into_iter().chain(Dialect::ALL.map(Some));
     for dialect in dialects {
-        let spoken = |name| -> Submission {
+        let in_dialect = |name| -> Submission {
             dialect.into_iter().fold(closed(name), |submission, dialect| dialect.of(submission))
         };
-        // What the dialect alone brings about, such as too many RPCs, is no catch.
-        let sees = |test: &Found, seed| {
-            about.is_seen_in(&run(spoken(bug), *test, seed))
-                && !about.is_seen_in(&run(spoken(RIGHT), *test, seed))
+        // Ignore a result that also occurs with the correct Raft, because the dialect itself caused
+        // it, for example by sending too many RPCs.
+        let detects_bug = |test: &Found, seed| {
+            bug_info.is_seen_in(&run(in_dialect(bug), *test, seed))
+                && !bug_info.is_seen_in(&run(in_dialect(RIGHT), *test, seed))
         };
-        let finder = (0..runs).find_map(|seed| tests.iter().position(|test| sees(test, seed)));
-        print!("{}", if finder.is_some() { '+' } else { '-' });
-        match (finder, dialect) {
-            (Some(finder), _) => tests[..=finder].rotate_right(1),
+        let test_index =
+            (0..runs).find_map(|seed| tests.iter().position(|test| detects_bug(test, seed)));
+        print!("{}", if test_index.is_some() { '+' } else { '-' });
+        match (test_index, dialect) {
+            (Some(test_index), _) => tests[..=test_index].rotate_right(1),
             (None, None) => return,
             (None, Some(_)) => {}
         }

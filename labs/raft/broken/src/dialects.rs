@@ -1,4 +1,5 @@
-//! Wraps any Raft so that it speaks in messages of its own, without changing its decisions.
+//! Wraps any Raft so that it uses custom RPC methods or message types. The wrapper does not change
+//! the decisions of the Raft.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,27 +17,30 @@ use labrt::time::Duration;
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
-/// A way in which students' messages differ from the contract's.
+/// A way in which a student's RPC messages may differ from the messages of the contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
-    /// Each server calls a harmless method of each other one when it starts.
+    /// At startup, each server calls a harmless custom method on every other server.
     Hello,
-    /// It does so twice a second.
+    /// Each server calls a harmless custom method on every other server twice per second.
     Ping,
-    /// AppendEntries is answered with `x_term`, `x_index` and `x_len`, as MIT teaches.
+    /// The reply to AppendEntries has the fields `x_term`, `x_index` and `x_len`, as taught in
+    /// MIT's course.
     OwnReply,
-    /// Its arguments and entries have more fields and another order, too.
+    /// Like `OwnReply`, but the AppendEntries arguments and entries also have extra fields and a
+    /// different field order.
     OwnTypes,
-    /// Heartbeats have a method of their own.
+    /// Heartbeats are sent with a custom RPC method instead of AppendEntries.
     OwnHeartbeats,
-    /// One AppendEntries in ten takes a method of its own, as catching up may.
+    /// One in ten AppendEntries requests is sent with a custom RPC method. A student's Raft might
+    /// use such a method to help a follower catch up.
     SomeHidden,
-    /// All messages travel in one method, as bytes.
+    /// All messages are sent as opaque bytes with a single custom RPC method.
     AllHidden,
 }
 
 impl Dialect {
-    /// All of them.
+    /// All dialects, in order of declaration.
     pub const ALL: [Self; 7] = [
         Self::Hello,
         Self::Ping,
@@ -47,23 +51,26 @@ impl Dialect {
         Self::AllHidden,
     ];
 
-    /// `submission` in this dialect. Running servers are closed: they show only their messages and
-    /// what they apply.
+    /// Wraps `submission` so that its servers use this dialect. The running servers do not expose
+    /// their internal state, so tests see only their messages and applied commands.
     pub fn of(self, submission: Submission) -> Submission {
         submission.clone().raft_from(move |config| {
             let killed = Arc::new(AtomicBool::new(false));
-            self.greet(&config, &killed);
-            let translated = |end: ClientEnd| {
-                ClientEnd::over(end.name().to_owned(), Arc::new(Translator { dialect: self, end }))
+            self.spawn_hello_threads(&config, &killed);
+            let translate = |end: ClientEnd| {
+                ClientEnd::over(
+                    end.name().to_owned(),
+                    Arc::new(DialectTranslator { dialect: self, end }),
+                )
             };
-            let peers = config.peers.into_iter().map(translated).collect();
+            let peers = config.peers.into_iter().map(translate).collect();
             let inner = submission.make_raft(Config { peers, ..config }).expect("a Raft").raft;
-            let raft = Arc::new(Speaker { dialect: self, inner, killed });
+            let raft = Arc::new(DialectServer { dialect: self, inner, killed });
             RaftInstance { raft, internals: None, process: None }
         })
     }
 
-    fn greet(self, config: &Config, killed: &Arc<AtomicBool>) {
+    fn spawn_hello_threads(self, config: &Config, killed: &Arc<AtomicBool>) {
         if !matches!(self, Self::Hello | Self::Ping) {
             return;
         }
@@ -83,6 +90,7 @@ impl Dialect {
     }
 }
 
+/// An AppendEntries reply with the conflict hints that MIT's course teaches.
 #[derive(Serialize, Deserialize)]
 struct HintedReply {
     term: Term,
@@ -105,6 +113,8 @@ impl From<HintedReply> for AppendEntriesReply {
     }
 }
 
+/// AppendEntries arguments with an extra field and a different field order than the contract's
+/// type.
 #[derive(Serialize, Deserialize)]
 struct OwnArgs {
     leader_id: ServerId,
@@ -126,14 +136,14 @@ struct OwnEntry {
 impl From<AppendEntriesArgs> for OwnArgs {
     fn from(args: AppendEntriesArgs) -> Self {
         let entries = (args.prev_log_index + 1..).zip(args.entries);
-        let own = |(index, Entry { term, command })| OwnEntry { command, index, term };
+        let to_own_entry = |(index, Entry { term, command })| OwnEntry { command, index, term };
         Self {
             leader_id: args.leader_id,
             term: args.term,
             prev_log_term: args.prev_log_term,
             prev_log_index: args.prev_log_index,
             leader_commit: args.leader_commit,
-            entries: entries.map(own).collect(),
+            entries: entries.map(to_own_entry).collect(),
             sent_at_ms: labrt::world::elapsed().as_millis() as u64,
         }
     }
@@ -141,53 +151,56 @@ impl From<AppendEntriesArgs> for OwnArgs {
 
 impl From<OwnArgs> for AppendEntriesArgs {
     fn from(args: OwnArgs) -> Self {
-        let plain = |OwnEntry { term, command, .. }| Entry { term, command };
+        let to_entry = |OwnEntry { term, command, .. }| Entry { term, command };
         Self {
             term: args.term,
             leader_id: args.leader_id,
             prev_log_index: args.prev_log_index,
             prev_log_term: args.prev_log_term,
-            entries: args.entries.into_iter().map(plain).collect(),
+            entries: args.entries.into_iter().map(to_entry).collect(),
             leader_commit: args.leader_commit,
         }
     }
 }
 
-/// Turns a server's calls into the dialect, and their replies back.
-struct Translator {
+/// Converts a server's outgoing requests to a dialect, and converts the replies back to the
+/// contract's types.
+struct DialectTranslator {
     dialect: Dialect,
     end: ClientEnd,
 }
 
-impl Carrier for Translator {
+impl Carrier for DialectTranslator {
     fn carry(&self, method: &str, request: Vec<u8>) -> Answer {
         let args = decode::<AppendEntriesArgs>(&request).filter(|_| method == APPEND_ENTRIES);
-        let hidden = || {
+        let send_opaque = || {
             let reply: Option<Vec<u8>> = self.end.call("Raft.Step", &(method, &request))?;
             reply.ok_or(RpcError::Failed)
         };
         let reply: HintedReply = match (self.dialect, args) {
             (Dialect::OwnReply, Some(args)) => self.end.call(method, &args)?,
             (Dialect::OwnTypes, Some(args)) => self.end.call(method, &OwnArgs::from(args))?,
-            (Dialect::OwnHeartbeats, Some(args)) if args.entries.is_empty() => return hidden(),
-            (Dialect::SomeHidden, Some(_)) if labrt::rand::rng().random_ratio(1, 10) => {
-                return hidden();
+            (Dialect::OwnHeartbeats, Some(args)) if args.entries.is_empty() => {
+                return send_opaque();
             }
-            (Dialect::AllHidden, _) => return hidden(),
+            (Dialect::SomeHidden, Some(_)) if labrt::rand::rng().random_ratio(1, 10) => {
+                return send_opaque();
+            }
+            (Dialect::AllHidden, _) => return send_opaque(),
             _ => return self.end.exchange(method, request),
         };
         Ok(encode(&AppendEntriesReply::from(reply)))
     }
 }
 
-/// A server that serves the dialect.
-struct Speaker {
+/// A wrapper around a Raft server that accepts incoming requests in a dialect.
+struct DialectServer {
     dialect: Dialect,
     inner: Arc<dyn Raft>,
     killed: Arc<AtomicBool>,
 }
 
-impl Raft for Speaker {
+impl Raft for DialectServer {
     fn make(_config: Config) -> Arc<Self> {
         unreachable!("a dialect makes it")
     }
@@ -207,23 +220,23 @@ impl Raft for Speaker {
 
     fn services(self: Arc<Self>) -> Vec<Service> {
         let mut services = Arc::clone(&self.inner).services();
-        let plain = services.iter().cloned().fold(Server::new(), Server::service);
-        let hidden = plain.clone();
-        let own = Service::new(SERVICE)
+        let inner_server = services.iter().cloned().fold(Server::new(), Server::service);
+        let step_server = inner_server.clone();
+        let custom_service = Service::new(SERVICE)
             .method("Step", move |(method, request): (String, Vec<u8>)| {
-                hidden.handle(&method, &request).ok()
+                step_server.handle(&method, &request).ok()
             })
             .method("Hello", |from: ServerId| from);
         let append = move |args: AppendEntriesArgs| {
-            let reply = plain.handle(APPEND_ENTRIES, &encode(&args)).expect("it is served");
+            let reply = inner_server.handle(APPEND_ENTRIES, &encode(&args)).expect("it is served");
             HintedReply::from(decode::<AppendEntriesReply>(&reply).expect("the contract's reply"))
         };
         services.push(match self.dialect {
-            Dialect::OwnReply => own.method("AppendEntries", append),
+            Dialect::OwnReply => custom_service.method("AppendEntries", append),
             Dialect::OwnTypes => {
-                own.method("AppendEntries", move |own: OwnArgs| append(own.into()))
+                custom_service.method("AppendEntries", move |args: OwnArgs| append(args.into()))
             }
-            _ => own,
+            _ => custom_service,
         });
         services
     }

@@ -1,4 +1,5 @@
-//! The view from inside: a server in a given state, without peers and threads.
+//! Implements `RaftInternals`, which lets unit tests build a server in a given state, without peers
+//! or threads.
 
 use contracts::raft::{
     self, AppendEntriesArgs, AppendEntriesReply, Persister, RaftInternals, RequestVoteArgs,
@@ -8,32 +9,34 @@ use labrt::time::{Duration, Instant};
 
 use crate::leader::Follower;
 use crate::log::Log;
-use crate::rules::{PAPER, Rules};
-use crate::saved::Saved;
+use crate::persistence::Saved;
+use crate::rules::{PAPER_RULES, Rules};
 use crate::server::Server;
 use crate::state::{Role, State};
 
 impl Server {
-    /// [`RaftInternals::build`], for a server that follows `rules`.
-    pub(crate) fn build_with(rules: &'static Rules, given: raft::State) -> Self {
+    /// Like [`RaftInternals::build`], but the server follows `rules`.
+    pub(crate) fn build_with(rules: &'static Rules, initial: raft::State) -> Self {
         let saved = Saved {
-            term: given.current_term,
-            voted_for: given.voted_for,
-            log: Log(given.log),
+            term: initial.current_term,
+            voted_for: initial.voted_for,
+            log: Log(initial.log),
             ..Saved::default()
         };
-        let others = given.followers.iter().map(|follower| follower.id);
-        let mut state = State::new(rules, given.me, others, saved);
-        (state.commit_index, state.last_applied) = (given.commit_index, given.last_applied);
+        let others = initial.followers.iter().map(|follower| follower.id);
+        let mut state = State::new(rules, initial.me, others, saved);
+        (state.commit_index, state.last_applied) = (initial.commit_index, initial.last_applied);
         let now = Instant::now();
-        let view = |f: &raft::Follower| Follower::new(f.id, f.next_index, f.match_index, now);
-        state.followers = given.followers.iter().map(view).collect();
-        state.role = match given.role {
+        let from_api_follower = |follower: &raft::Follower| {
+            Follower::new(follower.id, follower.next_index, follower.match_index, now)
+        };
+        state.followers = initial.followers.iter().map(from_api_follower).collect();
+        state.role = match initial.role {
             raft::Role::Follower => Role::Follower,
             raft::Role::Candidate => Role::Candidate {
-                votes: vec![given.me],
-                unanswered: state.others().collect(),
-                asks: now,
+                votes: vec![initial.me],
+                unanswered: state.peer_ids().collect(),
+                next_request: now,
             },
             raft::Role::Leader => Role::Leader,
         };
@@ -43,19 +46,20 @@ impl Server {
 
 impl RaftInternals for Server {
     fn build(state: raft::State) -> Self {
-        Self::build_with(&PAPER, state)
+        Self::build_with(&PAPER_RULES, state)
     }
 
     fn state(&self) -> raft::State {
         let state = self.state.lock();
-        let view = |f: &Follower| {
-            // Who does not lead answers with what it would begin with.
+        let to_api_follower = |follower: &Follower| {
+            // A server that is not the leader reports the indices that it would start with as
+            // leader.
             let (next_index, match_index) = if state.is_leader() {
-                (f.next, f.matched)
+                (follower.next_index, follower.match_index)
             } else {
-                (state.saved.log.last_index() + 1, 0)
+                (state.persistent.log.last_index() + 1, 0)
             };
-            raft::Follower { id: f.id, next_index, match_index }
+            raft::Follower { id: follower.id, next_index, match_index }
         };
         raft::State {
             me: state.me,
@@ -64,33 +68,33 @@ impl RaftInternals for Server {
                 Role::Candidate { .. } => raft::Role::Candidate,
                 Role::Leader => raft::Role::Leader,
             },
-            current_term: state.saved.term,
-            voted_for: state.saved.voted_for,
-            log: state.saved.log.0.clone(),
+            current_term: state.persistent.term,
+            voted_for: state.persistent.voted_for,
+            log: state.persistent.log.0.clone(),
             commit_index: state.commit_index,
             last_applied: state.last_applied,
-            followers: state.followers.iter().map(view).collect(),
+            followers: state.followers.iter().map(to_api_follower).collect(),
         }
     }
 
     fn election_timer(&self) -> Duration {
-        self.state.lock().election.saturating_duration_since(Instant::now())
+        self.state.lock().election_deadline.saturating_duration_since(Instant::now())
     }
 
     fn request_vote(&self, args: RequestVoteArgs) -> RequestVoteReply {
-        self.enter(|state| state.request_vote(&args))
+        self.with_state(|state| state.request_vote(&args))
     }
 
     fn append_entries(&self, args: AppendEntriesArgs) -> AppendEntriesReply {
-        self.enter(|state| state.append_entries(args))
+        self.with_state(|state| state.append_entries(args))
     }
 
     fn start_election(&self) -> RequestVoteArgs {
-        self.enter(State::stand)
+        self.with_state(State::start_election)
     }
 
     fn handle_vote_reply(&self, from: ServerId, args: RequestVoteArgs, reply: RequestVoteReply) {
-        self.enter(|state| state.handle_vote_reply(from, &args, &reply));
+        self.with_state(|state| state.handle_vote_reply(from, &args, &reply));
     }
 
     fn handle_append_reply(
@@ -99,11 +103,11 @@ impl RaftInternals for Server {
         args: AppendEntriesArgs,
         reply: AppendEntriesReply,
     ) {
-        self.enter(|state| state.handle_append_reply(from, &args, &reply));
+        self.with_state(|state| state.handle_append_reply(from, &args, &reply));
     }
 
     fn update_commit_index(&self) {
-        self.enter(|state| {
+        self.with_state(|state| {
             if state.is_leader() {
                 state.advance_commit();
             }

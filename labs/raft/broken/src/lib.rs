@@ -1,37 +1,37 @@
-//! A Raft that is built to be broken. Each rule of the protocol is a value; a bug is the paper's
-//! rules with one or two of them replaced.
+//! A Raft implementation with switchable bugs. Each rule of the protocol is a field of `Rules`, and
+//! a bug replaces one or two of the correct rules.
 //!
-//! If no rule is broken, this is a correct Raft. It was written apart from the reference: that one
-//! can change, and no bug has to follow. What is known of a bug (which tests see it, how students
-//! come to make it) stands in `labs/raft/bugs`, under the same name.
+//! With the correct rules, this is a correct Raft. It is independent of the reference solution, so
+//! the reference can change without affecting the bugs. Each bug has a folder with the same name in
+//! `labs/raft/bugs`, which describes how students make the mistake and which tests detect it.
 //!
-//! | module | what |
+//! | module | contents |
 //! | --- | --- |
-//! | `rules` | the rules, and the paper's |
-//! | `bugs` | the rules that are broken, by name |
-//! | `habits` | what a correct Raft may do besides |
-//! | `dialects` | messages of a student's own, around any Raft |
-//! | `collusion` | servers that share more than messages |
-//! | `state` | what the lock protects, and when something is due |
-//! | `election` | candidates and voters |
-//! | `leader`, `follower` | both sides of replication, and when an entry is committed |
-//! | `log`, `saved` | the log, and all that survives a crash |
-//! | `server` | the lock, the threads, and the contract |
-//! | `internals` | the view from inside, for `p2unit` |
+//! | `rules` | the `Rules` type, and the correct rules from the paper |
+//! | `bugs` | the named bugs |
+//! | `variants` | optional behaviours of a correct Raft |
+//! | `dialects` | wrappers that make any Raft use custom RPC messages |
+//! | `collusion` | servers that cheat by sharing memory or files |
+//! | `state` | the state behind the server's lock, and the timing of requests |
+//! | `election` | requesting, granting and counting votes |
+//! | `leader`, `follower` | both sides of log replication, and committing entries |
+//! | `log`, `persistence` | the log, and the state that survives a crash |
+//! | `server` | the lock, the threads, and the implementation of the `Raft` trait |
+//! | `internals` | white-box access for the `p2unit` suite |
 
 mod bugs;
 mod collusion;
 mod dialects;
 mod election;
 mod follower;
-mod habits;
 mod internals;
 mod leader;
 mod log;
+mod persistence;
 mod rules;
-mod saved;
 mod server;
 mod state;
+mod variants;
 
 use std::sync::Arc;
 
@@ -39,39 +39,43 @@ use contracts::Submission;
 use contracts::submission::RaftInstance;
 
 pub use dialects::Dialect;
-use rules::{PAPER, Rules};
+use rules::{PAPER_RULES, Rules};
 use server::Server;
 
-/// The name of the Raft that breaks no rule.
+/// Name of the correct Raft, which has no bug.
 pub const RIGHT: &str = "breaks-nothing";
 
-/// Names, and the rules that stand for them.
-type Named = &'static [(&'static str, Rules)];
+/// A list of Raft variants, each with its name and its rules.
+type NamedRules = &'static [(&'static str, Rules)];
 
-/// The names of all bugs.
+/// Returns the names of all bugs.
 pub fn bugs() -> impl Iterator<Item = &'static str> {
     bugs::ALL.iter().copied().flatten().map(|(name, _)| *name)
 }
 
-/// The Raft with the bug `name`, its internals open to whoever watches it. It may also be
-/// [`RIGHT`], or one with a habit, or one whose servers share more than messages.
+/// Returns a submission with the bug `name`. Its running servers expose their internal state to the
+/// checkers.
+///
+/// `name` may also be [`RIGHT`], a correct variant from the `variants` module, or a cheating
+/// variant from the `collusion` module.
 ///
 /// # Panics
-/// When there is none of that name.
+/// Panics if there is no Raft called `name`.
 pub fn submission(name: &str) -> Submission {
-    let rules = rules(name);
+    let rules = rules_by_name(name);
     closed(name).raft_from(move |config| {
         let server = Server::make_with(rules, config);
         RaftInstance { raft: Arc::clone(&server) as _, internals: Some(server), process: None }
     })
 }
 
-/// The same, but a running server shows nothing except its messages and what it applies.
+/// Like [`submission`], but running servers do not expose their internal state. Tests see only the
+/// messages that the servers send and the commands that they apply.
 ///
 /// # Panics
-/// As [`submission`].
+/// Panics if there is no Raft called `name`.
 pub fn closed(name: &str) -> Submission {
-    let rules = rules(name);
+    let rules = rules_by_name(name);
     let make = move |config| {
         let raft = Server::make_with(rules, config);
         RaftInstance { raft, internals: None, process: None }
@@ -80,11 +84,16 @@ pub fn closed(name: &str) -> Submission {
     Submission::new(name).raft_from(make).raft_internals_from(build)
 }
 
-fn rules(name: &str) -> &'static Rules {
-    let known = bugs::ALL.iter().chain(collusion::ALL).chain([&habits::HABITS]).copied().flatten();
-    match known.into_iter().find(|(known, _)| *known == name) {
+fn rules_by_name(name: &str) -> &'static Rules {
+    let all_rules = bugs::ALL
+        .iter()
+        .chain(collusion::ALL)
+        .chain([&variants::CORRECT_VARIANTS])
+        .copied()
+        .flatten();
+    match all_rules.into_iter().find(|(candidate, _)| *candidate == name) {
         Some((_, rules)) => rules,
-        None if name == RIGHT => &PAPER,
+        None if name == RIGHT => &PAPER_RULES,
         None => panic!("there is no bug `{name}`"),
     }
 }

@@ -1,7 +1,8 @@
-//! The lock, the threads, and the contract.
+//! Implements the `Raft` trait, with the server's lock and threads.
 //!
-//! One thread waits until something is due and sends it. Each request has a thread of its own,
-//! since an answer may take seconds. Another thread hands over what is committed.
+//! The sender thread waits until requests are due, and then sends them. Each request gets a
+//! separate thread, because a reply may take seconds. The applier thread sends committed entries to
+//! the state machine.
 
 use std::sync::Arc;
 
@@ -14,45 +15,46 @@ use labrt::sync::{Condvar, Mutex};
 use labrt::thread;
 use labrt::time::Instant;
 
-use crate::rules::{PAPER, Rules, Saving};
-use crate::saved::{Changed, Saved};
-use crate::state::{Answer, Request, State, Step};
+use crate::persistence::{Saved, UnsavedChanges};
+use crate::rules::{PAPER_RULES, Rules, SaveTiming};
+use crate::state::{Reply, Request, State, StepKind};
 
-/// A server.
+/// A Raft server that follows a configurable set of `Rules`.
 pub(crate) struct Server {
     pub(crate) rules: &'static Rules,
     pub(crate) state: Mutex<State>,
-    /// Something is due sooner than it was.
-    pub(crate) sooner: Condvar,
-    /// Something was committed.
-    pub(crate) committed: Condvar,
+    /// Wakes the sender thread when a request or an election becomes due earlier than the thread
+    /// expects.
+    pub(crate) wake_sender: Condvar,
+    /// Wakes the applier thread when the commit index changes.
+    pub(crate) wake_applier: Condvar,
     pub(crate) peers: Vec<ClientEnd>,
     persister: Persister,
 }
 
 impl Server {
-    /// A server without threads.
+    /// Creates a server without spawning its threads.
     pub(crate) fn new(state: State, peers: Vec<ClientEnd>, persister: Persister) -> Self {
         Self {
             rules: state.rules,
             state: Mutex::new(state),
-            sooner: Condvar::new(),
-            committed: Condvar::new(),
+            wake_sender: Condvar::new(),
+            wake_applier: Condvar::new(),
             peers,
             persister,
         }
     }
 
-    /// [`Raft::make`], for a server that follows `rules`.
+    /// Like [`Raft::make`], but the server follows `rules`.
     pub(crate) fn make_with(rules: &'static Rules, config: Config) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
         let others = (0..peers.len()).filter(|id| *id != me);
         let mut state = State::new(rules, me, others, Saved::load(&persister));
         (rules.after_loading)(&mut state);
         let server = Arc::new(Self::new(state, peers, persister));
-        server.spawn("sender", Self::send_what_is_due);
+        server.spawn("sender", Self::run_sender);
         server.spawn("applier", move |server| (rules.apply)(server, &apply));
-        (rules.made)(&server);
+        (rules.on_created)(&server);
         server
     }
 
@@ -65,77 +67,83 @@ impl Server {
         thread::Builder::new().name(name).spawn(move || body(&server));
     }
 
-    /// Takes the lock for `action`. What happens there is saved before anybody hears of it, and
-    /// wakes whom it concerns.
-    pub(crate) fn enter<T>(&self, action: impl FnOnce(&mut State) -> T) -> T {
+    /// Runs `action` while holding the server's lock. With the correct rules, all changes are saved
+    /// before the lock is released. Afterwards, wakes the sender and applier threads if they have
+    /// new work.
+    pub(crate) fn with_state<T>(&self, action: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
-        (state.step, state.commits) = (Step::Own, false);
+        (state.step, state.commit_changed) = (StepKind::Local, false);
         let result = action(&mut state);
-        match (self.rules.saves)(&state) {
-            Saving::Now => state.saved.save(self.rules, &self.persister),
-            Saving::Later => {}
-            Saving::Never => state.saved.changed = Changed::default(),
+        match (self.rules.save_timing)(&state) {
+            SaveTiming::Now => state.persistent.save(self.rules, &self.persister),
+            SaveTiming::Later => {}
+            SaveTiming::Never => state.persistent.changed = UnsavedChanges::default(),
         }
-        (self.rules.shares)(&state);
+        (self.rules.after_step)(&state);
         let killed = state.killed;
-        let until = state.sleeps_until;
-        let is_sooner = state.next_due().is_some_and(|due| until.is_none_or(|until| due < until));
-        let commits = state.commits;
+        let wake_time = state.sender_wake_time;
+        let is_sooner = state
+            .next_deadline()
+            .is_some_and(|due| wake_time.is_none_or(|wake_time| due < wake_time));
+        let commit_changed = state.commit_changed;
         drop(state);
         if killed || is_sooner {
-            self.sooner.notify_one();
+            self.wake_sender.notify_one();
         }
-        if killed || commits {
-            self.committed.notify_one();
+        if killed || commit_changed {
+            self.wake_applier.notify_one();
         }
         result
     }
 
-    /// Saves what has changed.
+    /// Saves the persistent state if it has changed.
     pub(crate) fn save(&self) {
-        self.state.lock().saved.save(self.rules, &self.persister);
+        self.state.lock().persistent.save(self.rules, &self.persister);
     }
 
-    fn send_what_is_due(self: &Arc<Self>) {
+    fn run_sender(self: &Arc<Self>) {
         while !self.state.lock().killed {
-            for (peer, request) in self.enter(State::due) {
+            for (peer, request) in self.with_state(State::due_requests) {
                 (self.rules.send)(self, peer, request);
             }
             (self.rules.pause)(self);
         }
     }
 
-    /// Sleeps until something is due.
-    pub(crate) fn pause(&self) {
+    /// Sleeps until the next request or election timeout is due, or until the sender thread is
+    /// woken.
+    pub(crate) fn sleep_until_due(&self) {
         let mut state = self.state.lock();
-        let due = state.next_due();
+        let due = state.next_deadline();
         if state.killed || due.is_some_and(|due| due <= Instant::now()) {
             return;
         }
-        state.sleeps_until = due;
+        state.sender_wake_time = due;
         let mut state = match due {
-            Some(due) => self.sooner.wait_timeout(state, due - Instant::now()).0,
-            None => self.sooner.wait(state),
+            Some(due) => self.wake_sender.wait_timeout(state, due - Instant::now()).0,
+            None => self.wake_sender.wait(state),
         };
-        state.sleeps_until = None;
+        state.sender_wake_time = None;
     }
 
-    /// Sends a request and waits for the answer; `None` when none came.
-    pub(crate) fn call(&self, peer: ServerId, request: &Request) -> Option<Answer> {
+    /// Sends `request` to `peer`, and waits for the reply. Returns `None` if the call fails.
+    pub(crate) fn call(&self, peer: ServerId, request: &Request) -> Option<Reply> {
         let end = &self.peers[peer];
         match request {
-            Request::Vote(args) => end.call(REQUEST_VOTE, args).ok().map(Answer::Vote),
-            Request::Append(args) => end.call(APPEND_ENTRIES, args).ok().map(Answer::Append),
+            Request::Vote(args) => end.call(REQUEST_VOTE, args).ok().map(Reply::Vote),
+            Request::Append(args) => end.call(APPEND_ENTRIES, args).ok().map(Reply::Append),
         }
     }
 
-    /// Sends a request and handles the answer.
-    pub(crate) fn exchange(&self, peer: ServerId, request: &Request) {
+    /// Sends `request` to `peer`, waits for the reply, and updates the server's state with the
+    /// result.
+    pub(crate) fn call_and_handle(&self, peer: ServerId, request: &Request) {
         let answer = self.call(peer, request);
-        self.enter(|state| state.end_call(peer, request, answer));
+        self.with_state(|state| state.end_call(peer, request, answer));
     }
 
-    /// Waits for committed entries that were not applied; `None` once the server was killed.
+    /// Waits for committed entries that have not been applied yet, and returns them. Returns `None`
+    /// once the server has been killed.
     pub(crate) fn await_committed(&self) -> Option<Vec<ApplyMsg>> {
         let mut state = self.state.lock();
         while !state.killed {
@@ -143,7 +151,7 @@ impl Server {
             if !messages.is_empty() {
                 return Some(messages);
             }
-            state = self.committed.wait(state);
+            state = self.wake_applier.wait(state);
         }
         None
     }
@@ -151,7 +159,7 @@ impl Server {
 
 impl Raft for Server {
     fn make(config: Config) -> Arc<Self> {
-        Self::make_with(&PAPER, config)
+        Self::make_with(&PAPER_RULES, config)
     }
 
     fn start(&self, command: Command) -> Option<Started> {
@@ -170,8 +178,12 @@ impl Raft for Server {
         let voter = Arc::clone(&self);
         vec![
             Service::new(SERVICE)
-                .method("RequestVote", move |args| voter.enter(|state| state.request_vote(&args)))
-                .method("AppendEntries", move |args| self.enter(|s| s.append_entries(args))),
+                .method("RequestVote", move |args| {
+                    voter.with_state(|state| state.request_vote(&args))
+                })
+                .method("AppendEntries", move |args| {
+                    self.with_state(|state| state.append_entries(args))
+                }),
         ]
     }
 }

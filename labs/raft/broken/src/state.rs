@@ -1,4 +1,4 @@
-//! The state of a server, and when it has something to send.
+//! Defines the state of a server, and decides when the server has requests to send.
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, ApplyMsg, LogIndex, RequestVoteArgs, RequestVoteReply,
@@ -7,32 +7,34 @@ use contracts::raft::{
 use labrt::time::{Duration, Instant};
 
 use crate::leader::Follower;
-use crate::rules::{Heard, Message, Rules};
-use crate::saved::Saved;
+use crate::persistence::Saved;
+use crate::rules::{MessageKind, Rules, TimerEvent};
 
-/// Everything that the lock protects. It neither waits nor sends; [`due`](Self::due) says what to
-/// send.
+/// The server state that the lock protects. Its methods never block or send messages. Instead,
+/// [`due_requests`](Self::due_requests) returns the requests to send.
 pub(crate) struct State {
     pub(crate) rules: &'static Rules,
     pub(crate) me: ServerId,
-    pub(crate) saved: Saved,
+    pub(crate) persistent: Saved,
     pub(crate) role: Role,
-    /// The other servers, in order. What a server knows of them counts while it leads.
+    /// The replication state of every other server, in order of ID. The indices are meaningful only
+    /// while this server is the leader.
     pub(crate) followers: Vec<Follower>,
     pub(crate) commit_index: LogIndex,
     pub(crate) last_applied: LogIndex,
-    /// When it stands for election, unless it leads.
-    pub(crate) election: Instant,
-    /// The time-out that was drawn first.
+    /// Time at which the server starts an election, unless it is the leader.
+    pub(crate) election_deadline: Instant,
+    /// The first election timeout that this server chose.
     pub(crate) first_timeout: Option<Duration>,
     pub(crate) has_led: bool,
     pub(crate) killed: bool,
-    /// What it has done since the lock was taken.
-    pub(crate) step: Step,
-    /// Whether the commit index has moved since the lock was taken.
-    pub(crate) commits: bool,
-    /// Until when the thread that sends is asleep.
-    pub(crate) sleeps_until: Option<Instant>,
+    /// The kind of work that the server has done since the lock was acquired.
+    pub(crate) step: StepKind,
+    /// Whether the commit index has changed since the lock was acquired.
+    pub(crate) commit_changed: bool,
+    /// Time at which the sender thread will wake up. `None` if the thread is awake, or sleeps
+    /// without a timeout.
+    pub(crate) sender_wake_time: Option<Instant>,
 }
 
 /// The role of a server (Figure 4).
@@ -40,26 +42,28 @@ pub(crate) struct State {
 pub(crate) enum Role {
     Follower,
     Candidate {
-        /// Who voted for it, once for each vote.
+        /// IDs of the servers that voted for this candidate. An ID appears once for each vote that
+        /// was counted.
         votes: Vec<ServerId>,
         unanswered: Vec<ServerId>,
-        /// When it asks those that have not answered.
-        asks: Instant,
+        /// Time at which the candidate next sends RequestVote to the servers in `unanswered`.
+        next_request: Instant,
     },
     Leader,
 }
 
-/// A step of a server, as far as it matters for what is saved.
+/// The kind of work that a server does while it holds its lock. Some bugs use the kind to decide
+/// whether to save state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
-    /// It did nothing that others have asked for.
-    Own,
-    /// It answered a candidate.
+pub(crate) enum StepKind {
+    /// The server did not handle a request or a reply from another server.
+    Local,
+    /// The server answered a RequestVote request.
     Vote { granted: bool },
-    /// It answered a leader.
-    Append { entries: bool, success: bool },
-    /// It heard an answer.
-    Answer,
+    /// The server answered an AppendEntries request.
+    Append { has_entries: bool, success: bool },
+    /// The server handled a reply to one of its own requests.
+    Reply,
 }
 
 /// A request to another server.
@@ -69,53 +73,54 @@ pub(crate) enum Request {
     Append(AppendEntriesArgs),
 }
 
-/// The answer to one.
+/// Another server's reply to a `Request`.
 #[derive(Clone, Debug)]
-pub(crate) enum Answer {
+pub(crate) enum Reply {
     Vote(RequestVoteReply),
     Append(AppendEntriesReply),
 }
 
 impl State {
-    /// A follower with what was `saved`.
+    /// Creates the state of a follower that starts with the given persistent state.
     pub(crate) fn new(
         rules: &'static Rules,
         me: ServerId,
         others: impl Iterator<Item = ServerId>,
-        saved: Saved,
+        persistent: Saved,
     ) -> Self {
-        let (now, next) = (Instant::now(), saved.log.last_index() + 1);
+        let (now, next) = (Instant::now(), persistent.log.last_index() + 1);
         let mut state = Self {
             rules,
             me,
-            saved,
+            persistent,
             role: Role::Follower,
             followers: others.map(|id| Follower::new(id, next, 0, now)).collect(),
             commit_index: 0,
             last_applied: 0,
-            election: now,
+            election_deadline: now,
             first_timeout: None,
             has_led: false,
             killed: false,
-            step: Step::Own,
-            commits: false,
-            sleeps_until: None,
+            step: StepKind::Local,
+            commit_changed: false,
+            sender_wake_time: None,
         };
         state.restart_timer();
         state
     }
 
-    /// How many servers the cluster has.
-    pub(crate) fn servers(&self) -> usize {
+    /// Returns the number of servers in the cluster, including this server.
+    pub(crate) fn cluster_size(&self) -> usize {
         self.followers.len() + 1
     }
 
-    pub(crate) fn others(&self) -> impl Iterator<Item = ServerId> {
+    pub(crate) fn peer_ids(&self) -> impl Iterator<Item = ServerId> {
         self.followers.iter().map(|follower| follower.id)
     }
 
-    /// The view of another server.
-    pub(crate) fn follower(&mut self, id: ServerId) -> &mut Follower {
+    /// Returns the replication state of server `id`. Panics if `id` is not another server of the
+    /// cluster.
+    pub(crate) fn follower_mut(&mut self, id: ServerId) -> &mut Follower {
         let mut followers = self.followers.iter_mut();
         followers.find(|follower| follower.id == id).expect("another server of the cluster")
     }
@@ -124,12 +129,13 @@ impl State {
         matches!(self.role, Role::Leader)
     }
 
-    /// What to send now, and to whom.
-    pub(crate) fn due(&mut self) -> Vec<(ServerId, Request)> {
-        (self.rules.looks_around)(self);
-        if !self.is_leader() && Instant::now() >= self.election {
-            if (self.rules.stands)(self) {
-                self.stand();
+    /// Returns the requests that are due now, each with its recipient. First starts an election if
+    /// the election timer has expired.
+    pub(crate) fn due_requests(&mut self) -> Vec<(ServerId, Request)> {
+        (self.rules.before_tick)(self);
+        if !self.is_leader() && Instant::now() >= self.election_deadline {
+            if (self.rules.should_start_election)(self) {
+                self.start_election();
             } else {
                 self.restart_timer();
             }
@@ -137,85 +143,88 @@ impl State {
         let now = Instant::now();
         let requests = match &self.role {
             Role::Follower => Vec::new(),
-            Role::Candidate { .. } => self.due_ballots(now),
+            Role::Candidate { .. } => self.due_vote_requests(now),
             Role::Leader => self.due_appends(now),
         };
         for (peer, _) in &requests {
-            self.follower(*peer).calls += 1;
+            self.follower_mut(*peer).pending_calls += 1;
         }
         requests
     }
 
-    /// A call is over; `None` when it was not answered.
-    pub(crate) fn end_call(&mut self, peer: ServerId, request: &Request, answer: Option<Answer>) {
-        self.follower(peer).calls -= 1;
-        match (request, answer) {
-            (Request::Vote(args), Some(Answer::Vote(reply))) => {
+    /// Handles the result of a finished call to `peer`. `reply` is `None` if the call got no reply.
+    pub(crate) fn end_call(&mut self, peer: ServerId, request: &Request, reply: Option<Reply>) {
+        self.follower_mut(peer).pending_calls -= 1;
+        match (request, reply) {
+            (Request::Vote(args), Some(Reply::Vote(reply))) => {
                 self.handle_vote_reply(peer, args, &reply);
             }
-            (Request::Append(args), Some(Answer::Append(reply))) => {
+            (Request::Append(args), Some(Reply::Append(reply))) => {
                 self.handle_append_reply(peer, args, &reply);
             }
             _ => {}
         }
     }
 
-    /// When something is due next, if nothing happens.
-    pub(crate) fn next_due(&self) -> Option<Instant> {
+    /// Returns when the next request or election timeout is due, if no message arrives before then.
+    pub(crate) fn next_deadline(&self) -> Option<Instant> {
         match &self.role {
-            Role::Leader => self.next_append(),
-            Role::Follower => Some(self.election),
-            Role::Candidate { .. } => {
-                Some(self.next_ballots().map_or(self.election, |next| next.min(self.election)))
-            }
+            Role::Leader => self.next_append_time(),
+            Role::Follower => Some(self.election_deadline),
+            Role::Candidate { .. } => Some(
+                self.next_vote_request_time()
+                    .map_or(self.election_deadline, |next| next.min(self.election_deadline)),
+            ),
         }
     }
 
-    /// Looks at the term of a message, and enters it if it is later (§5.1).
-    pub(crate) fn observe(&mut self, message: Message, term: Term) {
-        if term > self.saved.term && (self.rules.enters_term)(self, message) {
-            let vote = (self.rules.vote_in_new_term)(self.saved.voted_for);
-            self.saved.enter_term(term, vote);
-            self.follow();
+    /// Enters `term` as a follower, if the term of `message` is higher than the current term
+    /// (§5.1).
+    pub(crate) fn observe_term(&mut self, message: MessageKind, term: Term) {
+        if term > self.persistent.term && (self.rules.adopts_higher_term)(self, message) {
+            let vote = (self.rules.vote_in_new_term)(self.persistent.voted_for);
+            self.persistent.enter_term(term, vote);
+            self.become_follower();
         }
     }
 
-    /// Becomes a follower. A leader had no timer, and needs one now.
-    pub(crate) fn follow(&mut self) {
+    /// Makes this server a follower. A former leader also restarts its election timer, because the
+    /// timer does not run while a server is leader.
+    pub(crate) fn become_follower(&mut self) {
         if self.is_leader() {
             self.restart_timer();
         }
         self.role = Role::Follower;
     }
 
-    /// Restarts the election timer if this is a reason to.
-    pub(crate) fn heard(&mut self, what: Heard) {
-        if (self.rules.restarts_timer)(what) {
+    /// Restarts the election timer if the rules require a restart for `event`.
+    pub(crate) fn on_timer_event(&mut self, event: TimerEvent) {
+        if (self.rules.restarts_timer)(event) {
             self.restart_timer();
         }
     }
 
     pub(crate) fn restart_timer(&mut self) {
-        let timeout = (self.rules.timeout)(self.first_timeout);
+        let timeout = (self.rules.election_timeout)(self.first_timeout);
         self.first_timeout.get_or_insert(timeout);
-        self.election = Instant::now() + timeout;
+        self.election_deadline = Instant::now() + timeout;
     }
 
     pub(crate) fn commit_up_to(&mut self, index: LogIndex) {
-        let before = self.commit_index;
-        self.commit_index = (self.rules.commit_index)(before, index);
-        self.commits |= self.commit_index != before;
+        let old_index = self.commit_index;
+        self.commit_index = (self.rules.next_commit_index)(old_index, index);
+        self.commit_changed |= self.commit_index != old_index;
     }
 
-    /// The committed entries that were not applied, which they are from now on.
+    /// Returns the committed entries that have not been applied yet, and marks them as applied.
     pub(crate) fn take_committed(&mut self) -> Vec<ApplyMsg> {
         let indices = self.last_applied + 1..=self.commit_index;
         let messages: Vec<ApplyMsg> = indices
-            .zip(self.saved.log.behind(self.last_applied))
+            .zip(self.persistent.log.entries_after(self.last_applied))
             .map(|(index, entry)| ApplyMsg { index, command: entry.command.clone() })
             .collect();
         self.last_applied += messages.len() as LogIndex;
-        self.saved.applied = self.last_applied;
+        self.persistent.applied = self.last_applied;
         messages
     }
 }

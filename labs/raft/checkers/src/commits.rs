@@ -1,314 +1,351 @@
-//! The committed entries (§5.3, §5.4.2).
+//! Computes which entries are committed, and checks commit indices and applied commands against
+//! them (§5.3, §5.4.2).
 //!
-//! An entry *can be committed* once a majority has acknowledged, to the leader of a term, a log
-//! that goes through it up to an entry of that term. This is found from the acknowledgements alone;
-//! the leader itself counts with what it has sent. If all hold an entry, its term does not matter.
-//! An entry *is committed* once somebody says so, who must be able to: the leader by its commit
-//! index, or a server by applying. A leader may send an entry before it has stored it, so its own
-//! copy in a majority does not prove that the entry is committed.
+//! An entry is *committable* once a majority has acknowledged a log that contains the entry and
+//! ends with an entry of the leader's term. This is computed from the acknowledgements alone. The
+//! leader is assumed to have the entries that it has sent. If all servers have an entry, its term
+//! does not matter.
+//!
+//! A committable entry is *committed* once a server that can know this declares it. The leader does
+//! so with its commit index, and any server does so by applying the entry. The two states differ
+//! because a leader may send an entry before storing it. A majority that includes the leader
+//! therefore does not prove that the entry is committed.
 
 use crate::{Command, LogIndex, ServerId, Term};
 use raft_trace::Property::{CommitRule, NoGaps, StateMachineSafety};
 
 use super::Checkers;
-use super::history::{EventKind, Moment};
-use super::server::{Leader, Shown};
+use super::history::{Event, EventKind};
+use super::server::{Leader, ObservedLog};
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, EntrySeen, Position};
 use protocol::cluster::name_servers;
 
-/// An entry that can be committed.
+/// A log entry that enough servers have acknowledged for it to be committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct CommittableEntry {
     term: Term,
     command: u64,
-    /// How many of the entries up to this one may be blank.
-    blanks: LogIndex,
+    /// Number of entries up to and including this entry that may be blank (not submitted by a
+    /// client).
+    blank_count: LogIndex,
 }
 
-/// The committed part of the log.
+/// The entries that are committed, or that enough servers have acknowledged to commit them.
 #[derive(Debug, Default)]
 pub(crate) struct Commits {
-    /// Entries that can be committed; the first has index 1.
-    possible: Vec<CommittableEntry>,
-    /// The term of the leader to whom the last of them was acknowledged.
-    acknowledged_in: Term,
-    /// The majorities that hold these entries, in order of their ends.
+    /// The entries that enough servers have acknowledged to commit them. The first element has log
+    /// index 1.
+    committable: Vec<CommittableEntry>,
+    /// The term of the leader to which the last committable entry was acknowledged.
+    acknowledged_term: Term,
+    /// The majorities that have the committable entries, sorted by their last index.
     majorities: Vec<Majority>,
-    /// For each entry that is committed, a term in or before which that happened.
-    said_in: Vec<Term>,
+    /// For each committed entry, an upper bound for the term in which it was committed.
+    commit_terms: Vec<Term>,
 }
 
-/// A majority that holds a part of the entries that can be committed.
+/// A majority of servers that has a range of the committable entries.
 #[derive(Debug)]
 struct Majority {
-    /// The last index of that part; it begins after the majority before.
-    to: LogIndex,
-    /// The servers of the majority, each with what it has acknowledged, or shown as the leader.
-    holders: Vec<Moment>,
+    /// The last log index of the range that this majority has. The range starts after the range of
+    /// the previous majority.
+    last_index: LogIndex,
+    /// One event for each server in the majority. The event is the acknowledgement of a follower,
+    /// or the moment when the leader's own log was observed.
+    holders: Vec<Event>,
 }
 
 impl Commits {
-    /// The last index that can be committed.
-    pub(crate) fn possible_to(&self) -> LogIndex {
-        self.possible.len() as LogIndex
+    /// Returns the highest index that can be committed.
+    pub(crate) fn last_committable(&self) -> LogIndex {
+        self.committable.len() as LogIndex
     }
 
-    /// The last entry that was committed before `term`.
-    pub(crate) fn before(&self, term: Term) -> Position {
-        let index = match self.said_in.last() {
-            Some(last) if *last < term => self.said_in.len(),
-            _ => self.said_in.partition_point(|said| *said < term),
+    /// Returns the position of the last entry that was committed before `term`.
+    pub(crate) fn last_committed_before(&self, term: Term) -> Position {
+        let index = match self.commit_terms.last() {
+            Some(last) if *last < term => self.commit_terms.len(),
+            _ => self.commit_terms.partition_point(|commit_term| *commit_term < term),
         };
-        match index.checked_sub(1).and_then(|slot| self.possible.get(slot)) {
+        match index.checked_sub(1).and_then(|slot| self.committable.get(slot)) {
             Some(entry) => Position { index: index as LogIndex, term: entry.term },
             None => Position::default(),
         }
     }
 
-    /// The terms of the entries that can be committed.
+    /// Returns the term of each entry that can be committed.
     #[cfg(test)]
     pub(crate) fn terms(&self) -> Vec<Term> {
-        self.possible.iter().map(|entry| entry.term).collect()
+        self.committable.iter().map(|entry| entry.term).collect()
     }
 
-    /// The hash of the command that can be committed at `index`.
+    /// Returns the hash of the command that can be committed at `index`, if any.
     pub(crate) fn command_at(&self, index: LogIndex) -> Option<u64> {
-        self.at(index).map(|entry| entry.command)
+        self.entry_at(index).map(|entry| entry.command)
     }
 
-    /// How many of the entries up to `index` may be blank; 0 beyond those that can be committed.
-    pub(crate) fn blanks_to(&self, index: LogIndex) -> LogIndex {
-        self.at(index).map_or(0, |entry| entry.blanks)
+    /// Returns how many entries up to `index` may be blank (not submitted by a client). Returns 0
+    /// if `index` cannot be committed.
+    pub(crate) fn blanks_up_to(&self, index: LogIndex) -> LogIndex {
+        self.entry_at(index).map_or(0, |entry| entry.blank_count)
     }
 
-    /// The term of the entry that can be committed at `index`.
+    /// Returns the term of the entry that can be committed at `index`, if any.
     pub(crate) fn term_at(&self, index: LogIndex) -> Option<Term> {
-        self.at(index).map(|entry| entry.term)
+        self.entry_at(index).map(|entry| entry.term)
     }
 
-    fn at(&self, index: LogIndex) -> Option<CommittableEntry> {
-        self.possible.get(index.checked_sub(1)? as usize).copied()
+    fn entry_at(&self, index: LogIndex) -> Option<CommittableEntry> {
+        self.committable.get(index.checked_sub(1)? as usize).copied()
     }
 
-    /// Whether a majority that holds a log up to `end`, an entry of its leader's own term, says
-    /// more than is known.
+    /// Returns whether a majority that has the log up to `end` would change the known committable
+    /// entries. `end` must be an entry of the leader's own term.
     ///
-    /// A later leader has all that was committed before its term (§5.4). So what could be committed
-    /// and is not in its log never was, however long it is; and what only an older leader could
-    /// commit, and is not in what is known, never will be.
-    fn is_news(&self, end: Position) -> bool {
-        (end.term, end.index) > (self.acknowledged_in, self.possible_to())
+    /// Terms are compared first, because a later leader has all entries that were committed before
+    /// its term (§5.4). A committable entry that the later leader lacks was never committed,
+    /// however long its log was. Likewise, an entry that only an older leader could commit will
+    /// never be committed, unless it is already in the known entries.
+    fn is_new_commit(&self, end: Position) -> bool {
+        (end.term, end.index) > (self.acknowledged_term, self.last_committable())
     }
 
-    /// Replaces the entries after index `kept`, which can be committed no more, with `entries`,
-    /// which `holders` hold. They come last first, each with whether it may be blank.
-    fn replace(&mut self, kept: LogIndex, entries: Vec<(EntrySeen, bool)>, holders: Vec<Moment>) {
-        self.possible.truncate(kept as usize);
-        let mut blanks = self.blanks_to(kept);
+    /// Replaces the committable entries after `kept_index` with `entries`, because the old entries
+    /// can no longer be committed.
+    ///
+    /// `entries` is in reverse order, and each flag says whether the entry may be blank (not
+    /// submitted by a client). `holders` is the majority that has the new entries.
+    fn replace_suffix(
+        &mut self,
+        kept_index: LogIndex,
+        entries: Vec<(EntrySeen, bool)>,
+        holders: Vec<Event>,
+    ) {
+        self.committable.truncate(kept_index as usize);
+        let mut blank_count = self.blanks_up_to(kept_index);
         for (EntrySeen { term, command }, may_be_blank) in entries.into_iter().rev() {
-            blanks += LogIndex::from(may_be_blank);
-            self.possible.push(CommittableEntry { term, command, blanks });
+            blank_count += LogIndex::from(may_be_blank);
+            self.committable.push(CommittableEntry { term, command, blank_count });
         }
         for majority in &mut self.majorities {
-            majority.to = majority.to.min(kept);
+            majority.last_index = majority.last_index.min(kept_index);
         }
-        self.majorities.push(Majority { to: self.possible_to(), holders });
+        self.majorities.push(Majority { last_index: self.last_committable(), holders });
         let mut end = 0;
-        self.majorities.retain(|majority| majority.to > std::mem::replace(&mut end, majority.to));
+        self.majorities.retain(|majority| {
+            majority.last_index > std::mem::replace(&mut end, majority.last_index)
+        });
     }
 
-    /// The majority by which `index` can be committed.
-    pub(crate) fn majority_of(&self, index: LogIndex) -> &[Moment] {
-        let first = self.majorities.partition_point(|majority| majority.to < index);
+    /// Returns one event for each server of the majority that makes `index` committable.
+    pub(crate) fn majority_of(&self, index: LogIndex) -> &[Event] {
+        let first = self.majorities.partition_point(|majority| majority.last_index < index);
         self.majorities.get(first).map_or(&[], |majority| &majority.holders)
     }
 
-    /// Everything up to `index` is committed, by a leader of `term` or an earlier one.
-    fn said(&mut self, index: LogIndex, term: Term) {
-        let index = index.min(self.possible_to()) as usize;
-        if self.said_in.len() < index {
-            self.said_in.resize(index, term);
+    /// Records that all entries up to `index` were committed in `term` or earlier.
+    fn mark_committed(&mut self, index: LogIndex, term: Term) {
+        let index = index.min(self.last_committable()) as usize;
+        if self.commit_terms.len() < index {
+            self.commit_terms.resize(index, term);
         }
     }
 }
 
 impl Leader {
-    /// The log that each server holds, by what it has acknowledged; the leader by what it has
-    /// shown.
-    fn held(&self) -> Vec<Shown> {
-        let mut held = self.acknowledged.clone();
-        held[self.server] = self.log;
-        held
+    /// Returns the log that each server has. This is the acknowledged log for a follower, and the
+    /// longest observed log for the leader.
+    fn held_logs(&self) -> Vec<ObservedLog> {
+        let mut logs = self.acked_logs.clone();
+        logs[self.server] = self.log;
+        logs
     }
 
-    /// Those who hold the log of this leader of `term` up to `index`, and when they said so.
-    fn holders(&self, term: Term, index: LogIndex) -> Vec<Moment> {
-        let moment = |(server, Shown { end: last, at })| {
-            let what = match self.server {
-                leader if leader == server => EventKind::Shows { term, last },
+    /// Returns one event for each server that has this leader's log up to `index`. The event
+    /// records when that log was acknowledged or observed. `term` is the leader's term.
+    fn holder_events(&self, term: Term, index: LogIndex) -> Vec<Event> {
+        let to_event = |(server, ObservedLog { end: last, observed_at: at })| {
+            let kind = match self.server {
+                leader if leader == server => EventKind::LeaderHasEntry { term, last },
                 leader => EventKind::Acknowledges { term, leader, last },
             };
-            Moment { at, server, what }
+            Event { time: at, server, kind }
         };
-        let held = self.held().into_iter().enumerate();
-        held.filter(|(_, shown)| shown.end.index >= index).map(moment).collect()
+        let logs = self.held_logs().into_iter().enumerate();
+        logs.filter(|(_, log)| log.end.index >= index).map(to_event).collect()
     }
 }
 
 impl Checkers {
-    /// Whether the votes that elect leaders travel where they are seen.
+    /// Returns whether the checkers can observe the votes that elect leaders.
     pub(crate) fn sees_votes(&self) -> bool {
-        self.tapped && self.servers.len() > 1 && self.coverage.sees_votes()
+        self.sees_traffic && self.servers.len() > 1 && self.coverage.sees_votes()
     }
 
-    /// Whether the entries that servers hold and commit travel where they are seen.
+    /// Returns whether the checkers can observe the entries that servers store and commit.
     pub(crate) fn sees_entries(&self) -> bool {
-        self.tapped && self.servers.len() > 1 && self.coverage.sees_entries()
+        self.sees_traffic && self.servers.len() > 1 && self.coverage.sees_entries()
     }
 
-    /// Whether both do.
-    pub(crate) fn sees_all(&self) -> bool {
+    /// Returns whether the checkers can observe both votes and log entries.
+    pub(crate) fn sees_votes_and_entries(&self) -> bool {
         self.sees_votes() && self.sees_entries()
     }
 
-    /// Whether anybody has said that `index` is committed, or has applied it.
-    pub(crate) fn is_said(&self, index: LogIndex) -> bool {
-        index <= self.commits.said_in.len() as LogIndex
+    /// Returns whether any server has declared `index` committed, or has applied it.
+    pub(crate) fn is_committed(&self, index: LogIndex) -> bool {
+        index <= self.commits.commit_terms.len() as LogIndex
     }
 
-    /// `follower` has acknowledged to the leader of `term` a log that ends in `last`.
-    pub(crate) fn acknowledged(&mut self, follower: ServerId, term: Term, last: Position) {
+    /// Records that `follower` has acknowledged the log up to `last` to the leader of `term`, and
+    /// updates the committable entries.
+    pub(crate) fn record_ack(&mut self, follower: ServerId, term: Term, last: Position) {
         let majority = self.majority();
         let Some(leader) = self.leaders.get_mut(&term) else { return };
-        leader.acknowledged[follower].grow(last, self.history.now);
-        if !self.commits.is_news(Position { index: last.index, term }) {
+        leader.acked_logs[follower].extend_to(last, self.history.now);
+        if !self.commits.is_new_commit(Position { index: last.index, term }) {
             return;
         }
-        let held = leader.held();
-        let mut matched: Vec<LogIndex> = held.iter().map(|shown| shown.end.index).collect();
-        matched.sort_unstable();
-        let index = matched[matched.len() - majority];
+        let logs = leader.held_logs();
+        let mut match_indices: Vec<LogIndex> = logs.iter().map(|log| log.end.index).collect();
+        match_indices.sort_unstable();
+        let index = match_indices[match_indices.len() - majority];
         let end = Position { index, term };
-        // Terms do not decrease along a log, so an older term here means that none of the leader's
-        // own entries is on a majority. Only this leader makes entries of its term; what it has
-        // sent between this one and its last may not have left yet.
-        if self.chain.command(end).is_some() && self.commits.is_news(end) {
-            let holders = leader.holders(term, index);
-            self.can_commit(term, end, holders);
+        // Look up only the entry at `index` that has the leader's term. Terms never decrease along
+        // a log, so an older term at `index` means that no entry of the leader's term is on a
+        // majority. Only this leader creates entries of its term, so the lookup does not need the
+        // later entries of its log, which may not have been sent yet.
+        if self.entry_tree.command_at(end).is_some() && self.commits.is_new_commit(end) {
+            let holders = leader.holder_events(term, index);
+            self.mark_committable(term, end, holders);
             return;
         }
-        // No later leader can lack an entry that every server holds, whatever its term (§5.4.2).
-        let index = matched[0];
-        if let Some(own) = self.chain.term_at(leader.log.end, index)
+        // An entry that every server has is committable whatever its term is, because no later
+        // leader can lack it (§5.4.2).
+        let index = match_indices[0];
+        if let Some(entry_term) = self.entry_tree.term_at(leader.log.end, index)
             && index > 0
-            && self.commits.term_at(index) != Some(own)
+            && self.commits.term_at(index) != Some(entry_term)
         {
-            let holders = leader.holders(term, index);
-            self.can_commit(term, Position { index, term: own }, holders);
+            let holders = leader.holder_events(term, index);
+            self.mark_committable(term, Position { index, term: entry_term }, holders);
         }
     }
 
-    /// Everything up to `end` can be committed, since `holders` hold it in `term`.
-    fn can_commit(&mut self, term: Term, end: Position, holders: Vec<Moment>) {
+    /// Marks all entries up to `end` as committable, because the servers in `holders` have these
+    /// entries in `term`.
+    fn mark_committable(&mut self, term: Term, end: Position, holders: Vec<Event>) {
         let mut entries = Vec::new();
-        let mut place = end;
-        while place.index > 0 && self.commits.at(place.index).map(|e| e.term) != Some(place.term) {
-            let (Some(command), Some(before)) =
-                (self.chain.command(place), self.chain.before(place))
+        let mut position = end;
+        while position.index > 0
+            && self.commits.entry_at(position.index).map(|entry| entry.term) != Some(position.term)
+        {
+            let (Some(command), Some(previous)) =
+                (self.entry_tree.command_at(position), self.entry_tree.predecessor(position))
             else {
                 return;
             };
-            let entry = EntrySeen { term: place.term, command };
+            let entry = EntrySeen { term: position.term, command };
             entries.push((entry, self.may_be_blank(command)));
-            place = before;
+            position = previous;
         }
-        // What could be committed and was not may be overwritten: its leader may have lost its own
-        // copy, which counts here, in a crash.
-        if place.index >= self.commits.said_in.len() as LogIndex {
-            self.commits.replace(place.index, entries, holders);
-            self.commits.acknowledged_in = term;
+        // Entries that are committable but not yet committed may be overwritten. Their majority may
+        // include the leader, which may have lost its copy in a crash.
+        if position.index >= self.commits.commit_terms.len() as LogIndex {
+            self.commits.replace_suffix(position.index, entries, holders);
+            self.commits.acknowledged_term = term;
         }
     }
 
-    /// Whether `index` cannot be committed by the messages that were read, but may be by others.
+    /// Returns whether the parsed messages do not make `index` committable, but unparsed messages
+    /// may. If so, the checks of entries are disabled.
     pub(crate) fn is_hidden_commit(&mut self, index: LogIndex) -> bool {
-        index > self.commits.possible_to() && self.excuses_commit(index)
+        index > self.commits.last_committable() && self.opaque_explains_commit(index)
     }
 
-    /// A leader says in an AppendEntries up to where the log is committed.
-    pub(crate) fn claims(&mut self, server: ServerId, append: &Append) -> SafetyResult {
+    /// Checks the commit index in an AppendEntries request that the leader `server` sends.
+    pub(crate) fn check_commit_claim(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         if !self.sees_entries() || append.commit == 0 || self.is_hidden_commit(append.commit) {
             return Ok(());
         }
-        self.coverage.count(CommitRule);
+        self.coverage.count_check(CommitRule);
         let (commit, term) = (append.commit, append.term);
-        self.may_count_itself(server, commit);
-        if commit > self.commits.said_in.len() as LogIndex {
-            self.history.add(server, EventKind::Claims { term, commit });
+        self.allow_early_commit(server, commit);
+        if commit > self.commits.commit_terms.len() as LogIndex {
+            self.history.add(server, EventKind::AnnouncesCommit { term, commit });
         }
-        let who = || {
+        let claim = || {
             format!("server {server}, leader of term {term}, says that index {commit} is committed")
         };
-        if commit > self.commits.possible_to() {
-            return Err(self.uncommitted(who(), commit).servers([server]).terms([term]));
+        if commit > self.commits.last_committable() {
+            return Err(self
+                .uncommitted_violation(claim(), commit)
+                .servers([server])
+                .terms([term]));
         }
-        if commit > self.servers[server].commit_heard {
-            return Err(self.unheard(who(), server, CommitRule).index(commit).terms([term]));
+        if commit > self.servers[server].known_commit {
+            return Err(self
+                .unknown_commit_violation(claim(), server, CommitRule)
+                .index(commit)
+                .terms([term]));
         }
-        self.commits.said(commit, term);
-        let told = &mut self.servers[server].commit_told;
-        *told = (*told).max(commit);
-        let later: Vec<Term> = self.leaders.range(term + 1..).map(|(later, _)| *later).collect();
-        later.into_iter().try_for_each(|later| self.is_complete(later))
+        self.commits.mark_committed(commit, term);
+        let announced = &mut self.servers[server].announced_commit;
+        *announced = (*announced).max(commit);
+        let later_terms: Vec<Term> =
+            self.leaders.range(term + 1..).map(|(later_term, _)| *later_term).collect();
+        later_terms.into_iter().try_for_each(|later_term| self.check_completeness(later_term))
     }
 
-    /// A state machine applies `command`.
-    pub(crate) fn applies(
+    /// Checks that `server` is allowed to apply `command` at `index`.
+    pub(crate) fn check_apply(
         &mut self,
         server: ServerId,
         index: LogIndex,
         command: Command<'_>,
     ) -> SafetyResult {
-        self.coverage.count(NoGaps);
-        self.coverage.count(StateMachineSafety);
+        self.coverage.count_check(NoGaps);
+        self.coverage.count_check(StateMachineSafety);
         self.history.add(server, EventKind::Applies { index });
         if !self.sees_entries() {
             return Ok(());
         }
-        self.may_count_itself(server, index);
-        let mut own = self.entry_applied(index, command.hash);
-        if own.is_none() && self.may_have_counted(server, index, command.hash) {
-            own = self.entry_applied(index, command.hash);
+        self.allow_early_commit(server, index);
+        let mut log_index = self.find_applied_entry(index, command.hash);
+        if log_index.is_none() && self.try_early_commit(server, index, command.hash) {
+            log_index = self.find_applied_entry(index, command.hash);
         }
-        let Some(index) = own else {
-            return self.applies_no_entry(server, index, command);
+        let Some(index) = log_index else {
+            return self.check_unmatched_apply(server, index, command);
         };
-        self.may_count_itself(server, index);
-        self.coverage.count(CommitRule);
-        let Some(entry) = self.commits.at(index) else { return Ok(()) };
-        let place = Position { index, term: entry.term };
-        self.was_brought(server, place, Command { hash: entry.command, ..command })?;
-        self.has_heard_of_commit(server, index)?;
-        let latest = self.leaders.last_key_value().map_or(entry.term, |(term, _)| *term);
-        self.commits.said(index, latest);
+        self.allow_early_commit(server, index);
+        self.coverage.count_check(CommitRule);
+        let Some(entry) = self.commits.entry_at(index) else { return Ok(()) };
+        let position = Position { index, term: entry.term };
+        self.check_command_origin(server, position, Command { hash: entry.command, ..command })?;
+        self.check_commit_is_known(server, index)?;
+        let latest_term = self.leaders.last_key_value().map_or(entry.term, |(term, _)| *term);
+        self.commits.mark_committed(index, latest_term);
         Ok(())
     }
 
-    /// A state machine applies a `command` that cannot be committed at `index`.
-    fn applies_no_entry(
+    /// Handles an applied `command` that matches no committable entry at `index`. This is a
+    /// violation, unless unparsed messages may explain it.
+    fn check_unmatched_apply(
         &mut self,
         server: ServerId,
         index: LogIndex,
         command: Command<'_>,
     ) -> SafetyResult {
-        if self.excuses_commit(index) {
+        if self.opaque_explains_commit(index) {
             return Ok(());
         }
-        self.coverage.count(CommitRule);
+        self.coverage.count_check(CommitRule);
         let Some(term) = self.commits.term_at(index) else {
-            let follows = self.leaders.values().next_back().is_some_and(|of| of.server != server);
-            let who = if follows && index > self.servers[server].commit_heard {
+            let is_follower =
+                self.leaders.values().next_back().is_some_and(|leader| leader.server != server);
+            let claim = if is_follower && index > self.servers[server].known_commit {
                 format!(
                     "server {server}, a follower, applies index {index} before any leader has said \
                      that it is committed"
@@ -316,7 +353,7 @@ impl Checkers {
             } else {
                 format!("server {server} applies index {index}")
             };
-            return Err(self.uncommitted(who, index).servers([server]));
+            return Err(self.uncommitted_violation(claim, index).servers([server]));
         };
         let message = format!(
             "server {server} applies {command} at index {index}; a majority holds another command \
@@ -328,21 +365,22 @@ impl Checkers {
             .index(index))
     }
 
-    /// Somebody takes `index` as committed, which it cannot be: says what is wanting, by what the
-    /// latest leader could know.
-    pub(crate) fn uncommitted(&self, who: String, index: LogIndex) -> Violation {
-        let why = self.leaders.iter().next_back().map_or_else(
+    /// Builds the violation for a server that treats `index` as committed, although it cannot be
+    /// committed. The message starts with `claim`, and then explains which condition the latest
+    /// leader has not met.
+    pub(crate) fn uncommitted_violation(&self, claim: String, index: LogIndex) -> Violation {
+        let reason = self.leaders.iter().next_back().map_or_else(
             || "nobody has led yet".to_owned(),
-            |(term, leader)| self.is_wanting(*term, leader, index),
+            |(term, leader)| self.explain_uncommitted(*term, leader, index),
         );
-        Violation::new(CommitRule, format!("{who}; {why}")).index(index)
+        Violation::new(CommitRule, format!("{claim}; {reason}")).index(index)
     }
 
-    fn is_wanting(&self, term: Term, leader: &Leader, index: LogIndex) -> String {
-        let holds =
-            |(server, shown): (ServerId, Shown)| (shown.end.index >= index).then_some(server);
+    fn explain_uncommitted(&self, term: Term, leader: &Leader, index: LogIndex) -> String {
+        let as_holder =
+            |(server, log): (ServerId, ObservedLog)| (log.end.index >= index).then_some(server);
         let holders: Vec<ServerId> =
-            leader.held().into_iter().enumerate().filter_map(holds).collect();
+            leader.held_logs().into_iter().enumerate().filter_map(as_holder).collect();
         let server = leader.server;
         if holders.len() >= self.majority() {
             return format!(
@@ -353,7 +391,7 @@ impl Checkers {
         let others: Vec<ServerId> = holders.into_iter().filter(|other| *other != server).collect();
         let who = match others.as_slice() {
             [] => "no other server has".to_owned(),
-            [one] => format!("only server {one} has"),
+            [follower] => format!("only server {follower} has"),
             others => format!("only {} have", name_servers(others)),
         };
         format!(

@@ -1,128 +1,153 @@
-//! How closely a run was watched: a property that was not observed never counts as holding.
+//! Counts the checks of each property, and records which checks were disabled. A property that
+//! could not be observed is never reported as holding.
 
 use std::collections::BTreeSet;
 
 use crate::{APPEND_ENTRIES, REQUEST_VOTE};
 use raft_trace::Property;
 
-/// Most methods that are named where traffic was not understood.
-const NAMED_METHODS: usize = 3;
+/// Maximum number of RPC method names in a message about traffic that could not be parsed.
+const MAX_LISTED_METHODS: usize = 3;
 
-/// How closely a run was watched for one property.
+/// How thoroughly one property was checked in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Watched {
-    /// The property.
+    /// The property that was checked.
     pub property: Property,
-    /// How often something was seen that could have violated it.
+    /// Number of observed events that could have violated the property.
     pub checks: u64,
-    /// Which of the submission's messages hide it, with the remedy; none while it is observed.
+    /// Explains which messages of the submission prevent checking the property, and how to fix
+    /// that. `None` if the property can be checked.
     pub hidden: Option<String>,
 }
 
-/// Counts what was checked, and what could not be.
+/// The number of checks of each property, and the reasons why checks were disabled.
 #[derive(Debug, Default)]
 pub(crate) struct Coverage {
     checks: [u64; Property::ALL.len()],
-    /// Methods of the opaque messages that have reached a server.
-    opaque: BTreeSet<Box<str>>,
-    /// Why votes are out of sight, with the remedy.
-    hidden_votes: Option<String>,
-    /// Why entries are out of sight, with the remedy.
-    hidden_entries: Option<String>,
-    /// Whether no contract binds the servers. A reason then has no remedy.
-    pub(crate) is_unbound: bool,
+    /// The RPC methods of the opaque (unparsed) messages that have reached a server.
+    opaque_methods: BTreeSet<Box<str>>,
+    /// The reason why votes cannot be observed, with advice on how to fix that.
+    hidden_votes_reason: Option<String>,
+    /// The reason why log entries cannot be observed, with advice on how to fix that.
+    hidden_entries_reason: Option<String>,
+    /// Whether the servers are free to use other message types than the contract's types. If so,
+    /// the reason for a disabled check contains no advice.
+    pub(crate) has_no_contract: bool,
 }
 
 impl Coverage {
-    /// Something was seen that could have violated `property`.
-    pub(crate) fn count(&mut self, property: Property) {
+    /// Counts one observed event that could have violated `property`.
+    pub(crate) fn count_check(&mut self, property: Property) {
         self.checks[property as usize] += 1;
     }
 
-    /// Notes that an opaque message of `method` has reached a server.
-    pub(crate) fn opaque(&mut self, method: &str) {
-        if self.opaque.len() <= NAMED_METHODS && !self.opaque.contains(method) {
-            self.opaque.insert(method.into());
+    /// Records that an opaque (unparsed) message of `method` has reached a server.
+    pub(crate) fn record_opaque_method(&mut self, method: &str) {
+        if self.opaque_methods.len() <= MAX_LISTED_METHODS && !self.opaque_methods.contains(method)
+        {
+            self.opaque_methods.insert(method.into());
         }
     }
 
     pub(crate) fn has_opaque_methods(&self) -> bool {
-        !self.opaque.is_empty()
+        !self.opaque_methods.is_empty()
     }
 
-    /// Stops the checks that need `method`, of which a `part` ("reply to") cannot be read.
-    pub(crate) fn unreadable(&mut self, method: &str, part: &str, why: &str) {
-        let hidden =
-            if method == REQUEST_VOTE { &mut self.hidden_votes } else { &mut self.hidden_entries };
-        let remedy =
-            if self.is_unbound { "" } else { "; give it the contract's fields, beside your own" };
-        hidden.get_or_insert_with(|| format!("a {part} {method} {why}{remedy}"));
+    /// Disables the checks that depend on `method`, because one of its messages cannot be parsed.
+    /// `part` specifies which message, such as "reply to".
+    pub(crate) fn record_unreadable(&mut self, method: &str, part: &str, reason: &str) {
+        let hidden_reason = if method == REQUEST_VOTE {
+            &mut self.hidden_votes_reason
+        } else {
+            &mut self.hidden_entries_reason
+        };
+        let remedy = if self.has_no_contract {
+            ""
+        } else {
+            "; give it the contract's fields, beside your own"
+        };
+        hidden_reason.get_or_insert_with(|| format!("a {part} {method} {reason}{remedy}"));
     }
 
-    pub(crate) fn candidates_are_misnamed(&mut self) {
-        self.hidden_votes.get_or_insert_with(|| {
+    pub(crate) fn record_wrong_candidate_id(&mut self) {
+        self.hidden_votes_reason.get_or_insert_with(|| {
             format!("a {REQUEST_VOTE} does not name its sender; number the servers from 0")
         });
     }
 
-    /// Some libraries begin each log with entries that hold the cluster's configuration.
-    pub(crate) fn logs_are_preset(&mut self) {
-        let remedy = if self.is_unbound { "" } else { "; leave them out of the messages' indices" };
-        self.hidden_entries.get_or_insert_with(|| {
+    /// Disables the checks of entries, because the logs start with entries that no leader created.
+    /// Some libraries store the cluster configuration in such entries.
+    pub(crate) fn record_preset_logs(&mut self) {
+        let remedy =
+            if self.has_no_contract { "" } else { "; leave them out of the messages' indices" };
+        self.hidden_entries_reason.get_or_insert_with(|| {
             format!("the logs begin with entries that no leader has made{remedy}")
         });
     }
 
-    pub(crate) fn votes_may_be_hidden(&mut self) {
-        let reason = self.travel("votes", REQUEST_VOTE);
-        self.hidden_votes.get_or_insert(reason);
+    pub(crate) fn disable_vote_checks(&mut self) {
+        let reason = self.format_opaque_reason("votes", REQUEST_VOTE);
+        self.hidden_votes_reason.get_or_insert(reason);
     }
 
-    pub(crate) fn entries_may_be_hidden(&mut self) {
-        let reason = self.travel("entries", APPEND_ENTRIES);
-        self.hidden_entries.get_or_insert(reason);
+    pub(crate) fn disable_entry_checks(&mut self) {
+        let reason = self.format_opaque_reason("entries", APPEND_ENTRIES);
+        self.hidden_entries_reason.get_or_insert(reason);
     }
 
-    /// "entries may travel in Raft.Install, which the checkers cannot read; send them …"
-    fn travel(&self, what: &str, method: &str) -> String {
-        let name = |opaque: &str| match opaque {
-            REQUEST_VOTE | APPEND_ENTRIES => format!("{opaque} in a form of your own"),
+    /// Formats the reason why checks are disabled, such as "entries may travel in Raft.Install,
+    /// which the checkers cannot read; send them …".
+    fn format_opaque_reason(&self, content: &str, method: &str) -> String {
+        let describe_method = |method_name: &str| match method_name {
+            REQUEST_VOTE | APPEND_ENTRIES => format!("{method_name} in a form of your own"),
             other => other.to_owned(),
         };
-        let named: Vec<_> = self.opaque.iter().take(NAMED_METHODS).map(|it| name(it)).collect();
-        let others = if self.opaque.len() > NAMED_METHODS { " and others" } else { "" };
+        let method_names: Vec<_> = self
+            .opaque_methods
+            .iter()
+            .take(MAX_LISTED_METHODS)
+            .map(|method_name| describe_method(method_name))
+            .collect();
+        let others =
+            if self.opaque_methods.len() > MAX_LISTED_METHODS { " and others" } else { "" };
         let reason = format!(
-            "{what} may travel in {}{others}, which the checkers cannot read",
-            named.join(", ")
+            "{content} may travel in {}{others}, which the checkers cannot read",
+            method_names.join(", ")
         );
-        if self.is_unbound { reason } else { format!("{reason}; send them in a plain {method}") }
+        if self.has_no_contract {
+            reason
+        } else {
+            format!("{reason}; send them in a plain {method}")
+        }
     }
 
     pub(crate) fn sees_votes(&self) -> bool {
-        self.hidden_votes.is_none()
+        self.hidden_votes_reason.is_none()
     }
 
     pub(crate) fn sees_entries(&self) -> bool {
-        self.hidden_entries.is_none()
+        self.hidden_entries_reason.is_none()
     }
 
-    /// Why votes are out of sight, with the remedy.
-    pub(crate) fn hidden_votes(&self) -> Option<&str> {
-        self.hidden_votes.as_deref()
+    /// Returns the reason why votes cannot be observed, with advice on how to fix that.
+    pub(crate) fn hidden_votes_reason(&self) -> Option<&str> {
+        self.hidden_votes_reason.as_deref()
     }
 
-    /// The account for each property.
-    pub(crate) fn watched(&self) -> Vec<Watched> {
-        let watched = |property: Property| {
-            let entries = self.hidden_entries.as_ref().filter(|_| property.needs_entries());
-            let votes = self.hidden_votes.as_ref().filter(|_| property.needs_votes());
+    /// Returns how thoroughly each reported property was checked.
+    pub(crate) fn summary(&self) -> Vec<Watched> {
+        let summarize = |property: Property| {
+            let entries = self.hidden_entries_reason.as_ref().filter(|_| property.needs_entries());
+            let votes = self.hidden_votes_reason.as_ref().filter(|_| property.needs_votes());
             let checks = self.checks[property as usize];
             Watched { property, checks, hidden: entries.or(votes).cloned() }
         };
-        // A report never says that these two properties held, because a run seldom checks them.
-        let is_told =
-            |of: &Property| !matches!(of, Property::MatchIndex | Property::LeadersAreFollowed);
-        Property::ALL.into_iter().filter(is_told).map(watched).collect()
+        // Leave these two properties out of the report, because a run seldom checks them.
+        let is_reported = |property: &Property| {
+            !matches!(property, Property::MatchIndex | Property::LeadersAreFollowed)
+        };
+        Property::ALL.into_iter().filter(is_reported).map(summarize).collect()
     }
 }
 
@@ -132,8 +157,8 @@ mod tests {
 
     #[test]
     fn every_property_has_its_place() {
-        for (place, property) in Property::ALL.into_iter().enumerate() {
-            assert_eq!(property as usize, place);
+        for (index, property) in Property::ALL.into_iter().enumerate() {
+            assert_eq!(property as usize, index);
         }
     }
 }

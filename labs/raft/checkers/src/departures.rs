@@ -1,7 +1,8 @@
-//! Departures from Figure 2 that prove no harm: a safe Raft may show each of them.
+//! Collects departures. A departure is behaviour that Figure 2 does not allow, but that a safe Raft
+//! implementation may have.
 //!
-//! A departure is a warning. It is often the first sign of a real mistake, so a later violation
-//! names the departures of its servers.
+//! A departure causes only a warning. It is often the first sign of a real bug, so a later
+//! violation lists the departures of the servers involved.
 
 use std::collections::BTreeMap;
 
@@ -10,34 +11,39 @@ use raft_trace::Property;
 
 use crate::{Checkers, ServerId, Violation};
 
-/// The departures of one cluster.
+/// The departures from Figure 2 in one cluster. They cause warnings, and are not violations.
 #[derive(Debug, Default)]
 pub(crate) struct Departures {
-    /// The latest one for each property and server.
-    latest: BTreeMap<(Property, ServerId), String>,
-    /// The warnings that nobody has taken yet.
+    /// The message of the latest departure from Figure 2, for each property and server.
+    latest_messages: BTreeMap<(Property, ServerId), String>,
+    /// The warnings that `take_warnings` has not returned yet.
     warnings: Vec<String>,
 }
 
 impl Departures {
-    /// A line for each departure of a server that `violation` is about.
-    pub(crate) fn before(&self, violation: &Violation) -> impl Iterator<Item = String> {
-        let own = self.latest.iter().filter(|((_, server), _)| violation.servers.contains(server));
-        own.map(|(_, message)| format!("before that, {message}"))
+    /// Returns one line for each departure from Figure 2 by a server that is involved in
+    /// `violation`.
+    pub(crate) fn related_lines(&self, violation: &Violation) -> impl Iterator<Item = String> {
+        let related = self
+            .latest_messages
+            .iter()
+            .filter(|((_, server), _)| violation.servers.contains(server));
+        related.map(|(_, message)| format!("before that, {message}"))
     }
 }
 
 impl Checkers {
-    /// Returns the warnings since the last call. Each names a departure from Figure 2 that is not
-    /// unsafe by itself. A cluster gets at most one for each property.
+    /// Returns the new warnings since the last call. Each warning describes a departure from Figure
+    /// 2 that is not unsafe by itself. A cluster gets at most one warning for each property.
     pub fn take_warnings(&mut self) -> Vec<String> {
         std::mem::take(&mut self.departures.warnings)
     }
 
-    /// Returns what the departures so far suggest that servers forget.
+    /// Returns hints about which state (vote, term or log entries) the servers seem to forget. The
+    /// hints are based on the departures from Figure 2 so far.
     #[doc(hidden)]
     pub fn leads_so_far(&self) -> Vec<Lead> {
-        let lead = |(property, _): &(Property, ServerId)| match property {
+        let to_lead = |(property, _): &(Property, ServerId)| match property {
             Property::OneVoteATerm => Some(Lead::ForgottenVote),
             Property::TermsNeverGoBack | Property::StaleTermsAreRefused => {
                 Some(Lead::ForgottenTerm)
@@ -45,26 +51,32 @@ impl Checkers {
             Property::AcknowledgedEntriesStay => Some(Lead::ForgottenEntry),
             _ => None,
         };
-        self.departures.latest.keys().filter_map(lead).collect()
+        self.departures.latest_messages.keys().filter_map(to_lead).collect()
     }
 
-    /// Notes a `departure` of the first of its servers.
-    pub(crate) fn departs(&mut self, departure: Violation) {
+    /// Records a `departure` from Figure 2, which causes only a warning. It is attributed to the
+    /// first server in `departure.servers`.
+    pub(crate) fn record_departure(&mut self, departure: Violation) {
         let Violation { property, message, servers, .. } = departure;
-        let Departures { latest, warnings } = &mut self.departures;
+        let Departures { latest_messages, warnings } = &mut self.departures;
         let message = property.with_source(&message);
-        if latest.keys().all(|(known, _)| *known != property) {
+        if latest_messages.keys().all(|(recorded_property, _)| *recorded_property != property) {
             warnings.push(format!("departure from Figure 2 ({property}): {message}"));
         }
-        latest.insert((property, servers.first().copied().unwrap_or_default()), message);
+        latest_messages.insert((property, servers.first().copied().unwrap_or_default()), message);
     }
 
-    /// Returns `finding` as a violation if it `is_unsafe`, and else notes it as a departure.
-    pub(crate) fn finds(&mut self, finding: Violation, is_unsafe: bool) -> crate::SafetyResult {
+    /// Returns `finding` as an error if `is_unsafe` is true. Otherwise records it as a departure
+    /// from Figure 2, which causes only a warning.
+    pub(crate) fn fail_or_warn(
+        &mut self,
+        finding: Violation,
+        is_unsafe: bool,
+    ) -> crate::SafetyResult {
         if is_unsafe {
             return Err(finding);
         }
-        self.departs(finding);
+        self.record_departure(finding);
         Ok(())
     }
 }

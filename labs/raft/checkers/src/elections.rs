@@ -1,4 +1,4 @@
-//! Why nobody wins an election, as far as the traffic tells it.
+//! Uses the observed messages to explain why no server wins an election.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,55 +9,64 @@ use crate::server::{Candidate, TimerRestart};
 use crate::stall::Scope;
 use crate::{Checkers, Position, RequestVoteArgs, ServerId, Term};
 
-/// No election timeout is this short: the paper's begin at 150 ms.
-const HASTY: Duration = Duration::from_millis(120);
-/// Few election timeouts are this long.
-const GIVEN_UP: Duration = Duration::from_millis(2500);
-/// A candidate may need so long to act on what it has heard.
-const UNDER_WAY: Duration = Duration::from_millis(200);
+/// A wait shorter than this cannot be an election timeout. The timeouts in the Raft paper start at
+/// 150 ms.
+const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(120);
+/// If no election starts for this long, the election timer has probably stopped. Few election
+/// timeouts are this long.
+const MAX_ELECTION_GAP: Duration = Duration::from_millis(2500);
+/// The time that a candidate may need to act on the replies that it has received.
+const CANDIDATE_GRACE_PERIOD: Duration = Duration::from_millis(200);
 
-/// The servers that have stood in one term.
+/// The candidates of one term.
 struct Election<'a> {
     term: Term,
-    stood: Vec<(ServerId, &'a Candidate)>,
+    candidates: Vec<(ServerId, &'a Candidate)>,
 }
 
-/// The elections that a diagnosis is about, in order.
+/// The elections that a diagnosis examines, sorted by term.
 struct Elections<'a>(Vec<Election<'a>>);
 
 impl Elections<'_> {
-    /// Looks for something in each candidacy. If more than one in `share` elections show it,
-    /// returns "3 of 4 elections" and the last find.
-    fn often<T>(
+    /// Calls `find` on the candidates of each election, to see whether a symptom is frequent.
+    ///
+    /// If more than one in `one_in` elections has a match, returns a phrase such as "3 of 4
+    /// elections" and the last match. Otherwise returns `None`.
+    fn find_frequent<T>(
         &self,
-        share: usize,
+        one_in: usize,
         find: impl Fn(&Election<'_>, ServerId, &Candidate) -> Option<T>,
     ) -> Option<(String, T)> {
-        let of_election = |election: &Election<'_>| {
-            election.stood.iter().find_map(|(server, stood)| find(election, *server, stood))
+        let find_in_election = |election: &Election<'_>| {
+            election
+                .candidates
+                .iter()
+                .find_map(|(server, candidacy)| find(election, *server, candidacy))
         };
-        let mut found: Vec<T> = self.0.iter().filter_map(of_election).collect();
-        let (count, all) = (found.len(), self.0.len());
-        let last = found.pop().filter(|_| share * count > all)?;
-        let words = if all == 1 {
+        let mut matches: Vec<T> = self.0.iter().filter_map(find_in_election).collect();
+        let (count, total) = (matches.len(), self.0.len());
+        let last = matches.pop().filter(|_| one_in * count > total)?;
+        let phrase = if total == 1 {
             "the only election".into()
         } else {
-            format!("{count} of {all} elections")
+            format!("{count} of {total} elections")
         };
-        Some((words, last))
+        Some((phrase, last))
     }
 }
 
 impl Candidate {
-    /// How soon after its vote for another server it stood, if that was too soon for any timeout.
-    pub(crate) fn just_after_its_vote(&self) -> Option<Duration> {
-        let (event, waited) = self.waited?;
-        (event == TimerRestart::Vote && waited < HASTY).then_some(waited)
+    /// Returns the time between this server's vote for another server and its own candidacy, if
+    /// that time is too short to be an election timeout.
+    pub(crate) fn short_wait_after_vote(&self) -> Option<Duration> {
+        let (event, waited) = self.timer_wait?;
+        (event == TimerRestart::Vote && waited < MIN_ELECTION_TIMEOUT).then_some(waited)
     }
 }
 
-/// Describes `server`, which `waited` only so long between its vote and its own candidacy.
-pub(crate) fn stood_after_vote(server: ServerId, waited: Duration) -> String {
+/// Formats the hint for a `server` that started an election too soon after voting for another
+/// server. `waited` is the time between the vote and the election.
+pub(crate) fn describe_early_candidacy(server: ServerId, waited: Duration) -> String {
     format!(
         "server {server} stood for election {} ms after it had voted for another. Look at whether \
          the RequestVote handler restarts the election timer when it grants a vote (Figure 2)",
@@ -66,155 +75,201 @@ pub(crate) fn stood_after_vote(server: ServerId, waited: Duration) -> String {
 }
 
 impl Checkers {
-    /// The latest term in which anybody has asked for votes; 0 before the first.
+    /// Returns the latest term in which any server has requested votes, or 0 before the first
+    /// election.
     pub fn latest_election(&self) -> Term {
         self.candidates.last_key_value().map_or(0, |((term, _), _)| *term)
     }
 
-    /// Says why the `connected` servers have had no leader that a client could use `since` that
-    /// time of the run. Returns `None` if the traffic does not show it.
+    /// Explains why the `connected` servers have had no usable leader since the time `since`.
+    /// Returns `None` if the observed messages do not show the reason.
     pub fn why_nobody_leads(&self, connected: &[ServerId], since: Duration) -> Option<String> {
-        let scope = Scope { servers: connected, after: 0, since };
-        let stall = self.leaders_change(scope).or_else(|| {
+        let scope = Scope { servers: connected, after_term: 0, since };
+        let stall = self.leader_churn_stall(scope).or_else(|| {
             let (term, leader) = self.leader_among(connected)?;
-            leader.shirks(term)
+            leader.inactive_leader_stall(term)
         });
-        stall.map(|stall| stall.cause).or_else(|| self.why_elections_fail(scope))
+        stall.map(|stall| stall.cause).or_else(|| self.explain_failed_elections(scope))
     }
 
-    /// The outcome of the elections after that of `term`: "in 30 of 31 elections several servers
-    /// stood, and split the votes". None where that cannot be known, and where somebody has won.
+    /// Describes the outcome of the elections in the terms after `term`, such as "in 30 of 31
+    /// elections several servers stood, and split the votes".
+    ///
+    /// Returns `None` if the outcome is unknown, or if a server has won one of these elections.
     pub fn elections_after(&self, term: Term) -> Option<String> {
         let servers: Vec<ServerId> = (0..self.servers.len()).collect();
-        self.why_elections_fail(Scope { servers: &servers, after: term, since: Duration::ZERO })
+        self.explain_failed_elections(Scope {
+            servers: &servers,
+            after_term: term,
+            since: Duration::ZERO,
+        })
     }
 
-    /// The outcome of the elections after the last that somebody has won.
+    /// Describes the outcome of the elections since the last election that had a winner.
     pub fn elections_since_the_last_leader(&self) -> Option<String> {
         self.elections_after(self.leaders.last_key_value().map_or(0, |(term, _)| *term))
     }
 
-    /// The outcome of the elections within `scope`; none if somebody has won one.
-    pub(crate) fn why_elections_fail(&self, scope: Scope<'_>) -> Option<String> {
-        if self.tapped && self.servers.len() == 1 {
+    /// Describes the outcome of the elections within `scope`. Returns `None` if the outcome is
+    /// unknown, or if a server has won one of these elections.
+    pub(crate) fn explain_failed_elections(&self, scope: Scope<'_>) -> Option<String> {
+        if self.sees_traffic && self.servers.len() == 1 {
             return Some("one server is a majority by itself".to_owned());
         }
         let mut terms: BTreeMap<Term, Vec<_>> = BTreeMap::new();
-        for (&(term, server), stood) in &self.candidates {
-            if term > scope.after && stood.at >= scope.since && scope.servers.contains(&server) {
-                terms.entry(term).or_default().push((server, stood));
+        for (&(term, server), candidacy) in &self.candidates {
+            if term > scope.after_term
+                && candidacy.started_at >= scope.since
+                && scope.servers.contains(&server)
+            {
+                terms.entry(term).or_default().push((server, candidacy));
             }
         }
-        if let Some(why) = terms.keys().next().and_then(|first| self.refused_leader(*first)) {
-            return Some(why);
+        if let Some(reason) = terms.keys().next().and_then(|first| self.refused_leader(*first)) {
+            return Some(reason);
         }
         let has_won = terms.keys().any(|term| self.leaders.contains_key(term))
-            || self.leader_among(scope.servers).is_some_and(|(term, _)| term > scope.after);
+            || self.leader_among(scope.servers).is_some_and(|(term, _)| term > scope.after_term);
         let may_be_hidden = terms.is_empty() && self.other_requests > 0;
-        if !self.sees_votes() || may_be_hidden || self.pre_votes || has_won {
+        if !self.sees_votes() || may_be_hidden || self.has_seen_pre_vote || has_won {
             return None;
         }
-        if let Some(why) = self.hanging_handler(scope.servers) {
-            return Some(why);
+        if let Some(reason) = self.explain_hanging_handler(scope.servers) {
+            return Some(reason);
         }
-        let Some(last) = terms.values().flatten().map(|(_, stood)| stood.at).max() else {
+        let Some(last_started_at) =
+            terms.values().flatten().map(|(_, candidacy)| candidacy.started_at).max()
+        else {
             let who = name_servers(scope.servers);
             return Some(format!("none of {who} has asked for votes. Look at the election timer"));
         };
-        let all = terms.into_iter().map(|(term, stood)| Election { term, stood });
-        let all = Elections(all.collect());
-        let cause = self.fault_of_a_step(&all, scope.servers).or_else(|| {
-            (self.age(last) > GIVEN_UP).then(|| {
+        let elections = terms.into_iter().map(|(term, candidates)| Election { term, candidates });
+        let elections = Elections(elections.collect());
+        let cause = self.explain_failed_step(&elections, scope.servers).or_else(|| {
+            (self.elapsed_since(last_started_at) > MAX_ELECTION_GAP).then(|| {
                 format!(
                     "the last election had no winner, and nobody has stood for {:.1} s. Look at \
                      the election timer, which must also run on a candidate",
-                    self.age(last).as_secs_f64()
+                    self.elapsed_since(last_started_at).as_secs_f64()
                 )
             })
         });
-        Some(cause.or_else(|| self.fault_of_timing(&all)).unwrap_or_else(|| match all.0.len() {
-            1 => "an election had no winner".to_owned(),
-            count => format!("{count} elections had no winner"),
+        Some(cause.or_else(|| self.explain_timing_fault(&elections)).unwrap_or_else(|| {
+            match elections.0.len() {
+                1 => "an election had no winner".to_owned(),
+                count => format!("{count} elections had no winner"),
+            }
         }))
     }
 
-    /// The step that elections among `servers` lack: asking, granting, or counting the votes.
-    fn fault_of_a_step(&self, all: &Elections<'_>, servers: &[ServerId]) -> Option<String> {
-        let is_over = |stood: &Candidate| self.age(stood.at) > UNDER_WAY;
-        if let Some((often, (server, term))) = all.often(4, |election, server, stood| {
-            let has_won = stood.majority_came_in == Some(election.term) && is_over(stood);
-            has_won.then_some((server, election.term))
-        }) {
+    /// Explains which step of the elections among `servers` fails: requesting, granting or counting
+    /// the votes. Returns `None` if no step fails frequently.
+    fn explain_failed_step(
+        &self,
+        elections: &Elections<'_>,
+        servers: &[ServerId],
+    ) -> Option<String> {
+        let is_over = |candidacy: &Candidate| {
+            self.elapsed_since(candidacy.started_at) > CANDIDATE_GRACE_PERIOD
+        };
+        if let Some((often, (server, term))) =
+            elections.find_frequent(4, |election, server, candidacy| {
+                let has_won =
+                    candidacy.term_at_majority == Some(election.term) && is_over(candidacy);
+                has_won.then_some((server, election.term))
+            })
+        {
             return Some(format!(
                 "in {often} a candidate got the votes of a majority and did not lead, last server \
                  {server} in term {term}. Look at how it counts the replies to RequestVote"
             ));
         }
-        // Who stands for election has voted for itself, and is seen to only when it asks others.
-        if let Some((often, (voter, server, term))) = all.often(4, |election, server, stood| {
-            let has_not_stood =
-                |voter: &ServerId| !self.candidates.contains_key(&(election.term, *voter));
-            Some((stood.refused_by.filter(has_not_stood)?, server, election.term))
-        }) {
+        // Ignore refusals by other candidates of the same term. A candidate has voted for itself,
+        // but that vote is observed only when the candidate sends its own requests.
+        if let Some((often, (voter, server, term))) =
+            elections.find_frequent(4, |election, server, candidacy| {
+                let is_no_candidate =
+                    |voter: &ServerId| !self.candidates.contains_key(&(election.term, *voter));
+                Some((candidacy.refused_by.filter(is_no_candidate)?, server, election.term))
+            })
+        {
             return Some(format!(
                 "in {often} a server that had not voted in that term refused a candidate whose \
                  log was as up to date as its own (last: {voter} refused {server} in term \
                  {term}). Look at the RequestVote handler, and whether a new term clears the vote"
             ));
         }
-        if let Some((often, voter)) = all.often(2, |_, _, stood| stood.left_alone_by) {
+        if let Some((often, voter)) =
+            elections.find_frequent(2, |_, _, candidacy| candidacy.refused_by_older_term)
+        {
             return Some(format!(
                 "in {often} a server refused its vote with an earlier term than the candidate's, \
                  last server {voter}. Look at how the RequestVote handler enters a later term \
                  (§5.1)"
             ));
         }
-        let (often, (server, voter)) = all.often(2, |election, server, stood| {
-            let unasked = |server, stood: &Candidate| {
-                servers.iter().find(|voter| **voter != server && !stood.asked.contains(voter))
-            };
-            let is_usual = election.stood.iter().all(|(one, stood)| unasked(*one, stood).is_some());
-            Some((server, *unasked(server, stood).filter(|_| is_usual)?))
-        })?;
+        let (often, (server, voter)) =
+            elections.find_frequent(2, |election, server, candidacy| {
+                let find_unasked = |server, candidacy: &Candidate| {
+                    servers
+                        .iter()
+                        .find(|voter| **voter != server && !candidacy.asked_voters.contains(voter))
+                };
+                let is_usual = election
+                    .candidates
+                    .iter()
+                    .all(|(candidate, candidacy)| find_unasked(*candidate, candidacy).is_some());
+                Some((server, *find_unasked(server, candidacy).filter(|_| is_usual)?))
+            })?;
         Some(format!(
             "in {often} not every server was asked for its vote (last: {server} did not ask \
              {voter}). Look at how a candidate sends RequestVote: to all at once"
         ))
     }
 
-    /// The way in which election timers keep anybody from winning.
-    fn fault_of_timing(&self, all: &Elections<'_>) -> Option<String> {
-        if all.0.len() < 2 {
+    /// Explains how the election timers prevent every candidate from winning. Returns `None` if
+    /// there is no frequent timing problem.
+    fn explain_timing_fault(&self, elections: &Elections<'_>) -> Option<String> {
+        if elections.0.len() < 2 {
             return None;
         }
-        if let Some((often, ())) = all
-            .often(2, |election, _, stood| (stood.majority_came_in? > election.term).then_some(()))
-        {
+        if let Some((often, ())) = elections.find_frequent(2, |election, _, candidacy| {
+            (candidacy.term_at_majority? > election.term).then_some(())
+        }) {
             return Some(format!(
                 "in {often} the votes of a majority came back when the candidate was in a later \
                  term already. Look at the election timer: its timeout, and when it restarts"
             ));
         }
-        let hasty = all.often(4, |_, server, stood| Some((server, stood.just_after_its_vote()?)));
-        if let Some((often, (server, waited))) = hasty {
-            let last = stood_after_vote(server, waited);
+        let early_candidacy = elections.find_frequent(4, |_, server, candidacy| {
+            Some((server, candidacy.short_wait_after_vote()?))
+        });
+        if let Some((often, (server, waited))) = early_candidacy {
+            let last = describe_early_candidacy(server, waited);
             return Some(format!("in {often} a voter did not wait; in the last, {last}"));
         }
-        let never_stood = |voter: &ServerId| {
-            all.0.iter().flat_map(|election| &election.stood).all(|(server, _)| server != voter)
+        let was_never_candidate = |voter: &ServerId| {
+            elections
+                .0
+                .iter()
+                .flat_map(|election| &election.candidates)
+                .all(|(server, _)| server != voter)
         };
-        let outdated = all.often(2, |_, _, stood| stood.outdated_for.filter(never_stood));
-        if let Some((often, voter)) = outdated {
+        let newer_log_refusal = elections.find_frequent(2, |_, _, candidacy| {
+            candidacy.refused_by_newer_log.filter(was_never_candidate)
+        });
+        if let Some((often, voter)) = newer_log_refusal {
             return Some(format!(
                 "in {often} server {voter} refused a candidate whose log may be older than its \
                  own, but it never stood itself. Look at its election timer, which a refused \
                  RequestVote must not restart"
             ));
         }
-        // With fewer votes nobody could have won.
-        let (often, ()) = all.often(2, |Election { term, stood }, _, _| {
-            let voters = self.servers.iter().filter(|seen| seen.votes.contains_key(term));
-            (stood.len() > 1 && voters.count() >= self.majority()).then_some(())
+        // Report a split vote only if a majority has voted. With fewer votes, no candidate could
+        // have won anyway.
+        let (often, ()) = elections.find_frequent(2, |Election { term, candidates }, _, _| {
+            let voters = self.servers.iter().filter(|state| state.votes.contains_key(term));
+            (candidates.len() > 1 && voters.count() >= self.majority()).then_some(())
         })?;
         Some(format!(
             "in {often} several servers stood, and split the votes. Look at the election timer: \
@@ -222,33 +277,35 @@ impl Checkers {
         ))
     }
 
-    /// `candidate` asks `voter` for its vote.
-    pub(crate) fn asks(&mut self, candidate: ServerId, voter: ServerId, term: Term) {
-        if let Some(stood) = self.candidates.get_mut(&(term, candidate)) {
-            stood.asked.insert(voter);
+    /// Records that `candidate` has requested the vote of `voter` in `term`.
+    pub(crate) fn record_asked_voter(&mut self, candidate: ServerId, voter: ServerId, term: Term) {
+        if let Some(candidacy) = self.candidates.get_mut(&(term, candidate)) {
+            candidacy.asked_voters.insert(voter);
         }
     }
 
-    /// `voter` refuses `ballot`, with a reply of the term `answered`. Some leave that 0, and some
-    /// fill it in before they enter the candidate's.
-    pub(crate) fn refuses_vote(
+    /// Records the likely reason why `voter` refused the vote request `args`.
+    ///
+    /// `reply_term` is the term in the reply. Some implementations leave it 0, and some set it
+    /// before they update their own term to the candidate's term.
+    pub(crate) fn record_vote_refusal(
         &mut self,
         voter: ServerId,
-        ballot: &RequestVoteArgs,
-        answered: Term,
+        args: &RequestVoteArgs,
+        reply_term: Term,
     ) {
-        let (term, seen) = (ballot.term, &self.servers[voter]);
-        let Some(stood) = self.candidates.get_mut(&(term, ballot.candidate_id)) else { return };
-        if seen.terms.shown > term || seen.votes.contains_key(&term) {
+        let (term, state) = (args.term, &self.servers[voter]);
+        let Some(candidacy) = self.candidates.get_mut(&(term, args.candidate_id)) else { return };
+        if state.terms.highest > term || state.votes.contains_key(&term) {
             return;
         }
-        let last = Position { index: ballot.last_log_index, term: ballot.last_log_term };
-        if !seen.delivered.is_no_newer_than(last) {
-            stood.outdated_for = Some(voter);
-        } else if (1..term).contains(&answered) && seen.terms.shown + 1 < term {
-            stood.left_alone_by = Some(voter);
+        let last = Position { index: args.last_log_index, term: args.last_log_term };
+        if !state.possible_entries.is_no_newer_than(last) {
+            candidacy.refused_by_newer_log = Some(voter);
+        } else if (1..term).contains(&reply_term) && state.terms.highest + 1 < term {
+            candidacy.refused_by_older_term = Some(voter);
         } else {
-            stood.refused_by = Some(voter);
+            candidacy.refused_by = Some(voter);
         }
     }
 }

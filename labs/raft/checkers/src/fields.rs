@@ -1,4 +1,4 @@
-//! The fields of a message in JSON, and the parts that they can play in Raft.
+//! Parses the fields of a JSON message, and defines the roles that a field can have in Raft.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -7,30 +7,31 @@ use serde::de::{Deserialize, DeserializeSeed, Deserializer, MapAccess, SeqAccess
 
 use crate::hashes;
 
-/// Further fields are dropped, which bounds the memory and the time that a message takes.
-const MOST_FIELDS: usize = 1000;
+/// Maximum number of fields that are stored for one message. Further fields are dropped, to limit
+/// memory usage and processing time.
+const MAX_FIELDS: usize = 1000;
 
-/// What a field of a message, or of an entry, can stand for.
+/// The role that a field of a message or log entry has in Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Part {
-    /// The term of whoever sends the message.
+    /// The term of the message's sender.
     Term,
-    /// The server that asks for votes.
+    /// The ID of the server that requests votes.
     Candidate,
-    /// The server that sends entries or a snapshot.
+    /// The ID of the server that sends entries or a snapshot.
     Leader,
-    /// The index of a candidate's last entry.
+    /// The index of the candidate's last log entry.
     LastIndex,
-    /// The term of that entry.
+    /// The term of the candidate's last log entry.
     LastTerm,
-    /// The index of the entry before those that are sent.
+    /// The index of the entry directly before the sent entries.
     PrevIndex,
-    /// The term of that entry.
+    /// The term of the entry directly before the sent entries.
     PrevTerm,
-    /// The index of a snapshot's last entry.
+    /// The index of the last entry that a snapshot includes.
     IncludedIndex,
-    /// The term of that entry.
+    /// The term of the last entry that a snapshot includes.
     IncludedTerm,
     /// The list of entries.
     Entries,
@@ -42,22 +43,23 @@ pub enum Part {
     Commit,
     /// The bytes of a snapshot.
     Data,
-    /// Where a chunk stands in its snapshot.
+    /// The byte offset of a chunk in its snapshot.
     Offset,
-    /// Whether a chunk is the last.
+    /// Whether a chunk is the last chunk of its snapshot.
     Done,
     /// Whether a vote is granted.
     Granted,
-    /// Whether entries are accepted.
+    /// Whether the follower has accepted the entries.
     Success,
-    /// Where the leader should go on.
+    /// The index of the next entry that the leader should send.
     NextIndex,
     /// The last index that a follower has stored.
     MatchIndex,
 }
 
 impl Part {
-    /// Its name in the contract, followed by short forms.
+    /// Returns the field names that this role can have. The contract's name comes first, followed
+    /// by alternative names.
     pub fn names(self) -> &'static [&'static str] {
         match self {
             Self::Term => &["term", "current_term"],
@@ -83,38 +85,42 @@ impl Part {
         }
     }
 
-    /// The place of the last name of `path` among [`names`](Self::names); none if it is not there.
+    /// Returns the position of the last segment of `path` in [`names`](Self::names), or `None` if
+    /// the segment is not in that list.
     pub fn rank(self, path: &str) -> Option<usize> {
         let name = path.rsplit('.').next().unwrap_or(path);
-        self.names().iter().position(|own| own.bytes().filter(|c| *c != b'_').eq(name.bytes()))
+        self.names()
+            .iter()
+            .position(|role_name| role_name.bytes().filter(|c| *c != b'_').eq(name.bytes()))
     }
 }
 
-/// A value in a message.
+/// The value of a field in a JSON message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Value<'a> {
-    /// `null`.
+    /// The JSON value `null`.
     Nothing,
-    /// A flag.
+    /// A boolean.
     Flag(bool),
-    /// A whole number.
+    /// An integer.
     Number(i128),
-    /// A text.
+    /// A string.
     Text(Cow<'a, str>),
-    /// A list.
+    /// A JSON array.
     List(Box<List<'a>>),
-    /// A struct, whose fields are listed beside it, or a fraction.
+    /// A floating-point number or a struct. The fields of a struct are stored as separate `Field`s.
     Other,
 }
 
 impl Value<'_> {
-    /// The number, if it is one.
+    /// Returns the integer, or `None` if the value is not an integer.
     pub fn number(&self) -> Option<i128> {
         if let Self::Number(number) = self { Some(*number) } else { None }
     }
 
-    /// The [hash](crate::Command::hash) that it has as a command; none for a list or a struct.
+    /// Returns the [hash](crate::Command::hash) that this value has when it is used as a command.
+    /// Returns `None` for a list, a struct or a floating-point number.
     pub fn hash(&self) -> Option<u64> {
         match self {
             Self::Nothing => Some(0),
@@ -125,7 +131,7 @@ impl Value<'_> {
         }
     }
 
-    /// A copy that outlives the message, or [`Other`](Self::Other) for a list.
+    /// Returns a copy that does not borrow from the message. A list becomes [`Other`](Self::Other).
     pub fn kept(&self) -> Value<'static> {
         match self {
             Self::Nothing => Value::Nothing,
@@ -137,103 +143,115 @@ impl Value<'_> {
     }
 }
 
-/// A list. Those of structs are kept by columns, since a message may have thousands of entries.
+/// A JSON array. An array of structs is stored column by column, because a message may have
+/// thousands of entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct List<'a> {
-    /// How many items it has.
+    /// Number of items in the list.
     pub length: usize,
-    /// The values of each field of its items.
+    /// One column for each field of the list's items.
     pub columns: Vec<Column<'a>>,
 }
 
-/// One field of all items of a list.
+/// The values that one field has in all items of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Column<'a> {
-    /// Its name, as in a [`Field::path`].
+    /// The name of the field, normalized in the same way as a [`Field::path`].
     pub name: String,
-    /// Its values, which are fewer than the items if some lack it.
+    /// The values of the field. There are fewer values than list items if some items lack the
+    /// field.
     pub values: Vec<Value<'a>>,
-    spelling: Cow<'a, str>,
+    raw_name: Cow<'a, str>,
 }
 
 /// A field of a message.
 #[derive(Clone, Debug)]
 pub struct Field<'a> {
-    /// Its name after those of the structs around it, without case and underscores: `last.index`.
+    /// The path of the field through the enclosing structs, such as `last.index`. Names are in
+    /// lowercase and have no underscores.
     pub path: String,
-    /// Its value.
+    /// The value of the field.
     pub value: Value<'a>,
 }
 
-/// The fields of a message and of all structs in it.
+/// The fields of a message, including the fields of all nested structs.
 #[derive(Clone, Debug, Default)]
 pub struct Fields<'a>(pub Vec<Field<'a>>);
 
 impl<'a> Fields<'a> {
-    /// Parses a message; none if it is no JSON. The items of a tuple have empty names.
+    /// Parses a message. Returns `None` if the message is not valid JSON. The items of a tuple
+    /// become fields with empty names.
     pub fn parse(json: &'a [u8]) -> Option<Self> {
-        let (mut all, mut from) = (Vec::new(), serde_json::Deserializer::from_slice(json));
-        Parser::Message(&mut all).deserialize(&mut from).and_then(|_| from.end()).ok()?;
-        Some(Self(all))
+        let (mut fields, mut deserializer) =
+            (Vec::new(), serde_json::Deserializer::from_slice(json));
+        Parser::Message(&mut fields)
+            .deserialize(&mut deserializer)
+            .and_then(|_| deserializer.end())
+            .ok()?;
+        Some(Self(fields))
     }
 
-    /// The value of the field at `path`.
+    /// Returns the value of the field at `path`, if that field exists.
     pub fn get(&self, path: &str) -> Option<&Value<'a>> {
         self.0.iter().find(|field| field.path == path).map(|field| &field.value)
     }
 
-    /// The place of the field that has a name of `part`. An outer one goes first, and then one in
-    /// the contract's struct, since a hint may have a `term` of its own.
-    pub(crate) fn named(&self, part: Part) -> Option<usize> {
-        let parent = |field: &Field<'_>| field.path.rfind('.').map_or(0, |dot| dot + 1);
-        let is_aside = |field: &Field<'_>| {
-            let main = [Part::Success, Part::Granted, Part::Leader, Part::Candidate];
+    /// Returns the index of the field whose name best matches the role `part`.
+    ///
+    /// Among fields with the same name, the outermost field wins, and then a field in the struct
+    /// that has the contract's fields. This is needed because a nested conflict hint may also have
+    /// a `term` field.
+    pub(crate) fn find_by_role(&self, part: Part) -> Option<usize> {
+        let parent_len = |field: &Field<'_>| field.path.rfind('.').map_or(0, |dot| dot + 1);
+        let is_outside_main_struct = |field: &Field<'_>| {
+            let main_roles = [Part::Success, Part::Granted, Part::Leader, Part::Candidate];
             !self.0.iter().any(|other| {
-                other.path[..parent(other)] == field.path[..parent(field)]
-                    && main.iter().any(|part| part.rank(&other.path) == Some(0))
+                other.path[..parent_len(other)] == field.path[..parent_len(field)]
+                    && main_roles.iter().any(|part| part.rank(&other.path) == Some(0))
             })
         };
-        let ranked = self.0.iter().enumerate().filter_map(|(place, field)| {
+        let ranked_fields = self.0.iter().enumerate().filter_map(|(index, field)| {
             let rank = part.rank(&field.path).filter(|_| field.value != Value::Other)?;
             let depth = field.path.matches('.').count();
-            Some((rank, depth, depth > 0 && is_aside(field), place))
+            Some((rank, depth, depth > 0 && is_outside_main_struct(field), index))
         });
-        ranked.min().map(|(.., place)| place)
+        ranked_fields.min().map(|(.., index)| index)
     }
 }
 
-/// A name without case and underscores: `prevLogIndex` and `prev_log_index` are the same field.
-pub(crate) fn normal(name: &str) -> String {
+/// Converts a field name to lowercase and removes underscores, so that `prevLogIndex` and
+/// `prev_log_index` are equal.
+pub(crate) fn normalize_name(name: &str) -> String {
     name.chars().filter(|c| *c != '_').map(|c| c.to_ascii_lowercase()).collect()
 }
 
-/// Parses a value, according to where it stands.
+/// A parser for one JSON value. The variant specifies where in the message the value appears.
 enum Parser<'to, 'a> {
-    /// A whole message, whose fields go to this list.
+    /// Parses a whole message, and appends its fields to the vector.
     Message(&'to mut Vec<Field<'a>>),
-    /// The field at this path.
+    /// Parses the field at the given path, and appends its nested fields to the vector.
     Field(&'to mut Vec<Field<'a>>, &'to str),
-    /// An item of this list.
+    /// Parses one list item, and adds its fields to the columns of the list.
     Item(&'to mut List<'a>),
-    /// A field of an item.
-    Cell,
+    /// Parses one field of a list item.
+    ItemField,
 }
 
-/// A key, which is borrowed unless it has escapes.
+/// A key of a JSON object. The key is borrowed from the input unless it contains escape sequences.
 #[derive(serde::Deserialize)]
 struct Key<'a>(#[serde(borrow)] Cow<'a, str>);
 
 impl<'a> DeserializeSeed<'a> for Parser<'_, 'a> {
     type Value = Value<'a>;
 
-    fn deserialize<D: Deserializer<'a>>(self, from: D) -> Result<Value<'a>, D::Error> {
-        from.deserialize_any(self)
+    fn deserialize<D: Deserializer<'a>>(self, deserializer: D) -> Result<Value<'a>, D::Error> {
+        deserializer.deserialize_any(self)
     }
 }
 
 impl<'a> Deserialize<'a> for Value<'a> {
-    fn deserialize<D: Deserializer<'a>>(from: D) -> Result<Self, D::Error> {
-        Parser::Cell.deserialize(from)
+    fn deserialize<D: Deserializer<'a>>(deserializer: D) -> Result<Self, D::Error> {
+        Parser::ItemField.deserialize(deserializer)
     }
 }
 
@@ -272,57 +290,64 @@ impl<'a> Visitor<'a> for Parser<'_, 'a> {
         Ok(Value::Text(text.to_owned().into()))
     }
 
-    fn visit_seq<A: SeqAccess<'a>>(self, mut from: A) -> Result<Value<'a>, A::Error> {
-        if let Self::Message(all) = self {
-            while let Some(value) = from.next_element_seed(Parser::Field(all, ""))? {
-                all.extend(
-                    (all.len() < MOST_FIELDS).then_some(Field { path: String::new(), value }),
+    fn visit_seq<A: SeqAccess<'a>>(self, mut seq: A) -> Result<Value<'a>, A::Error> {
+        if let Self::Message(fields) = self {
+            while let Some(value) = seq.next_element_seed(Parser::Field(fields, ""))? {
+                fields.extend(
+                    (fields.len() < MAX_FIELDS).then_some(Field { path: String::new(), value }),
                 );
             }
             return Ok(Value::Other);
         }
         let mut list = List::default();
-        while from.next_element_seed(Parser::Item(&mut list))?.is_some() {
+        while seq.next_element_seed(Parser::Item(&mut list))?.is_some() {
             list.length += 1;
         }
         Ok(Value::List(Box::new(list)))
     }
 
-    fn visit_map<A: MapAccess<'a>>(mut self, mut from: A) -> Result<Value<'a>, A::Error> {
-        let mut whole = Value::Other;
-        while let Some(Key(key)) = from.next_key()? {
-            let (all, path) = match &mut self {
-                Self::Message(all) => (all, normal(&key)),
-                Self::Field(all, outer) => (all, format!("{outer:.200}.{}", normal(&key))),
+    fn visit_map<A: MapAccess<'a>>(mut self, mut map: A) -> Result<Value<'a>, A::Error> {
+        let mut object_value = Value::Other;
+        while let Some(Key(key)) = map.next_key()? {
+            let (fields, path) = match &mut self {
+                Self::Message(fields) => (fields, normalize_name(&key)),
+                Self::Field(fields, outer) => {
+                    (fields, format!("{outer:.200}.{}", normalize_name(&key)))
+                }
                 Self::Item(list) => {
-                    list.add(key, from.next_value()?);
+                    list.add(key, map.next_value()?);
                     continue;
                 }
-                Self::Cell => {
-                    let value = from.next_value()?;
-                    // In Rust, a command is a variant of an enum.
+                Self::ItemField => {
+                    let value = map.next_value()?;
+                    // Unwrap the command, because a Rust server serializes it as an enum variant.
                     if key == "Int" || key == "Text" {
-                        whole = value;
+                        object_value = value;
                     }
                     continue;
                 }
             };
-            let value = from.next_value_seed(Parser::Field(all, &path))?;
-            all.extend((all.len() < MOST_FIELDS).then_some(Field { path, value }));
+            let value = map.next_value_seed(Parser::Field(fields, &path))?;
+            fields.extend((fields.len() < MAX_FIELDS).then_some(Field { path, value }));
         }
-        Ok(whole)
+        Ok(object_value)
     }
 }
 
 impl<'a> List<'a> {
-    /// No entry has more fields, and looking for each among all would be slow.
-    const MOST_COLUMNS: usize = 32;
+    /// Maximum number of fields that are stored for the items of a list. No real log entry has more
+    /// fields, and the linear search for a column would be slow without a limit.
+    const MAX_COLUMNS: usize = 32;
 
-    fn add(&mut self, spelling: Cow<'a, str>, value: Value<'a>) {
-        if let Some(column) = self.columns.iter_mut().find(|column| column.spelling == spelling) {
+    fn add(&mut self, raw_name: Cow<'a, str>, value: Value<'a>) {
+        if let Some(column) = self.columns.iter_mut().find(|column| column.raw_name == raw_name) {
             column.values.push(value);
-        } else if self.columns.len() < Self::MOST_COLUMNS {
-            self.columns.push(Column { name: normal(&spelling), values: vec![value], spelling });
+        } else if self.columns.len() < Self::MAX_COLUMNS {
+            self.columns.push(Column {
+                name: normalize_name(&raw_name),
+                values: vec![value],
+                raw_name,
+            });
         }
     }
 }

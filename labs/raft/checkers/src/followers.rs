@@ -1,7 +1,7 @@
-//! Entries that followers acknowledge and refuse (§5.3).
+//! Checks how followers accept and refuse AppendEntries requests (§5.3).
 //!
-//! Only the success of a request with entries is a claim to hold a log. A refusal may have any
-//! reason, and many Rafts answer a heartbeat without a look at their log.
+//! A follower claims to have a log only if it accepts a request that contains entries. A refusal
+//! may have any reason, and many implementations answer a heartbeat without checking their log.
 
 use crate::{AppendEntriesReply, LogIndex, ServerId, Term};
 use raft_trace::Property::{
@@ -9,195 +9,203 @@ use raft_trace::Property::{
 };
 
 use super::Checkers;
-use super::chain::Chain;
-use super::held::Held;
+use super::entry_tree::EntryTree;
+use super::held_log::HeldLog;
 use super::history::EventKind;
-use super::server::{Handling, SentToFollower, TimerRestart};
+use super::server::{ActiveAppend, SentToFollower, TimerRestart};
 use super::terms::Terms;
 use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, Position};
 
 impl Checkers {
-    /// An AppendEntries has come to `server`, which will now handle it. Returns the handling's
-    /// number.
-    pub(crate) fn append_comes(&mut self, server: ServerId, append: &Append) -> u64 {
-        let ticket = self.ticket();
-        let chain = &self.chain;
-        let seen = &mut self.servers[server];
-        let cut = may_cut(chain, seen.held.end, append);
-        // Messages overtake each other: one that is being handled counted on what it found.
-        for other in &mut seen.handling {
-            other.disturbed |= may_cut(chain, other.held, append).is_some();
+    /// Records that `server` starts to handle an AppendEntries request. Returns the ticket, which
+    /// is the ID of this handler call.
+    pub(crate) fn begin_append(&mut self, server: ServerId, append: &Append) -> u64 {
+        let ticket = self.next_ticket();
+        let tree = &self.entry_tree;
+        let state = &mut self.servers[server];
+        let safe_prefix = safe_prefix_after(tree, state.held_log.end, append);
+        // The new request may overtake requests that are still being handled, and truncate the log
+        // that those requests started with.
+        for other in &mut state.active_appends {
+            other.may_be_truncated |= safe_prefix_after(tree, other.held_end, append).is_some();
         }
-        seen.delivered.extend(append);
-        seen.commit_heard = seen.commit_heard.max(append.commit);
-        seen.commit_told = seen.commit_told.max(append.commit);
+        state.possible_entries.extend(append);
+        state.known_commit = state.known_commit.max(append.commit);
+        state.announced_commit = state.announced_commit.max(append.commit);
         let last = append.last();
         if last.term == append.term
-            && (last.term, last.index) > (seen.offered.term, seen.offered.index)
+            && (last.term, last.index)
+                > (state.newest_from_leader.term, state.newest_from_leader.index)
         {
-            seen.offered = last;
+            state.newest_from_leader = last;
         }
-        let held = seen.held.end;
-        if let Some(left) = cut {
-            seen.disturb(left);
+        let held = state.held_log.end;
+        if let Some(prefix_end) = safe_prefix {
+            state.allow_truncation(prefix_end);
         }
-        // Entries of two leaders may conflict, and either may come first.
-        let disturbed = seen.handling.iter().any(|other| other.leader_term != append.term);
-        if disturbed {
-            seen.handling.iter_mut().for_each(|other| other.disturbed = true);
+        // Entries from two different leaders may conflict, and either request may take effect
+        // first.
+        let may_be_truncated =
+            state.active_appends.iter().any(|other| other.leader_term != append.term);
+        if may_be_truncated {
+            state.active_appends.iter_mut().for_each(|other| other.may_be_truncated = true);
         }
-        let terms = seen.terms;
-        seen.handling.push(Handling {
+        let terms = state.terms;
+        state.active_appends.push(ActiveAppend {
             ticket,
             leader_term: append.term,
             last,
             terms,
-            held,
-            disturbed,
+            held_end: held,
+            may_be_truncated,
         });
         ticket
     }
 
-    /// The server has answered.
-    pub(crate) fn append_ends(
+    /// Checks the `reply` of `server` to the AppendEntries request with this `ticket`.
+    pub(crate) fn end_append(
         &mut self,
         server: ServerId,
         ticket: u64,
         append: &Append,
         reply: &AppendEntriesReply,
     ) -> SafetyResult {
-        let seen = &mut self.servers[server];
-        let Some(at) = seen.handling.iter().position(|handling| handling.ticket == ticket) else {
+        let state = &mut self.servers[server];
+        let Some(slot) = state.active_appends.iter().position(|call| call.ticket == ticket) else {
             return Ok(());
         };
-        let handling = seen.handling.swap_remove(at);
+        let call = state.active_appends.swap_remove(slot);
         if reply.success {
-            self.is_not_stale(server, handling, append)?;
+            self.check_not_stale(server, call, append)?;
         }
-        self.replies_in(server, handling.terms.shown, reply.term)?;
+        self.check_reply_term(server, call.terms.highest, reply.term)?;
         if let Some(leader) = self.leaders.get_mut(&append.term) {
-            let seen = &mut self.servers[server];
-            let applied = seen.applied.map_or(LogIndex::MAX, |(index, _)| index);
-            leader.told[server].answered(append, reply.success, applied);
-            if seen.terms.shown <= append.term {
-                leader.told[server].followed_at = self.history.now;
-                seen.timer_restart = Some((TimerRestart::Append, self.history.now));
+            let state = &mut self.servers[server];
+            let applied = state.last_applied.map_or(LogIndex::MAX, |(index, _)| index);
+            leader.sent_to[server].record_reply(append, reply.success, applied);
+            if state.terms.highest <= append.term {
+                leader.sent_to[server].followed_at = self.history.now;
+                state.timer_restart = Some((TimerRestart::Append, self.history.now));
             }
         }
         if reply.success {
-            return self.accepts(server, handling, append, reply);
+            return self.check_acceptance(server, call, append, reply);
         }
-        self.refuses(server, handling, append, reply);
+        self.check_refusal(server, call, append, reply);
         Ok(())
     }
 
-    fn is_not_stale(
+    fn check_not_stale(
         &mut self,
         server: ServerId,
-        handling: Handling,
+        call: ActiveAppend,
         append: &Append,
     ) -> SafetyResult {
-        self.coverage.count(StaleTermsAreRefused);
+        self.coverage.count_check(StaleTermsAreRefused);
         let Append { term, leader, .. } = *append;
-        let Terms { shown, bound } = handling.terms;
-        if term >= shown {
+        let Terms { highest, binding } = call.terms;
+        if term >= highest {
             return Ok(());
         }
         let message = format!(
             "server {server} accepts an AppendEntries of server {leader} for term {term}, although \
-             it was already in term {shown}"
+             it was already in term {highest}"
         );
         let finding = Violation::new(StaleTermsAreRefused, message).servers([server, leader]);
-        let stored = self.leaders.get(&term).map_or(0, |leader| leader.told[server].stored);
+        let stored =
+            self.leaders.get(&term).map_or(0, |leader| leader.sent_to[server].stored_index);
         let is_new = !append.entries.is_empty() && append.last().index > stored;
-        self.finds(finding.terms([term, shown]), is_new && term < bound)
+        self.fail_or_warn(finding.terms([term, highest]), is_new && term < binding)
     }
 
-    fn accepts(
+    fn check_acceptance(
         &mut self,
         server: ServerId,
-        handling: Handling,
+        call: ActiveAppend,
         append: &Append,
         reply: &AppendEntriesReply,
     ) -> SafetyResult {
         let Append { term, leader, .. } = *append;
-        self.servers[server].terms.show(term);
-        // Some say by the index alone that the entries do not fit.
+        self.servers[server].terms.observe(term);
+        // Some implementations report success, and signal a log mismatch only through `next_index`.
         let is_refusal = (1..=append.prev.index).contains(&reply.next_index);
-        if let Err(lack) = self.holds_prev(server, handling, append) {
+        if let Err(violation) = self.check_has_prev_entry(server, call, append) {
             if is_refusal {
                 return Ok(());
             }
-            return self.finds(lack, !append.entries.is_empty());
+            return self.fail_or_warn(violation, !append.entries.is_empty());
         }
-        let further = self.claimed_beyond(server, append, reply);
-        self.acknowledged(server, term, further.unwrap_or(append.last()));
+        let claimed_end = self.claimed_end_beyond_request(server, append, reply);
+        self.record_ack(server, term, claimed_end.unwrap_or(append.last()));
         if is_refusal {
             return Ok(());
         }
-        let last = stored_part(append, reply);
+        let last = last_stored_entry(append, reply);
         let mut is_claimed = !append.entries.is_empty();
-        if let Some(SentToFollower { stored, .. }) =
-            self.leaders.get_mut(&term).map(|leader| &mut leader.told[server])
+        if let Some(SentToFollower { stored_index, .. }) =
+            self.leaders.get_mut(&term).map(|leader| &mut leader.sent_to[server])
         {
-            *stored = if is_claimed { last.index.max(*stored) } else { *stored };
-            is_claimed |= last.index <= *stored;
+            *stored_index = if is_claimed { last.index.max(*stored_index) } else { *stored_index };
+            is_claimed |= last.index <= *stored_index;
         }
-        let seen = &mut self.servers[server];
+        let state = &mut self.servers[server];
         if is_claimed {
-            seen.terms.bind(last.term);
+            state.terms.bind(last.term);
         }
-        if handling.disturbed || term < handling.terms.bound {
+        if call.may_be_truncated || term < call.terms.binding {
             return Ok(());
         }
-        seen.held.accepts(last);
-        if is_claimed && last.index > seen.held.end.index {
-            let life = seen.life;
-            seen.held = Held { end: last, acknowledged_in: term, life, ..seen.held };
+        state.held_log.record_acceptance(last);
+        if is_claimed && last.index > state.held_log.end.index {
+            let incarnation = state.incarnation;
+            state.held_log =
+                HeldLog { end: last, acknowledged_term: term, incarnation, ..state.held_log };
             self.history.add(server, EventKind::Acknowledges { term, leader, last });
         } else {
-            seen.held.acknowledged_in = seen.held.acknowledged_in.max(term);
+            state.held_log.acknowledged_term = state.held_log.acknowledged_term.max(term);
         }
         Ok(())
     }
 
-    /// The entry before a success's `next_index`, if that lies beyond `append` and `server` may
-    /// hold it. The request that brought it may not be answered yet.
-    fn claimed_beyond(
+    /// Returns the entry before the `next_index` of a successful reply, if that entry is after the
+    /// end of `append` and `server` may have it. The entry may come from another request that has
+    /// not been answered yet.
+    fn claimed_end_beyond_request(
         &self,
         server: ServerId,
         append: &Append,
         reply: &AppendEntriesReply,
     ) -> Option<Position> {
         let index = reply.next_index.checked_sub(1).filter(|index| *index > append.last().index)?;
-        let term = self.chain.term_at(self.leaders.get(&append.term)?.log.end, index)?;
-        Some(Position { index, term }).filter(|end| self.servers[server].delivered.may_hold(*end))
+        let term = self.entry_tree.term_at(self.leaders.get(&append.term)?.log.end, index)?;
+        Some(Position { index, term })
+            .filter(|end| self.servers[server].possible_entries.may_contain(*end))
     }
 
-    /// A server that accepts entries after `prev` must hold that.
-    fn holds_prev(
+    /// Checks that `server` has the entry at `append.prev`, because it has accepted `append`.
+    fn check_has_prev_entry(
         &mut self,
         server: ServerId,
-        handling: Handling,
+        call: ActiveAppend,
         append: &Append,
     ) -> SafetyResult {
         if !self.sees_entries() {
             return Ok(());
         }
         let Append { term, leader, prev, .. } = *append;
-        let held = handling.held;
+        let held = call.held_end;
         if prev.index > 0 {
-            self.coverage.count(LogMatching);
+            self.coverage.count_check(LogMatching);
         }
-        let wrong = if !self.servers[server].delivered.may_hold(prev) {
-            if self.excuses_entry(server, prev) {
+        let reason = if !self.servers[server].possible_entries.may_contain(prev) {
+            if self.opaque_explains_entry(server, prev) {
                 return Ok(());
             }
             "although it was never sent that entry".to_owned()
-        } else if !handling.disturbed
+        } else if !call.may_be_truncated
             && prev.index <= held.index
-            && self.chain.agree(held, prev) == Some(false)
+            && self.entry_tree.logs_agree(held, prev) == Some(false)
         {
             format!("although its log, which goes to {held}, has another entry there")
         } else {
@@ -205,7 +213,7 @@ impl Checkers {
         };
         let message = format!(
             "server {server} accepts what follows {prev} from server {leader}, leader of term \
-             {term}, {wrong}"
+             {term}, {reason}"
         );
         Err(Violation::new(LogMatching, message)
             .servers([server, leader])
@@ -213,70 +221,81 @@ impl Checkers {
             .index(prev.index))
     }
 
-    /// By Figure 2, a server refuses a request of its own term only if it lacks what the entries
-    /// follow. Any other refusal is a departure at most.
-    fn refuses(
+    /// Examines a refused AppendEntries request.
+    ///
+    /// By Figure 2, a server refuses a request of its current term only if it lacks the entry at
+    /// `prev`. A refusal for another reason may cause a warning, but is never a violation.
+    fn check_refusal(
         &mut self,
         server: ServerId,
-        handling: Handling,
+        call: ActiveAppend,
         append: &Append,
         reply: &AppendEntriesReply,
     ) {
         let Append { term, leader, prev, .. } = *append;
-        self.history.add(server, EventKind::Refuses { term, leader, prev });
-        let is_current = reply.term == term && handling.terms.shown <= term;
-        let seen = &mut self.servers[server];
-        seen.refused_in_snapshot += u32::from(reply.term <= term && prev.index < seen.snapshot_at);
+        self.history.add(server, EventKind::RefusesAppend { term, leader, prev });
+        let is_current = reply.term == term && call.terms.highest <= term;
+        let state = &mut self.servers[server];
+        state.refusals_in_snapshot +=
+            u32::from(reply.term <= term && prev.index < state.snapshot_index);
         if !is_current || self.may_have_discarded(server, prev.index) {
             return;
         }
         let is_held = self.sees_entries()
-            && !handling.disturbed
-            && prev.index <= handling.held.index
-            && self.chain.agree(handling.held, prev) == Some(true);
-        let stood = self.candidates.get(&(term, server));
-        let shows_it = prev.index == 0
+            && !call.may_be_truncated
+            && prev.index <= call.held_end.index
+            && self.entry_tree.logs_agree(call.held_end, prev) == Some(true);
+        let candidacy = self.candidates.get(&(term, server));
+        let is_known_to_have_prev = prev.index == 0
             || is_held && reply.next_index > prev.index
-            || is_held && stood.is_some_and(|stood| stood.last.index >= prev.index);
-        // Many decline a late request that begins among their committed entries.
-        let is_late = prev.index < self.servers[server].commit_heard
+            || is_held && candidacy.is_some_and(|candidacy| candidacy.log_end.index >= prev.index);
+        // Do not warn about a delayed request that starts within the server's committed entries,
+        // because many implementations refuse such requests.
+        let is_late = prev.index < self.servers[server].known_commit
             && !(1..=prev.index).contains(&reply.next_index);
         if is_late {
             return;
         }
-        if shows_it {
-            let Some(refusal) = self.never_followed(server, term) else { return };
-            self.leaders.entry(term).and_modify(|it| it.told[server].refused_for_nothing = true);
-            self.departs(Violation::new(LeadersAreFollowed, refusal).servers([server]));
-        } else if is_held && prev.index <= self.committable_part(handling.held).index {
-            let seen = &mut self.servers[server];
-            seen.held.refused = Some(prev);
-            let since = seen.held.cut_before(prev.index).map(|cut| format!("; {cut}"));
+        if is_known_to_have_prev {
+            let Some(refusal) = self.describe_non_follower(server, term) else { return };
+            self.leaders
+                .entry(term)
+                .and_modify(|leader| leader.sent_to[server].refused_without_cause = true);
+            self.record_departure(Violation::new(LeadersAreFollowed, refusal).servers([server]));
+        } else if is_held && prev.index <= self.committable_prefix(call.held_end).index {
+            let state = &mut self.servers[server];
+            state.held_log.refused_prev = Some(prev);
+            let cut_note =
+                state.held_log.describe_truncation(prev.index).map(|cut| format!("; {cut}"));
             let message = format!(
                 "server {server} refuses an AppendEntries of server {leader} in term {term}, as if \
                  it lacked {prev}, which it had acknowledged{}{}",
-                seen.before_restart(),
-                since.unwrap_or_default()
+                state.restart_suffix(),
+                cut_note.unwrap_or_default()
             );
-            self.departs(Violation::new(AcknowledgedEntriesStay, message).servers([server]));
+            self.record_departure(
+                Violation::new(AcknowledgedEntriesStay, message).servers([server]),
+            );
         }
     }
 
-    /// Names a server that has refused a leader of `term` or later where no entry can be missing.
+    /// Describes a server that refused a leader of `term` or a later term, although no entry could
+    /// be missing from its log. Returns `None` if there is no such server.
     pub fn refused_leader(&self, term: Term) -> Option<String> {
         self.leaders.range(term..).rev().find_map(|(term, leader)| {
-            let refusers = leader.told.iter().enumerate().filter(|(_, to)| to.refused_for_nothing);
-            let mut refusals = refusers.filter_map(|(id, _)| self.never_followed(id, *term));
+            let refusers =
+                leader.sent_to.iter().enumerate().filter(|(_, sent)| sent.refused_without_cause);
+            let mut refusals = refusers.filter_map(|(id, _)| self.describe_non_follower(id, *term));
             refusals.next().map(|refusal| format!("{refusal} (§5.2)"))
         })
     }
 
-    /// Describes `server` if it has neither voted for the leader of `term` nor accepted any of its
-    /// messages.
-    fn never_followed(&self, server: ServerId, term: Term) -> Option<String> {
+    /// Describes how `server` refuses to follow the leader of `term`. Returns `None` if `server`
+    /// has voted for that leader or accepted any of its messages.
+    fn describe_non_follower(&self, server: ServerId, term: Term) -> Option<String> {
         let leader = self.leaders.get(&term).filter(|_| self.sees_votes())?;
         let vote = match self.servers[server].votes.get(&term).map(|vote| vote.candidate) {
-            _ if leader.told[server].has_accepted => return None,
+            _ if leader.sent_to[server].has_accepted => return None,
             Some(candidate) if candidate == leader.server => return None,
             Some(candidate) if candidate == server => "stood for election itself".to_owned(),
             Some(candidate) => format!("voted for server {candidate}"),
@@ -290,9 +309,9 @@ impl Checkers {
     }
 }
 
-/// The end of the part of `append` that a success stands for: its `next_index` may say that the
-/// follower has stored only some of the entries.
-fn stored_part(append: &Append, reply: &AppendEntriesReply) -> Position {
+/// Returns the last entry of `append` that a successful `reply` acknowledges. The reply's
+/// `next_index` may show that the follower has stored only some of the entries.
+fn last_stored_entry(append: &Append, reply: &AppendEntriesReply) -> Position {
     let count = reply.next_index.checked_sub(append.prev.index + 1);
     match count.filter(|count| *count < append.entries.len() as u64) {
         None => append.last(),
@@ -304,18 +323,19 @@ fn stored_part(append: &Append, reply: &AppendEntriesReply) -> Position {
     }
 }
 
-/// The end of what certainly remains of a log that is `held` when its server takes in `append`;
-/// `None` when that cannot cut anything.
-fn may_cut(chain: &Chain, held: Position, append: &Append) -> Option<Position> {
-    if held.index == 0 || chain.agree(held, append.last()) == Some(true) {
+/// Returns the end of the log prefix that certainly remains after a server handles `append`. `held`
+/// is the end of the server's log. Returns `None` if `append` cannot truncate that log.
+fn safe_prefix_after(tree: &EntryTree, held: Position, append: &Append) -> Option<Position> {
+    if held.index == 0 || tree.logs_agree(held, append.last()) == Some(true) {
         return None;
     }
     let prev = append.prev;
-    let agree = if prev.index <= held.index { chain.agree(held, prev) } else { None };
-    // A heartbeat says what is wrong, too: an entry in the place of `prev` that conflicts with the
-    // leader's log is not committed, and the server may drop it with all that follows.
-    if append.entries.is_empty() && agree != Some(false) {
+    let prev_matches = if prev.index <= held.index { tree.logs_agree(held, prev) } else { None };
+    // A heartbeat can also truncate the log, if the server's entry at `prev` conflicts with the
+    // leader's log. Such an entry is not committed, so the server may drop it and all later
+    // entries.
+    if append.entries.is_empty() && prev_matches != Some(false) {
         return None;
     }
-    Some(if agree == Some(true) { prev } else { Position::default() })
+    Some(if prev_matches == Some(true) { prev } else { Position::default() })
 }

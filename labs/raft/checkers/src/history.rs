@@ -1,4 +1,5 @@
-//! The events of a run that matter to the properties, so that a violation can say what led there.
+//! Stores the recent safety-related events of a run, so that a failure can list the events that led
+//! to a violation.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -10,19 +11,19 @@ use std::time::Duration;
 use super::violation::Violation;
 use crate::traffic::Position;
 
-/// Events kept of each sort; the older ones are forgotten.
-const KEPT: usize = 400;
-/// Most events that a violation tells.
-const TOLD: usize = 14;
+/// Maximum number of events in each of the two event queues. Older events are dropped.
+const MAX_STORED_EVENTS: usize = 400;
+/// Maximum number of events that are listed for a violation.
+const MAX_LISTED_EVENTS: usize = 14;
 
-/// An event at a server.
+/// The kind of an event at a server, with its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EventKind {
     Starts {
-        life: u32,
+        incarnation: u32,
     },
     Crashes,
-    Asks {
+    RequestsVotes {
         term: Term,
         last: Position,
     },
@@ -30,10 +31,10 @@ pub(crate) enum EventKind {
         term: Term,
         candidate: ServerId,
     },
-    Leads {
+    BecomesLeader {
         term: Term,
     },
-    Accepts {
+    AcceptsCommand {
         term: Term,
         index: LogIndex,
     },
@@ -42,23 +43,24 @@ pub(crate) enum EventKind {
         leader: ServerId,
         last: Position,
     },
-    /// As leader of `term`: its own copy counts as well.
-    Shows {
+    /// The leader of `term` has the entry `last` in its own log, and so counts towards the
+    /// majority.
+    LeaderHasEntry {
         term: Term,
         last: Position,
     },
-    Refuses {
+    RefusesAppend {
         term: Term,
         leader: ServerId,
         prev: Position,
     },
-    /// An InstallSnapshot, or the first of its chunks, has come.
-    GetsSnapshot {
+    /// The server receives an InstallSnapshot request, or the first chunk of a snapshot.
+    ReceivesSnapshot {
         term: Term,
         leader: ServerId,
         last: Position,
     },
-    Claims {
+    AnnouncesCommit {
         term: Term,
         commit: LogIndex,
     },
@@ -67,115 +69,130 @@ pub(crate) enum EventKind {
     },
 }
 
-/// When a server did something.
+/// An event at a server, with its time.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment {
-    pub(crate) at: Duration,
+pub(crate) struct Event {
+    pub(crate) time: Duration,
     pub(crate) server: ServerId,
-    pub(crate) what: EventKind,
+    pub(crate) kind: EventKind,
 }
 
-/// The latest events.
+/// The most recent safety-related events of a run.
 #[derive(Debug, Default)]
 pub(crate) struct History {
-    /// The time of the run at which events happen now.
+    /// The current time of the run. New events get this timestamp.
     pub(crate) now: Duration,
-    /// Lives and elections: rare, and needed for long.
-    elections: VecDeque<Moment>,
-    /// Events that concern entries: frequent.
-    entries: VecDeque<Moment>,
+    /// Starts, crashes and election events. They have a separate queue because they are rare and
+    /// stay relevant for a long time.
+    election_events: VecDeque<Event>,
+    /// Events about log entries. They are much more frequent than election events.
+    entry_events: VecDeque<Event>,
 }
 
 impl History {
-    pub(crate) fn add(&mut self, server: ServerId, what: EventKind) {
-        let moment = Moment { at: self.now, server, what };
-        let queue = if what.is_of_entries() { &mut self.entries } else { &mut self.elections };
-        if queue.len() == KEPT {
+    pub(crate) fn add(&mut self, server: ServerId, kind: EventKind) {
+        let event = Event { time: self.now, server, kind };
+        let queue = if kind.is_about_entries() {
+            &mut self.entry_events
+        } else {
+            &mut self.election_events
+        };
+        if queue.len() == MAX_STORED_EVENTS {
             queue.pop_front();
         }
-        queue.push_back(moment);
+        queue.push_back(event);
     }
 
-    /// The events that led to `violation`, the latest last, one line each. Those of `majority`, by
-    /// which an entry could be committed, are always among them.
-    pub(crate) fn leading_to(&self, violation: &Violation, majority: &[Moment]) -> Vec<String> {
-        let all = self.elections.iter().chain(&self.entries);
-        let told = |moment: &&Moment| {
-            moment.concerns(violation) && !majority.iter().any(|known| known.is_same(moment))
+    /// Formats the events that led to `violation`, oldest first, with one line for each event.
+    ///
+    /// The events in `majority` are always included. They show why an entry could be committed.
+    pub(crate) fn events_leading_to(
+        &self,
+        violation: &Violation,
+        majority: &[Event],
+    ) -> Vec<String> {
+        let all_events = self.election_events.iter().chain(&self.entry_events);
+        let is_relevant = |event: &&Event| {
+            event.is_relevant_to(violation)
+                && !majority.iter().any(|majority_event| majority_event.is_duplicate_of(event))
         };
-        let mut moments: Vec<&Moment> = all.filter(told).collect();
-        // Stable: what happened at one moment stays in its order within each sort.
-        moments.sort_by_key(|moment| moment.at);
-        let skipped = moments.len().saturating_sub(TOLD.saturating_sub(majority.len()));
-        let mut told: Vec<&Moment> = majority.iter().chain(moments.split_off(skipped)).collect();
-        told.sort_by_key(|moment| moment.at);
-        told.iter().map(ToString::to_string).collect()
+        let mut events: Vec<&Event> = all_events.filter(is_relevant).collect();
+        // The sort is stable, so events with the same time keep their order within each queue.
+        events.sort_by_key(|event| event.time);
+        let skipped = events.len().saturating_sub(MAX_LISTED_EVENTS.saturating_sub(majority.len()));
+        let mut listed_events: Vec<&Event> =
+            majority.iter().chain(events.split_off(skipped)).collect();
+        listed_events.sort_by_key(|event| event.time);
+        listed_events.iter().map(ToString::to_string).collect()
     }
 }
 
-impl Moment {
-    /// Whether both tell the same of the same server; on the real clock they may be seen one after
-    /// the other.
-    fn is_same(&self, other: &Self) -> bool {
-        self.server == other.server && self.what == other.what
+impl Event {
+    /// Returns whether both events have the same server and kind. The time is ignored, because on
+    /// the real clock one event may be recorded twice with slightly different times.
+    fn is_duplicate_of(&self, other: &Self) -> bool {
+        self.server == other.server && self.kind == other.kind
     }
 
-    fn concerns(&self, violation: &Violation) -> bool {
-        let of_servers = violation.servers.is_empty() || violation.servers.contains(&self.server);
-        let of_terms = |term| violation.terms.is_empty() || violation.terms.contains(&term);
-        match self.what {
-            EventKind::Starts { .. } | EventKind::Crashes => of_servers,
-            EventKind::Leads { term } => of_servers || violation.terms.contains(&term),
-            EventKind::Asks { term, .. } => of_servers && of_terms(term),
+    fn is_relevant_to(&self, violation: &Violation) -> bool {
+        let matches_server =
+            violation.servers.is_empty() || violation.servers.contains(&self.server);
+        let matches_term = |term| violation.terms.is_empty() || violation.terms.contains(&term);
+        match self.kind {
+            EventKind::Starts { .. } | EventKind::Crashes => matches_server,
+            EventKind::BecomesLeader { term } => matches_server || violation.terms.contains(&term),
+            EventKind::RequestsVotes { term, .. } => matches_server && matches_term(term),
             EventKind::Votes { term, candidate } => {
-                let of_candidate = violation.servers.contains(&candidate);
-                let is_of_votes = violation.index.is_none()
+                let matches_candidate = violation.servers.contains(&candidate);
+                let is_about_votes = violation.index.is_none()
                     || matches!(violation.property, ElectionRestriction | LeaderCompleteness);
-                (of_servers || of_candidate) && of_terms(term) && is_of_votes
+                (matches_server || matches_candidate) && matches_term(term) && is_about_votes
             }
-            EventKind::Accepts { index, .. } => violation.index == Some(index),
+            EventKind::AcceptsCommand { index, .. } => violation.index == Some(index),
             EventKind::Applies { index } => {
                 violation.index == Some(index)
-                    || (of_servers && violation.applied_before == Some(index))
+                    || (matches_server && violation.applied_before == Some(index))
             }
             EventKind::Acknowledges { last, .. } => {
-                of_servers && violation.index == Some(last.index)
+                matches_server && violation.index == Some(last.index)
             }
-            EventKind::Shows { .. } => false,
-            EventKind::GetsSnapshot { .. } => of_servers && violation.index.is_some(),
-            EventKind::Refuses { term, .. } => of_servers && violation.terms.contains(&term),
-            EventKind::Claims { term, commit } => {
-                violation.index.is_some_and(|about| about <= commit)
-                    && (of_servers || of_terms(term))
+            EventKind::LeaderHasEntry { .. } => false,
+            EventKind::ReceivesSnapshot { .. } => matches_server && violation.index.is_some(),
+            EventKind::RefusesAppend { term, .. } => {
+                matches_server && violation.terms.contains(&term)
+            }
+            EventKind::AnnouncesCommit { term, commit } => {
+                violation.index.is_some_and(|index| index <= commit)
+                    && (matches_server || matches_term(term))
             }
         }
     }
 }
 
 impl EventKind {
-    fn is_of_entries(self) -> bool {
+    fn is_about_entries(self) -> bool {
         matches!(
             self,
-            Self::Accepts { .. }
+            Self::AcceptsCommand { .. }
                 | Self::Acknowledges { .. }
-                | Self::Shows { .. }
-                | Self::Refuses { .. }
-                | Self::GetsSnapshot { .. }
-                | Self::Claims { .. }
+                | Self::LeaderHasEntry { .. }
+                | Self::RefusesAppend { .. }
+                | Self::ReceivesSnapshot { .. }
+                | Self::AnnouncesCommit { .. }
                 | Self::Applies { .. }
         )
     }
 }
 
-impl fmt::Display for Moment {
+impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let server = self.server;
-        write!(f, "{:10.6} s  server {server} ", self.at.as_secs_f64())?;
-        match self.what {
-            EventKind::Starts { life: 1 } => write!(f, "starts"),
-            EventKind::Starts { life } => write!(f, "starts again (life {life})"),
+        write!(f, "{:10.6} s  server {server} ", self.time.as_secs_f64())?;
+        match self.kind {
+            EventKind::Starts { incarnation: 1 } => write!(f, "starts"),
+            EventKind::Starts { incarnation } => write!(f, "starts again (life {incarnation})"),
             EventKind::Crashes => write!(f, "crashes"),
-            EventKind::Asks { term, last } => {
+            EventKind::RequestsVotes { term, last } => {
                 write!(f, "asks for votes in term {term}, its log {}", last.as_end())
             }
             EventKind::Votes { term, candidate } if candidate == server => {
@@ -184,26 +201,26 @@ impl fmt::Display for Moment {
             EventKind::Votes { term, candidate } => {
                 write!(f, "votes for server {candidate} in term {term}")
             }
-            EventKind::Leads { term } => write!(f, "leads term {term}"),
-            EventKind::Accepts { term, index } => {
+            EventKind::BecomesLeader { term } => write!(f, "leads term {term}"),
+            EventKind::AcceptsCommand { term, index } => {
                 write!(f, "accepts a command at index {index} as leader of term {term}")
             }
             EventKind::Acknowledges { term, leader, last } => {
                 write!(f, "acknowledges {last} to server {leader}, leader of term {term}")
             }
-            EventKind::Shows { term, last } => {
+            EventKind::LeaderHasEntry { term, last } => {
                 write!(f, "leads term {term} with {last} in its own log, and counts itself")
             }
-            EventKind::Refuses { term, leader, prev } => {
+            EventKind::RefusesAppend { term, leader, prev } => {
                 write!(f, "refuses what server {leader}, leader of term {term}, sends after {prev}")
             }
-            EventKind::GetsSnapshot { term, leader, last } => {
+            EventKind::ReceivesSnapshot { term, leader, last } => {
                 write!(
                     f,
                     "gets a snapshot up to {last} from server {leader}, leader of term {term}"
                 )
             }
-            EventKind::Claims { term, commit } => {
+            EventKind::AnnouncesCommit { term, commit } => {
                 write!(f, "says as leader of term {term} that index {commit} is committed")
             }
             EventKind::Applies { index } => write!(f, "applies index {index}"),

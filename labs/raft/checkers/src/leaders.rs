@@ -1,4 +1,4 @@
-//! Leaders, and what they do to their logs (§5.2, §5.3, §5.4).
+//! Checks elected leaders and the changes that they make to their logs (§5.2, §5.3, §5.4).
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ use crate::traffic::{Append, Position};
 use protocol::cluster::name_servers;
 
 impl Checkers {
-    /// Something shows that `server` leads `term`.
-    pub(crate) fn leads(&mut self, server: ServerId, term: Term) -> SafetyResult {
-        self.coverage.count(ElectionSafety);
+    /// Records that `server` leads `term`, and checks that no other server leads that term.
+    pub(crate) fn record_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        self.coverage.count_check(ElectionSafety);
         match self.leaders.get(&term) {
             Some(leader) if leader.server == server => Ok(()),
             Some(leader) => {
@@ -28,35 +28,37 @@ impl Checkers {
                 );
                 Err(Violation::new(ElectionSafety, message).servers([other, server]).terms([term]))
             }
-            None => self.new_leader(server, term),
+            None => self.record_new_leader(server, term),
         }
     }
 
-    fn new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
-        self.history.add(server, EventKind::Leads { term });
+    fn record_new_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        self.history.add(server, EventKind::BecomesLeader { term });
         self.servers[server].transfer = None;
         self.servers[server].terms.bind(term);
-        self.elected.push((server, term));
-        let elected_with = self.candidates.get(&(term, server)).map(|stood| stood.last);
-        let leader = Leader::new(server, self.servers.len(), elected_with, self.history.now);
+        self.new_leaders.push((server, term));
+        let log_at_election =
+            self.candidates.get(&(term, server)).map(|candidacy| candidacy.log_end);
+        let leader = Leader::new(server, self.servers.len(), log_at_election, self.history.now);
         self.leaders.insert(term, leader);
-        self.has_a_majority(server, term)?;
-        self.is_complete(term)
+        self.check_has_majority(server, term)?;
+        self.check_completeness(term)
     }
 
-    /// Every vote was seen before the candidate got it.
-    fn has_a_majority(&mut self, server: ServerId, term: Term) -> SafetyResult {
+    /// Checks that a majority has voted for `server` in `term`. Each vote is observed before the
+    /// candidate receives it, so no vote can be missing because of timing.
+    fn check_has_majority(&mut self, server: ServerId, term: Term) -> SafetyResult {
         if !self.sees_votes() {
             return Ok(());
         }
         let voters = self.voters(server, term);
         if voters.len() >= self.majority() {
-            return self.has_heard_of_it(server, term);
+            return self.check_votes_received(server, term);
         }
-        if self.excuses_votes(server) {
+        if self.opaque_explains_votes(server) {
             return Ok(());
         }
-        let voted = match &*voters {
+        let detail = match &*voters {
             [] => "no server voted for it".to_owned(),
             voters => format!(
                 "of {} servers, only {} voted for it",
@@ -64,86 +66,95 @@ impl Checkers {
                 name_servers(voters)
             ),
         };
-        let message = format!("server {server} leads term {term} without a majority: {voted}");
+        let message = format!("server {server} leads term {term} without a majority: {detail}");
         Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
     }
 
-    /// The servers that voted for `candidate` in `term`.
+    /// Returns the servers that voted for `candidate` in `term`.
     fn voters(&self, candidate: ServerId, term: Term) -> Vec<ServerId> {
-        let voted = |voter: &ServerId| {
+        let has_voted = |voter: &ServerId| {
             let vote = self.servers[*voter].votes.get(&term);
             vote.is_some_and(|vote| vote.candidate == candidate)
         };
-        (0..self.servers.len()).filter(voted).collect()
+        (0..self.servers.len()).filter(has_voted).collect()
     }
 
-    /// What a server does that wrongly claims to lead `term`, where it leads, or wants to lead,
-    /// another one: "server 2 leads term 1".
-    fn acts_in_another_term(&self, server: ServerId, term: Term) -> Option<String> {
-        let stood = self.candidates.keys().filter(|(_, candidate)| *candidate == server);
-        let own = stood.map(|(term, _)| *term).max()?;
-        if own == term || self.candidates.contains_key(&(term, server)) {
+    /// Describes the latest term in which `server` was a candidate, such as "server 2 leads term
+    /// 1". This explains a wrong claim to lead `term`.
+    ///
+    /// Returns `None` if `server` was a candidate in `term`, or has never been a candidate.
+    fn describe_actual_term(&self, server: ServerId, term: Term) -> Option<String> {
+        let candidacies = self.candidates.keys().filter(|(_, candidate)| *candidate == server);
+        let actual_term = candidacies.map(|(term, _)| *term).max()?;
+        if actual_term == term || self.candidates.contains_key(&(term, server)) {
             return None;
         }
-        let is_elected = self.voters(server, own).len() >= self.majority();
-        let does = if is_elected { "leads" } else { "asks for votes in" };
-        Some(format!("server {server} {does} term {own}"))
+        let is_elected = self.voters(server, actual_term).len() >= self.majority();
+        let action = if is_elected { "leads" } else { "asks for votes in" };
+        Some(format!("server {server} {action} term {actual_term}"))
     }
 
-    /// A server says, when it is asked, that it leads `term`.
-    pub(crate) fn says_it_leads(&mut self, server: ServerId, term: Term) -> SafetyResult {
-        self.leads(server, term).map_err(|wrong| match self.acts_in_another_term(server, term) {
-            Some(acts) => {
+    /// Checks a `server` that reports to the test that it leads `term`.
+    pub(crate) fn check_reported_leader(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        let result = self.record_leader(server, term);
+        result.map_err(|violation| match self.describe_actual_term(server, term) {
+            Some(actual) => {
                 let message = format!(
-                    "{acts}, but says that it leads term {term}: it reads its role and its term at \
-                     two moments"
+                    "{actual}, but says that it leads term {term}: it reads its role and its term \
+                     at two moments"
                 );
-                Violation { message, ..wrong }
+                Violation { message, ..violation }
             }
-            None => wrong,
+            None => violation,
         })
     }
 
-    /// A leader sends entries or a heartbeat.
-    pub(crate) fn leader_sends(&mut self, server: ServerId, append: &Append) -> SafetyResult {
+    /// Checks an AppendEntries request (with entries, or a heartbeat) that `server` sends as
+    /// leader.
+    pub(crate) fn check_sent_append(&mut self, server: ServerId, append: &Append) -> SafetyResult {
         let term = append.term;
-        // Nobody leads term 0, and nobody follows a message in which nothing was filled in.
+        // An empty request with term 0 causes only a warning. Term 0 has no leader, and no server
+        // follows a request whose fields were never set.
         if term == 0 && append.entries.is_empty() && append.commit == 0 {
             let message = format!("server {server} sends an AppendEntries that carries term 0");
-            return self.finds(Violation::new(ElectionSafety, message).servers([server]), false);
+            return self
+                .fail_or_warn(Violation::new(ElectionSafety, message).servers([server]), false);
         }
-        let claim = self.acts_in_term(server, term).and_then(|()| self.leads(server, term));
-        claim.map_err(|wrong| match self.acts_in_another_term(server, term) {
-            Some(acts) => {
-                let message = format!("{acts}, but its AppendEntries carries term {term}");
-                Violation { message, ..wrong }
+        let claim =
+            self.check_request_term(server, term).and_then(|()| self.record_leader(server, term));
+        claim.map_err(|violation| match self.describe_actual_term(server, term) {
+            Some(actual) => {
+                let message = format!("{actual}, but its AppendEntries carries term {term}");
+                Violation { message, ..violation }
             }
-            None => wrong,
+            None => violation,
         })?;
         self.has_seen_appends = true;
-        // Indices of a log that cannot be read in full need not be the contract's.
+        // Skip the log checks if some entries cannot be observed, because the indices may then have
+        // a different meaning than in the contract.
         if !self.coverage.sees_entries() {
             return Ok(());
         }
-        self.learns(server, append.prev, &append.entries)?;
+        self.record_entries(server, append.prev, &append.entries)?;
         if !append.entries.is_empty() {
-            self.coverage.count(LogMatching);
+            self.coverage.count_check(LogMatching);
         }
-        self.shows_log(term, append.last())?;
-        self.held_as_leader(server, term, append.last())?;
-        self.passes_on(server, append)?;
-        self.servers[server].delivered.extend(append);
-        self.is_complete(term)?;
-        self.claims(server, append)
+        self.record_leader_log(term, append.last())?;
+        self.check_leader_keeps_entries(server, term, append.last())?;
+        self.check_forwarded_entries(server, append)?;
+        self.servers[server].possible_entries.extend(append);
+        self.check_completeness(term)?;
+        self.check_commit_claim(server, append)
     }
 
-    /// The leader of `term` has a log that ends in, or goes through, `last`.
-    pub(crate) fn shows_log(&mut self, term: Term, last: Position) -> SafetyResult {
+    /// Records that the log of the leader of `term` contains the entry `last`. Checks that this
+    /// entry does not conflict with the leader's earlier log.
+    pub(crate) fn record_leader_log(&mut self, term: Term, last: Position) -> SafetyResult {
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
         if leader.log.end.index > 0 {
-            self.coverage.count(LeaderAppendOnly);
+            self.coverage.count_check(LeaderAppendOnly);
         }
-        if self.chain.agree(leader.log.end, last) == Some(false) {
+        if self.entry_tree.logs_agree(leader.log.end, last) == Some(false) {
             let (server, log) = (leader.server, leader.log.end);
             let message = format!(
                 "server {server}, leader of term {term}, has {last} in its log; earlier in that \
@@ -154,44 +165,52 @@ impl Checkers {
                 .terms([term])
                 .index(last.index.min(log.index)));
         }
-        leader.log.grow(last, self.history.now);
+        leader.log.extend_to(last, self.history.now);
         Ok(())
     }
 
-    /// A leader that shows a part of its log, up to `last`, has in it what it acknowledged before.
-    fn held_as_leader(&mut self, server: ServerId, term: Term, last: Position) -> SafetyResult {
-        match self.servers[server].held_before(term) {
-            Some(held) if held.index <= last.index => self.still_holds(server, term, last),
+    /// Checks that the leader's log up to `last` contains the entries that `server` acknowledged in
+    /// earlier terms. The check is skipped if those entries extend beyond `last`.
+    fn check_leader_keeps_entries(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        last: Position,
+    ) -> SafetyResult {
+        match self.servers[server].log_acked_before(term) {
+            Some(held) if held.index <= last.index => {
+                self.check_keeps_acked_entries(server, term, last)
+            }
             _ => Ok(()),
         }
     }
 
-    /// A leader has told a client where its command will stand.
-    pub(crate) fn leader_accepts(
+    /// Checks a leader that has accepted a client's `command` and returned `position` for it.
+    pub(crate) fn check_accepted_command(
         &mut self,
         server: ServerId,
-        place: Position,
+        position: Position,
         command: u64,
     ) -> SafetyResult {
-        let Position { index, term } = place;
-        self.leads(server, term)?;
+        let Position { index, term } = position;
+        self.record_leader(server, term)?;
         if index == 0 {
             let message = format!("server {server} accepts a command at index 0; the first is 1");
             let violation = Violation::new(LeaderAppendOnly, message).servers([server]);
             return Err(violation.of_rule(CourseRule::Numbering));
         }
-        self.history.add(server, EventKind::Accepts { term, index });
+        self.history.add(server, EventKind::AcceptsCommand { term, index });
         if let Some(leader) = self.leaders.get_mut(&term) {
-            leader.accepted.push((index, self.history.now));
-            leader.declined = None;
+            leader.accepted_commands.push((index, self.history.now));
+            leader.declined_commands = None;
         }
-        self.coverage.count(LeaderAppendOnly);
-        self.servers[server].delivered.add(place);
-        self.appends(server, place, command)?;
-        match self.servers[server].held_before(term) {
-            Some(held) if self.sees_entries() && self.shares_indices(held) => {
-                let lost = self.lost(server, held, |_, held| index <= held.index);
-                let Some(held) = lost else { return Ok(()) };
+        self.coverage.count_check(LeaderAppendOnly);
+        self.servers[server].possible_entries.add(position);
+        self.check_append_only(server, position, command)?;
+        match self.servers[server].log_acked_before(term) {
+            Some(held) if self.sees_entries() && self.client_indices_match(held) => {
+                let lost_entry = self.find_lost_entry(server, held, |_, held| index <= held.index);
+                let Some(held) = lost_entry else { return Ok(()) };
                 let message = format!(
                     "server {server} has acknowledged {held}; as leader of term {term} it puts a \
                      new command at index {index}"
@@ -205,58 +224,68 @@ impl Checkers {
         }
     }
 
-    /// A leader puts a new command at `place`: nothing may stand there.
+    /// Checks that a leader does not overwrite an entry when it puts a new command at `position`.
     ///
-    /// Whose messages are not understood may count client commands only, and have other indices on
-    /// its log than those that clients are told: what the messages showed of the log says nothing
-    /// then.
-    fn appends(&mut self, server: ServerId, place: Position, command: u64) -> SafetyResult {
-        let Position { index, term } = place;
-        let overwrites = |what: String| {
-            let message = format!("server {server}, leader of term {term}, {what}");
+    /// An implementation whose messages cannot be parsed may count only client commands in the
+    /// indices that it returns. Its log indices then differ from those indices, so `position` is
+    /// not compared with the observed log in that case.
+    fn check_append_only(
+        &mut self,
+        server: ServerId,
+        position: Position,
+        command: u64,
+    ) -> SafetyResult {
+        let Position { index, term } = position;
+        let overwrite_error = |action: String| {
+            let message = format!("server {server}, leader of term {term}, {action}");
             Err(Violation::new(LeaderAppendOnly, message)
                 .servers([server])
                 .terms([term])
                 .index(index))
         };
-        if self.sees_all()
-            && let Some(log) = self.leaders.get(&term).and_then(|leader| leader.elected_with)
+        if self.sees_votes_and_entries()
+            && let Some(log) = self.leaders.get(&term).and_then(|leader| leader.log_at_election)
             && index <= log.index
-            && !self.excuses_indices()
-            && self.shares_indices(log)
+            && !self.opaque_explains_indices()
+            && self.client_indices_match(log)
         {
-            return overwrites(format!(
+            return overwrite_error(format!(
                 "puts a new command at index {index}, although its log ended with {log} when it \
                  was elected"
             ));
         }
-        let sent = self.chain.command(place).is_some_and(|sent| sent != command)
-            && self.shares_indices(place);
-        let promised = self.promises.insert((index, term), (server, command));
-        if sent || promised.is_some_and(|(_, promised)| promised != command) {
-            return overwrites(format!("gives index {index} to two commands"));
+        let has_sent_other = self
+            .entry_tree
+            .command_at(position)
+            .is_some_and(|sent_command| sent_command != command)
+            && self.client_indices_match(position);
+        let earlier_promise = self.promises.insert((index, term), (server, command));
+        if has_sent_other || earlier_promise.is_some_and(|(_, promised)| promised != command) {
+            return overwrite_error(format!("gives index {index} to two commands"));
         }
         Ok(())
     }
 
-    /// The leader of `term` has everything that was committed in earlier terms.
-    pub(crate) fn is_complete(&mut self, term: Term) -> SafetyResult {
+    /// Checks that the leader of `term` has every entry that was committed in earlier terms (Leader
+    /// Completeness).
+    pub(crate) fn check_completeness(&mut self, term: Term) -> SafetyResult {
         if !self.sees_entries() {
             return Ok(());
         }
         let Some(leader) = self.leaders.get_mut(&term) else { return Ok(()) };
-        let committed = self.commits.before(term);
-        if committed.index <= leader.complete_to {
+        let committed = self.commits.last_committed_before(term);
+        if committed.index <= leader.complete_up_to {
             return Ok(());
         }
-        self.coverage.count(LeaderCompleteness);
-        let lacks = leader.elected_with.is_some() && leader.log.end.index < committed.index;
-        match self.chain.agree(leader.log.end, committed) {
-            Some(true) if !lacks => {
-                leader.complete_to = committed.index;
+        self.coverage.count_check(LeaderCompleteness);
+        let is_too_short =
+            leader.log_at_election.is_some() && leader.log.end.index < committed.index;
+        match self.entry_tree.logs_agree(leader.log.end, committed) {
+            Some(true) if !is_too_short => {
+                leader.complete_up_to = committed.index;
                 return Ok(());
             }
-            None if !lacks => return Ok(()),
+            None if !is_too_short => return Ok(()),
             Some(_) | None => {}
         }
         let (server, log) = (leader.server, leader.log.end);
@@ -271,13 +300,14 @@ impl Checkers {
     }
 }
 
-/// Checks that a log has at `place` what the leader of its term told the client.
-pub(crate) fn keeps_promise(
+/// Checks that `command`, which a log contains at `position`, is the command that the leader of
+/// that term accepted from a client for that position.
+pub(crate) fn check_promise(
     promises: &BTreeMap<(LogIndex, Term), (ServerId, u64)>,
-    place: Position,
+    position: Position,
     command: u64,
 ) -> SafetyResult {
-    let Position { index, term } = place;
+    let Position { index, term } = position;
     match promises.get(&(index, term)) {
         Some((server, promised)) if *promised != command => {
             let message = format!(

@@ -1,14 +1,17 @@
-//! Reads the messages between servers. One rule holds for every language and every type:
+//! Parses the messages between servers. The same rules apply to every language and message type:
 //!
-//! - The contract's fields are found by name, in any order and among any others. Where no contract
-//!   binds a Raft, a [`Reading`] says which fields they are.
-//! - Extra numbers may pass on whatever their sender knows, but change no known field's meaning.
-//! - Everything else is *opaque*: other methods, extra lists, and requests that an extra flag marks
-//!   as another kind. An opaque message may carry votes and entries.
-//! - A message of the contract's methods that lacks one of its fields is *unreadable*.
+//! - The contract's fields are found by name. Their order does not matter, and a message may have
+//!   extra fields. If an implementation does not use the contract, a [`Reading`] specifies the
+//!   fields.
+//! - Extra numeric fields may transmit anything that the sender knows, but they do not change the
+//!   meaning of a known field.
+//! - All other messages are *opaque*, which means that they may carry any votes and entries. This
+//!   applies to other RPC methods, messages with extra lists, and requests that an extra flag marks
+//!   as a different kind of request.
+//! - A message of one of the contract's methods is *unreadable* if it lacks a required field.
 //!
-//! Messages in the contract's own types are decoded directly; all others come as JSON.
-//! Reading never changes a message: its receiver gets it as it was sent.
+//! Messages that use the contract's own types are decoded directly. All other messages are passed
+//! to the checkers as JSON. Parsing never changes the message that the receiver gets.
 
 use std::collections::BTreeMap;
 
@@ -16,59 +19,67 @@ use raft_trace::Chunk;
 use serde::{Deserialize, Deserializer};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::fields::{Field, Fields, List, Part, Value, normal};
+use crate::fields::{Field, Fields, List, Part, Value, normalize_name};
 use crate::traffic::{
     APPEND_ENTRIES, Append, AppendEntriesReply, EntrySeen, INSTALL_SNAPSHOT, Install, PRE_VOTE,
     PendingRequest, Position, REQUEST_VOTE, Reply, Request, RequestVoteArgs, RequestVoteReply,
 };
 use crate::{LogIndex, ServerId, Term, hashes};
 
-/// A message as it travels.
+/// A serialized message between two servers.
 #[derive(Clone, Copy, Debug)]
 pub struct Encoded<'a> {
-    /// All its bytes. Without `json`, they are a type of the contract's in postcard's format.
+    /// The raw bytes of the message. If `json` is `None`, they encode one of the contract's types
+    /// in the postcard format.
     pub bytes: &'a [u8],
-    /// The same message with the names of its fields.
+    /// The message as JSON, which includes the field names.
     pub json: Option<&'a [u8]>,
 }
 
-/// The part of a message that the checkers could not read.
+/// The part of a message that the checkers could not parse.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unread {
-    /// They read all of it.
+    /// The whole message was parsed.
     Nothing,
-    /// Extra numbers, flags or texts.
+    /// The message has extra number, boolean or string fields.
     Fields,
-    /// Anything, votes and entries included; this is the hash of the message.
+    /// The message may carry anything, including votes and entries. The value is the hash of the
+    /// message.
     Opaque(u64),
-    /// Fields of the contract, for this reason: "has no field `term`".
+    /// A field of the contract is missing or invalid. The value is the reason, such as "has no
+    /// field `term`".
     Unreadable(String),
 }
 
-/// How the requests or the replies of a method are read where no contract binds them.
+/// Specifies how to parse the requests or the replies of one RPC method, for an implementation that
+/// does not use the contract's types.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Reading {
-    /// The [path](crate::Field::path) of each part; none if no field plays it. A part that is not
-    /// listed is found by its names in the contract.
+    /// The [path](crate::Field::path) of the field that has each role, or `None` if no field has
+    /// that role. A role that is not in the map is looked up by its usual field names.
     pub paths: BTreeMap<Part, Option<String>>,
-    /// What is added to the index of an entry: 1 where the first entry has index 0.
+    /// The value to add to each log index. It is 1 if the implementation numbers its entries from
+    /// 0.
     pub offset: i128,
-    /// What is added to the commit index.
+    /// The value to add to the commit index.
     pub commit_offset: i128,
-    /// The value by which a reply grants or accepts; none for `true`.
+    /// The value with which a reply grants a vote or accepts entries. `None` means the boolean
+    /// `true`.
     pub yes: Option<Value<'static>>,
-    /// The field that tells a vote from a pre-vote, with its value in a vote.
+    /// The path of the field that distinguishes a real vote from a pre-vote, and the value that
+    /// this field has in a real vote.
     pub real_vote: Option<(String, Value<'static>)>,
 }
 
 impl<'a> Request<'a> {
-    /// Reads a request of `method`, and returns what is left unread of it, too.
+    /// Parses a request of `method`. Also returns which part of the message could not be parsed.
     pub fn read(method: &'a str, message: Encoded<'_>) -> (Self, Unread) {
-        Self::read_by(method, Source { message, reading: None, sender: None })
+        Self::from_source(method, MessageSource { message, reading: None, sender: None })
     }
 
-    /// Reads a request of `sender` by a `reading`. Its `method` has the contract's name.
+    /// Parses a JSON request from `sender`, with the field mapping in `reading`. `method` must be
+    /// the name that the contract uses for the RPC.
     pub fn read_as(
         method: &'a str,
         json: &[u8],
@@ -76,130 +87,142 @@ impl<'a> Request<'a> {
         sender: ServerId,
     ) -> (Self, Unread) {
         let message = Encoded { bytes: json, json: Some(json) };
-        Self::read_by(method, Source { message, reading: Some(reading), sender: Some(sender) })
+        Self::from_source(
+            method,
+            MessageSource { message, reading: Some(reading), sender: Some(sender) },
+        )
     }
 
-    fn read_by(method: &'a str, source: Source<'_>) -> (Self, Unread) {
+    fn from_source(method: &'a str, source: MessageSource<'_>) -> (Self, Unread) {
         let message = source.message;
-        let known = match method {
-            REQUEST_VOTE => source.read(Reader::ballot).map(|(args, extras)| {
+        let parse_result = match method {
+            REQUEST_VOTE => source.read(FieldReader::vote_request).map(|(args, extras)| {
                 (if extras.is_pre_vote { Self::PreVote } else { Self::Vote(args) }, extras)
             }),
             APPEND_ENTRIES => source
-                .read(Reader::append)
+                .read(FieldReader::append_request)
                 .map(|(append, extras)| (Self::Append(append.into()), extras)),
-            INSTALL_SNAPSHOT => source.read(Reader::snapshot).map(|(args, extras)| {
+            INSTALL_SNAPSHOT => source.read(FieldReader::snapshot_request).map(|(args, extras)| {
                 let InstallSnapshotArgs { term, leader_id: leader, chunk, .. } = args;
                 let is_whole = chunk.is_none() && !extras.has_any;
                 let last =
                     Position { index: args.last_included_index, term: args.last_included_term };
                 (Self::Install(Install { term, leader, last, chunk, is_whole }), extras)
             }),
-            // Whatever it holds, it changes nothing that the checkers follow.
-            PRE_VOTE => return (Self::PreVote, source.opaque_unless(Reader::ballot)),
+            // The fields of a PreVote request are not needed, because it changes no state that the
+            // checkers track.
+            PRE_VOTE => return (Self::PreVote, source.unread_part(FieldReader::vote_request)),
             _ => return (Self::Other(method), opaque(message)),
         };
-        match known {
-            Ok((_, extras)) if extras.mark_another_kind => (Self::Other(method), opaque(message)),
+        match parse_result {
+            Ok((_, extras)) if extras.marks_other_kind => (Self::Other(method), opaque(message)),
             Ok((request, extras)) => (request, extras.unread(message)),
-            Err(why) => (Self::Other(method), Unread::Unreadable(why)),
+            Err(reason) => (Self::Other(method), Unread::Unreadable(reason)),
         }
     }
 }
 
 impl Reply {
-    /// Reads the `answer` to `request`, which is none where the call has failed.
+    /// Parses `answer`, the reply to `request`. `answer` is `None` if the call has failed.
     pub fn read(request: &PendingRequest, answer: Option<Encoded<'_>>) -> (Self, Unread) {
         let Some(message) = answer else { return (Self::Error, Unread::Nothing) };
-        Self::read_by(request, Source { message, reading: None, sender: None })
+        Self::from_source(request, MessageSource { message, reading: None, sender: None })
     }
 
-    /// Reads the answer to `request` by a `reading`.
+    /// Parses the JSON reply to `request`, with the field mapping in `reading`.
     pub fn read_as(request: &PendingRequest, json: &[u8], reading: &Reading) -> (Self, Unread) {
         let message = Encoded { bytes: json, json: Some(json) };
-        Self::read_by(request, Source { message, reading: Some(reading), sender: None })
+        Self::from_source(request, MessageSource { message, reading: Some(reading), sender: None })
     }
 
-    fn read_by(request: &PendingRequest, source: Source<'_>) -> (Self, Unread) {
-        let known = match *request {
-            PendingRequest::Vote(_) => {
-                source.read(Reader::vote).map(|(vote, extras)| (Self::Vote(vote), extras))
-            }
+    fn from_source(request: &PendingRequest, source: MessageSource<'_>) -> (Self, Unread) {
+        let parse_result = match *request {
+            PendingRequest::Vote(_) => source
+                .read(FieldReader::vote_reply)
+                .map(|(vote, extras)| (Self::Vote(vote), extras)),
             PendingRequest::Append(..) => source
-                .read(Reader::acknowledgement)
+                .read(FieldReader::append_reply)
                 .map(|(reply, extras)| (Self::Append(reply), extras)),
-            PendingRequest::Install(asked, _) => {
-                source.read(Reader::installed).map(|(reply, extras)| {
-                    // Figure 13 has no `success`, but a reply of the submission's own may.
-                    let success = reply.term <= asked && !extras.has_false;
+            PendingRequest::Install(request_term, _) => {
+                source.read(FieldReader::snapshot_reply).map(|(reply, extras)| {
+                    // The reply in Figure 13 has no `success` field, but a custom reply type may
+                    // have one. Any extra field that is `false` therefore counts as a refusal.
+                    let success = reply.term <= request_term && !extras.has_false;
                     let reply = AppendEntriesReply { term: reply.term, success, next_index: 0 };
                     (Self::Append(reply), extras)
                 })
             }
-            PendingRequest::PreVote => return (Self::PreVote, source.opaque_unless(Reader::vote)),
+            PendingRequest::PreVote => {
+                return (Self::PreVote, source.unread_part(FieldReader::vote_reply));
+            }
             PendingRequest::Other(_) => return (Self::Other, opaque(source.message)),
         };
-        match known {
+        match parse_result {
             Ok((reply, extras)) => (reply, extras.unread(source.message)),
-            Err(why) => (Self::Other, Unread::Unreadable(why)),
+            Err(reason) => (Self::Other, Unread::Unreadable(reason)),
         }
     }
 }
 
-/// Leaves all of `message` unread.
+/// Marks the whole `message` as opaque, which means that it may carry any votes and entries.
 pub fn opaque(message: Encoded<'_>) -> Unread {
     Unread::Opaque(xxh3_64(message.bytes))
 }
 
-/// A message, with what is known about it from elsewhere.
+/// A message to parse, with the context that is needed to parse it.
 #[derive(Clone, Copy)]
-struct Source<'a> {
+struct MessageSource<'a> {
     message: Encoded<'a>,
-    /// None where the contract binds it.
+    /// The field mapping for the message, or `None` if the message must use the contract's fields.
     reading: Option<&'a Reading>,
-    /// None where the message must name its sender.
+    /// The ID of the sender, or `None` if the ID must be read from the message.
     sender: Option<ServerId>,
 }
 
-/// Takes the known fields of a message, or says why it cannot.
-type Parts<'a, T> = fn(&mut Reader<'a>) -> Result<T, String>;
+/// A function that extracts the known fields of a message. The error is the reason why that failed.
+type ExtractFn<'a, T> = fn(&mut FieldReader<'a>) -> Result<T, String>;
 
-impl<'a> Source<'a> {
-    fn read<T: Deserialize<'a>>(self, parts: Parts<'a, T>) -> Result<(T, Extras), String> {
+impl<'a> MessageSource<'a> {
+    fn read<T: Deserialize<'a>>(
+        self,
+        extract: ExtractFn<'a, T>,
+    ) -> Result<(T, ExtraFields), String> {
         let no_fields = || "has no named fields".to_owned();
         let Some(json) = self.message.json else {
-            // Bytes that are left over mean that another type was sent.
-            let Ok((known, [])) = postcard::take_from_bytes(self.message.bytes) else {
+            // Leftover bytes mean that the sender used a different type.
+            let Ok((value, [])) = postcard::take_from_bytes(self.message.bytes) else {
                 return Err(no_fields());
             };
-            return Ok((known, Extras::default()));
+            return Ok((value, ExtraFields::default()));
         };
         let fields = Fields::parse(json).ok_or_else(no_fields)?;
-        let mut reader = Reader { taken: vec![false; fields.0.len()], fields, source: self };
-        let known = parts(&mut reader)?;
-        Ok((known, reader.extras()))
+        let mut reader = FieldReader { is_used: vec![false; fields.0.len()], fields, source: self };
+        let value = extract(&mut reader)?;
+        Ok((value, reader.extras()))
     }
 
-    fn opaque_unless<T: Deserialize<'a>>(self, parts: Parts<'a, T>) -> Unread {
-        let read = self.read(parts);
-        read.map_or_else(|_| opaque(self.message), |(_, extras)| extras.unread(self.message))
+    fn unread_part<T: Deserialize<'a>>(self, extract: ExtractFn<'a, T>) -> Unread {
+        let parse_result = self.read(extract);
+        parse_result
+            .map_or_else(|_| opaque(self.message), |(_, extras)| extras.unread(self.message))
     }
 }
 
-/// What the fields are like that play no part.
+/// A summary of the extra fields of a message, which have no role in Raft.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
-struct Extras {
+struct ExtraFields {
     has_any: bool,
     has_list: bool,
     has_false: bool,
-    /// Whether one reads like `pre_vote: true`, `heartbeat: true` or `kind: "PreVote"`.
-    mark_another_kind: bool,
-    /// Whether [`Reading::real_vote`] says so.
+    /// Whether an extra field marks the request as a different kind of request, such as
+    /// `pre_vote: true`, `heartbeat: true` or `kind: "PreVote"`.
+    marks_other_kind: bool,
+    /// Whether the field that [`Reading::real_vote`] specifies marks the request as a pre-vote.
     is_pre_vote: bool,
 }
 
-impl Extras {
+impl ExtraFields {
     fn unread(&self, message: Encoded<'_>) -> Unread {
         match self {
             Self { has_list: true, .. } => opaque(message),
@@ -209,95 +232,100 @@ impl Extras {
     }
 }
 
-fn names_another_kind(name: &str) -> bool {
+fn is_other_kind_name(name: &str) -> bool {
     let is_pre =
         name.starts_with("pre") && !name.starts_with("prev") && !name.starts_with("prelog");
     is_pre || name.starts_with("prevote") || name.starts_with("heartbeat")
 }
 
-/// Takes the fields of a message one by one.
-struct Reader<'a> {
-    source: Source<'a>,
+/// Extracts the fields of a message one by one, and records which fields were used.
+struct FieldReader<'a> {
+    source: MessageSource<'a>,
     fields: Fields<'a>,
-    taken: Vec<bool>,
+    is_used: Vec<bool>,
 }
 
-impl<'a> Reader<'a> {
-    fn extras(&self) -> Extras {
-        let mut extras = Extras::default();
+impl<'a> FieldReader<'a> {
+    fn extras(&self) -> ExtraFields {
+        let mut extras = ExtraFields::default();
         let real_vote = self.source.reading.and_then(|reading| reading.real_vote.as_ref());
-        let left = self.fields.0.iter().zip(&self.taken).filter(|(_, taken)| !**taken);
-        for (Field { path, value }, _) in left {
-            if let Some((_, real)) = real_vote.filter(|(marker, _)| marker == path) {
-                extras.is_pre_vote = value != real;
+        let unused_fields =
+            self.fields.0.iter().zip(&self.is_used).filter(|(_, is_used)| !**is_used);
+        for (Field { path, value }, _) in unused_fields {
+            if let Some((_, real_value)) = real_vote.filter(|(marker, _)| marker == path) {
+                extras.is_pre_vote = value != real_value;
                 continue;
             }
             extras.has_any = true;
             extras.has_false |= *value == Value::Flag(false);
             extras.has_list |= matches!(value, Value::List(list) if list.length > 0);
-            extras.mark_another_kind |= match value {
+            extras.marks_other_kind |= match value {
                 Value::Flag(is_set) => *is_set,
-                Value::Text(text) => names_another_kind(&normal(text)),
-                // The name of a struct may be that of an enum's variant.
-                Value::Other => path.split('.').any(names_another_kind),
+                Value::Text(text) => is_other_kind_name(&normalize_name(text)),
+                // Check the path of a nested struct too, because it may be the name of an enum
+                // variant such as `PreVote`.
+                Value::Other => path.split('.').any(is_other_kind_name),
                 _ => false,
             };
         }
         extras
     }
 
-    /// What the reading says of `part`, if it lists it.
-    fn listed(&self, part: Part) -> Option<&'a Option<String>> {
+    /// Returns the entry for the role `part` in the field mapping. Returns `None` if there is no
+    /// mapping, or if the mapping does not list that role.
+    fn mapped_path(&self, part: Part) -> Option<&'a Option<String>> {
         self.source.reading?.paths.get(&part)
     }
 
     fn value(&mut self, part: Part) -> Result<&Value<'a>, String> {
-        let place = match self.listed(part) {
+        let index = match self.mapped_path(part) {
             Some(path) => self.fields.0.iter().position(|field| Some(&field.path) == path.as_ref()),
-            None => self.fields.named(part),
+            None => self.fields.find_by_role(part),
         };
-        let place = place.ok_or_else(|| match self.source.reading {
+        let index = index.ok_or_else(|| match self.source.reading {
             Some(_) => format!("has no field that behaves like `{}`", part.names()[0]),
             None => format!("has no field `{}`", part.names()[0]),
         })?;
-        self.taken[place] = true;
-        Ok(&self.fields.0[place].value)
+        self.is_used[index] = true;
+        Ok(&self.fields.0[index].value)
     }
 
-    /// The number that plays `part`, as the contract counts.
+    /// Returns the number in the field that has the role `part`, converted to the contract's
+    /// numbering.
     fn number<T: TryFrom<i128>>(&mut self, part: Part) -> Result<T, String> {
         let number = self.value(part)?.number();
         let number = number.map(|number| match (self.source.reading, part) {
-            (Some(own), Part::LastIndex | Part::PrevIndex | Part::IncludedIndex) => {
-                if number == -1 { 0 } else { number + own.offset }
+            (Some(reading), Part::LastIndex | Part::PrevIndex | Part::IncludedIndex) => {
+                if number == -1 { 0 } else { number + reading.offset }
             }
-            (Some(own), Part::Commit) => (number + own.commit_offset).max(0),
-            // Many write -1 for the term of no entry.
+            (Some(reading), Part::Commit) => (number + reading.commit_offset).max(0),
+            // Many implementations use -1 as the term of an entry that does not exist.
             (Some(_), Part::LastTerm | Part::PrevTerm | Part::IncludedTerm) if number == -1 => 0,
             _ => number,
         });
-        number.and_then(|number| number.try_into().ok()).ok_or_else(|| outside_the_range(part))
+        number.and_then(|number| number.try_into().ok()).ok_or_else(|| out_of_range_error(part))
     }
 
-    fn says_yes(&mut self, part: Part) -> Result<bool, String> {
+    fn boolean(&mut self, part: Part) -> Result<bool, String> {
         match (self.source.reading.and_then(|reading| reading.yes.as_ref()), self.value(part)?) {
             (Some(yes), value) => Ok(value == yes),
             (None, Value::Flag(flag)) => Ok(*flag),
-            _ => Err(outside_the_range(part)),
+            _ => Err(out_of_range_error(part)),
         }
     }
 
     fn sender(&mut self, part: Part) -> Result<ServerId, String> {
-        let named = self.number(part);
-        self.source.sender.map_or(named, Ok)
+        let id_in_message = self.number(part);
+        self.source.sender.map_or(id_in_message, Ok)
     }
 
-    /// The term in a reply. Without a contract it may be left out, and 0 says nothing.
-    fn replied_term(&mut self) -> Result<Term, String> {
-        self.number(Part::Term).or_else(|why| self.source.reading.map(|_| 0).ok_or(why))
+    /// Returns the term in a reply. An implementation that does not use the contract may omit the
+    /// term. The result is then 0, which means unknown.
+    fn reply_term(&mut self) -> Result<Term, String> {
+        self.number(Part::Term).or_else(|reason| self.source.reading.map(|_| 0).ok_or(reason))
     }
 
-    fn ballot(&mut self) -> Result<RequestVoteArgs, String> {
+    fn vote_request(&mut self) -> Result<RequestVoteArgs, String> {
         Ok(RequestVoteArgs {
             term: self.number(Part::Term)?,
             candidate_id: self.sender(Part::Candidate)?,
@@ -306,12 +334,12 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn vote(&mut self) -> Result<RequestVoteReply, String> {
-        let term = self.replied_term()?;
-        Ok(RequestVoteReply { term, vote_granted: self.says_yes(Part::Granted)? })
+    fn vote_reply(&mut self) -> Result<RequestVoteReply, String> {
+        let term = self.reply_term()?;
+        Ok(RequestVoteReply { term, vote_granted: self.boolean(Part::Granted)? })
     }
 
-    fn append(&mut self) -> Result<AppendArgs, String> {
+    fn append_request(&mut self) -> Result<AppendArgs, String> {
         Ok(AppendArgs {
             term: self.number(Part::Term)?,
             leader_id: self.sender(Part::Leader)?,
@@ -323,22 +351,23 @@ impl<'a> Reader<'a> {
     }
 
     fn entries(&mut self) -> Result<Vec<EntrySeen>, String> {
-        let is_bound = self.source.reading.is_none();
-        let parts = [Part::EntryTerm, Part::Command].map(|part| (part, self.listed(part)));
+        let uses_contract = self.source.reading.is_none();
+        let parts = [Part::EntryTerm, Part::Command].map(|part| (part, self.mapped_path(part)));
         let entries = |list: &List<'_>| {
-            let [terms, commands] = parts.map(|(part, listed)| {
-                let column = list.columns.iter().find(|column| match listed {
+            let [terms, commands] = parts.map(|(part, mapped_path)| {
+                let column = list.columns.iter().find(|column| match mapped_path {
                     Some(name) => name.as_ref() == Some(&column.name),
                     None => part.rank(&column.name).is_some(),
                 });
                 column.map_or(&[][..], |column| &column.values)
             });
             let entries = terms.iter().zip(commands).map(|(term, command)| {
-                let is_command = !is_bound || matches!(command, Value::Number(_) | Value::Text(_));
+                let is_command =
+                    !uses_contract || matches!(command, Value::Number(_) | Value::Text(_));
                 let command = command.hash().filter(|_| is_command)?;
                 Some(EntrySeen { term: term.number()?.try_into().ok()?, command })
             });
-            entries.collect::<Option<Vec<_>>>().filter(|all| all.len() == list.length)
+            entries.collect::<Option<Vec<_>>>().filter(|entries| entries.len() == list.length)
         };
         match self.value(Part::Entries)? {
             Value::Nothing => Some(Vec::new()),
@@ -348,10 +377,10 @@ impl<'a> Reader<'a> {
         .ok_or_else(|| "has entries without a `term` and a `command`".to_owned())
     }
 
-    /// The data is left out.
-    fn snapshot(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
+    /// Extracts the fields of an InstallSnapshot request, except for the snapshot data.
+    fn snapshot_request(&mut self) -> Result<InstallSnapshotArgs<'a>, String> {
         let _ = self.value(Part::Data);
-        let chunk = match (self.number(Part::Offset).ok(), self.says_yes(Part::Done).ok()) {
+        let chunk = match (self.number(Part::Offset).ok(), self.boolean(Part::Done).ok()) {
             (None, None) | (Some(0), Some(true)) => None,
             (offset, done) => Some(Chunk { offset: offset.unwrap_or(0), done: done == Some(true) }),
         };
@@ -365,35 +394,39 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn installed(&mut self) -> Result<InstallSnapshotReply, String> {
-        Ok(InstallSnapshotReply { term: self.replied_term()? })
+    fn snapshot_reply(&mut self) -> Result<InstallSnapshotReply, String> {
+        Ok(InstallSnapshotReply { term: self.reply_term()? })
     }
 
-    /// Figure 2 has no `next_index`, and other hints take its place; 0 says nothing.
-    fn acknowledgement(&mut self) -> Result<AppendEntriesReply, String> {
-        let (term, success) = (self.replied_term()?, self.says_yes(Part::Success)?);
+    /// Extracts the fields of an AppendEntries reply. `next_index` is optional, because Figure 2
+    /// does not have it and implementations may send other hints. It is 0 if it is unknown.
+    fn append_reply(&mut self) -> Result<AppendEntriesReply, String> {
+        let (term, success) = (self.reply_term()?, self.boolean(Part::Success)?);
         let next_index = self.number(Part::NextIndex).ok();
-        let next_index = next_index.or_else(|| self.after_match().filter(|_| success));
+        let next_index = next_index.or_else(|| self.index_after_match().filter(|_| success));
         Ok(AppendEntriesReply { term, success, next_index: next_index.unwrap_or_default() })
     }
 
-    /// The index after the reply's `match_index`, by which libraries say how much they have stored.
-    fn after_match(&self) -> Option<LogIndex> {
-        let field = &self.fields.0[self.fields.named(Part::MatchIndex)?];
+    /// Returns the index after the reply's `match_index`. Raft libraries use that field to report
+    /// how many entries a follower has stored.
+    fn index_after_match(&self) -> Option<LogIndex> {
+        let field = &self.fields.0[self.fields.find_by_role(Part::MatchIndex)?];
         match field.value.number()? {
             ..0 => Some(1),
-            // Without a contract, it may count in any way, or be left 0.
+            // Ignore the field if the implementation does not use the contract, because it may use
+            // any numbering, or leave the field 0.
             _ if self.source.reading.is_some() => None,
             index => LogIndex::try_from(index).ok()?.checked_add(1),
         }
     }
 }
 
-fn outside_the_range(part: Part) -> String {
+fn out_of_range_error(part: Part) -> String {
     format!("has a `{}` outside its range", part.names()[0])
 }
 
-/// The arguments of AppendEntries, with commands hashed where they lie.
+/// The arguments of AppendEntries. Each command is hashed during deserialization, without being
+/// copied.
 #[derive(Deserialize)]
 struct AppendArgs {
     term: Term,
@@ -404,7 +437,7 @@ struct AppendArgs {
     leader_commit: LogIndex,
 }
 
-/// The arguments of InstallSnapshot, with the data left where it lies.
+/// The arguments of InstallSnapshot. The snapshot data is borrowed from the message, not copied.
 #[derive(Deserialize)]
 struct InstallSnapshotArgs<'a> {
     term: Term,
@@ -412,7 +445,8 @@ struct InstallSnapshotArgs<'a> {
     last_included_index: LogIndex,
     last_included_term: Term,
     _data: &'a [u8],
-    /// The contract's type has no such field.
+    /// The position of this chunk in the snapshot. It is skipped in deserialization, because the
+    /// contract's type has no such field.
     #[serde(skip)]
     chunk: Option<Chunk>,
 }
@@ -434,16 +468,18 @@ impl From<AppendArgs> for Append {
     }
 }
 
-pub(crate) fn hash_of_command<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
-    /// A command without its own copy of a text.
+pub(crate) fn deserialize_command_hash<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<u64, D::Error> {
+    /// A command that borrows its string from the message.
     #[derive(Deserialize)]
-    enum Borrowed<'a> {
+    enum BorrowedCommand<'a> {
         Int(i64),
         Text(&'a str),
     }
-    Ok(match Borrowed::deserialize(from)? {
-        Borrowed::Int(value) => hashes::int_hash(value),
-        Borrowed::Text(text) => hashes::text_hash(text),
+    Ok(match BorrowedCommand::deserialize(deserializer)? {
+        BorrowedCommand::Int(value) => hashes::int_hash(value),
+        BorrowedCommand::Text(text) => hashes::text_hash(text),
     })
 }
 
@@ -455,18 +491,18 @@ mod tests {
 
     const APPEND: &PendingRequest = &PendingRequest::Append(3, Position { index: 0, term: 0 });
 
-    fn described(value: Value) -> Encoded<'static> {
+    fn json_message(value: Value) -> Encoded<'static> {
         let bytes = value.to_string().leak().as_bytes();
         Encoded { bytes, json: Some(bytes) }
     }
 
-    fn plain(value: impl serde::Serialize) -> Encoded<'static> {
+    fn postcard_message(value: impl serde::Serialize) -> Encoded<'static> {
         Encoded { bytes: postcard::to_stdvec(&value).unwrap().leak(), json: None }
     }
 
-    fn with(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {
+    fn with_field(mut value: Value, name: &str, extra: Value) -> Encoded<'static> {
         value[name] = extra;
-        described(value)
+        json_message(value)
     }
 
     #[test]
@@ -479,28 +515,33 @@ mod tests {
             (json!({"a": {"term": 1}, "base": {"term": 3, "success": false}}), Unread::Fields),
             (json!([{"term": 3, "success": false}, 9]), Unread::Fields),
         ] {
-            let read = Reply::read(APPEND, Some(described(value.clone())));
+            let read = Reply::read(APPEND, Some(json_message(value.clone())));
             assert_eq!(read, (refusal.clone(), unread), "{value}");
         }
-        let with_list = described(json!({"term": 3, "success": false, "log": [1]}));
+        let with_list = json_message(json!({"term": 3, "success": false, "log": [1]}));
         assert_eq!(Reply::read(APPEND, Some(with_list)), (refusal, opaque(with_list)));
     }
 
     #[test]
     fn a_missing_field_is_named_and_never_guessed() {
-        let why = |value| match Reply::read(APPEND, Some(described(value))) {
-            (Reply::Other, Unread::Unreadable(why)) => why,
+        let unreadable_reason = |value| match Reply::read(APPEND, Some(json_message(value))) {
+            (Reply::Other, Unread::Unreadable(reason)) => reason,
             other => panic!("{other:?}"),
         };
-        assert_eq!(why(json!({"term": 3, "failed": false})), "has no field `success`");
-        assert_eq!(why(json!([3, true, 0])), "has no field `term`");
-        assert!(why(json!({"term": -1, "success": true})).starts_with("has a `term`"));
+        assert_eq!(
+            unreadable_reason(json!({"term": 3, "failed": false})),
+            "has no field `success`"
+        );
+        assert_eq!(unreadable_reason(json!([3, true, 0])), "has no field `term`");
+        assert!(
+            unreadable_reason(json!({"term": -1, "success": true})).starts_with("has a `term`")
+        );
     }
 
     #[test]
     fn a_described_request_reads_like_the_contracts_own() {
-        // The first number of a command is its variant.
-        let encoded = plain((
+        // In the postcard format, each command starts with the index of its enum variant.
+        let encoded = postcard_message((
             2_u64,
             1_u64,
             3_u64,
@@ -517,7 +558,7 @@ mod tests {
             json!([{"term": 1, "command": {"Int": 7}}, {"term": 2, "command": {"Text": "x"}}]);
         let bare = json!([{"term": 1, "command": 7, "index": 4}, {"term": 2, "command": "x"}]);
         for entries in [tagged, bare] {
-            let read = Request::read(APPEND_ENTRIES, with(args.clone(), "entries", entries));
+            let read = Request::read(APPEND_ENTRIES, with_field(args.clone(), "entries", entries));
             assert_eq!(read, (expected.clone(), Unread::Nothing));
         }
     }
@@ -527,7 +568,7 @@ mod tests {
         let args =
             RequestVoteArgs { term: 3, candidate_id: 1, last_log_index: 4, last_log_term: 2 };
         let fields = json!({"term": 3, "candidate_id": 1, "last_log_index": 4, "last_log_term": 2});
-        let read = |extra| Request::read(REQUEST_VOTE, with(fields.clone(), "extra", extra));
+        let read = |extra| Request::read(REQUEST_VOTE, with_field(fields.clone(), "extra", extra));
         for extra in [json!(false), json!(7), json!("Vote")] {
             assert_eq!(read(extra), (Request::Vote(args.clone()), Unread::Fields));
         }
@@ -538,8 +579,8 @@ mod tests {
 
     #[test]
     fn a_pre_vote_of_another_shape_is_opaque() {
-        let encoded = plain([3_u64, 1, 4, 2]);
+        let encoded = postcard_message([3_u64, 1, 4, 2]);
         assert_eq!(Request::read(PRE_VOTE, encoded), (Request::PreVote, Unread::Nothing));
-        assert!(matches!(Request::read(PRE_VOTE, described(json!(3))).1, Unread::Opaque(_)));
+        assert!(matches!(Request::read(PRE_VOTE, json_message(json!(3))).1, Unread::Opaque(_)));
     }
 }

@@ -1,156 +1,187 @@
-//! Messages that the checkers cannot read, and the conclusions that they undermine.
+//! Tracks opaque messages, which are messages that the checkers cannot parse.
 //!
-//! Such a message can carry only what its sender has at that moment, and only to the server that it
-//! reaches. So every check stays on. When a check is about to fail, it asks here whether opaque
-//! messages could have brought the vote or the entry that it misses. If not, the violation stands.
-//! If so, votes or entries may travel out of sight, and the checks that need them stop.
+//! An opaque message can carry only what its sender has at that moment, and only to the server that
+//! receives it. All checks therefore stay enabled at first. Before a check fails, it calls this
+//! module to find out whether opaque messages could have delivered the missing vote or entry. If
+//! they could not, the violation is reported. If they could, the checks that need votes or entries
+//! are disabled.
 
 use crate::{LogIndex, ServerId, Term};
 use protocol::cluster::Incarnation;
 
 use super::Checkers;
-use super::server::{Leader, Shown};
+use super::server::{Leader, ObservedLog};
 use crate::traffic::Position;
 
-/// An entry's term and index, which compare as voters compare logs (§5.4.1).
+/// The term and index of an entry. These tuples are ordered in the same way as voters compare logs
+/// (§5.4.1).
 pub(crate) type Recency = (Term, LogIndex);
 
-/// The votes and entries that opaque messages may have brought to one server.
+/// The votes and entries that opaque (unparsed) messages may have delivered to one server.
 #[derive(Debug, Default)]
-pub(crate) struct Brought {
-    /// The most recent entry.
-    newest: Recency,
-    /// Whether one has come since the server last stood for election.
-    pub(crate) since_it_stood: bool,
+pub(crate) struct OpaqueInput {
+    /// The term and index of the most recent entry that opaque messages may have delivered.
+    newest_entry: Recency,
+    /// Whether the server has received an opaque (unparsed) message since it last became a
+    /// candidate.
+    pub(crate) may_have_votes: bool,
 }
 
 impl Checkers {
-    /// Unread content comes to `to`, which may now know what `from` knows and holds.
-    pub(crate) fn learns_from(&mut self, from: ServerId, to: ServerId) {
+    /// Records that `to` receives unparsed content from `from`. The content may reveal the commit
+    /// index of `from`, and which entries `from` has.
+    pub(crate) fn propagate_knowledge(&mut self, from: ServerId, to: ServerId) {
         let sender = &self.servers[from];
-        let committed = sender.commit_heard;
-        let held = sender.delivered.len().max(sender.brought.newest.1);
+        let committed = sender.known_commit;
+        let max_index = sender.possible_entries.len().max(sender.opaque_input.newest_entry.1);
         let receiver = &mut self.servers[to];
-        receiver.commit_heard = receiver.commit_heard.max(committed);
-        let (life, term) =
-            (Incarnation { server: to, number: receiver.life }, receiver.terms.shown);
-        self.acknowledgement_comes(life, from, term, held);
-        // A server may report entries before it has answered the request that brought them.
+        receiver.known_commit = receiver.known_commit.max(committed);
+        let (incarnation, term) =
+            (Incarnation { server: to, number: receiver.incarnation }, receiver.terms.highest);
+        self.record_ack_received(incarnation, from, term, max_index);
+        // A server may report that it has entries before it has answered the request that delivered
+        // them.
         let sender = &self.servers[from];
-        let unanswered = sender.handling.iter().chain(&sender.interrupted);
-        let current =
-            unanswered.filter(|request| request.leader_term == term && request.terms.bound <= term);
-        if let Some(last) = current.map(|request| request.last).max() {
-            self.acknowledged(from, term, last);
+        let open_requests = sender.active_appends.iter().chain(&sender.interrupted_appends);
+        let current_requests = open_requests
+            .filter(|request| request.leader_term == term && request.terms.binding <= term);
+        if let Some(last) = current_requests.map(|request| request.last).max() {
+            self.record_ack(from, term, last);
         }
     }
 
-    /// An opaque message with this `hash` comes to `to`.
-    pub(crate) fn opaque_comes(&mut self, from: ServerId, to: ServerId, hash: u64) {
-        let (newest, servers) = (self.newest_at(from), self.servers.len());
-        // A repeated message carries no entry that did not exist the first time.
-        let newest = *self.carried.entry(hash).or_insert(newest);
+    /// Records that `to` receives an opaque (unparsed) message with this `hash` from `from`.
+    pub(crate) fn record_opaque_message(&mut self, from: ServerId, to: ServerId, hash: u64) {
+        let (newest, servers) = (self.newest_possible_entry(from), self.servers.len());
+        // A repeated message cannot carry an entry that did not exist when the message first
+        // arrived.
+        let newest = *self.opaque_newest_entries.entry(hash).or_insert(newest);
         let receiver = &mut self.servers[to];
-        receiver.brought.newest = receiver.brought.newest.max(newest);
-        receiver.brought.since_it_stood = true;
+        receiver.opaque_input.newest_entry = receiver.opaque_input.newest_entry.max(newest);
+        receiver.opaque_input.may_have_votes = true;
         let (term, index) = newest;
-        // A server in a later term acknowledges nothing to that leader.
-        if term >= receiver.terms.bound && index > 0 {
-            let reached = &mut self.reached.entry(term).or_insert_with(|| vec![0; servers])[to];
-            *reached = index.max(*reached);
+        // Skip a receiver that is already bound to a later term, because it acknowledges nothing to
+        // the leader of this entry's term.
+        if term >= receiver.terms.binding && index > 0 {
+            let max_index =
+                &mut self.opaque_max_indices.entry(term).or_insert_with(|| vec![0; servers])[to];
+            *max_index = index.max(*max_index);
         }
-        self.may_be_cut(to);
+        self.allow_opaque_truncation(to);
     }
 
-    /// The most recent entry that `server` may have.
-    fn newest_at(&self, server: ServerId) -> Recency {
-        let seen = &self.servers[server];
-        let known = seen.delivered.newest().max(seen.brought.newest);
-        let term = seen.terms.shown;
-        let leads = self.leaders.get(&term).filter(|leader| leader.server == server);
-        let elected = self.candidates.get(&(term, server)).filter(|_| {
-            seen.votes_heard.get(&term).is_some_and(|votes| votes.len() + 1 >= self.majority())
+    /// Returns the term and index of the most recent entry that `server` may have.
+    fn newest_possible_entry(&self, server: ServerId) -> Recency {
+        let state = &self.servers[server];
+        let newest_received = state.possible_entries.newest().max(state.opaque_input.newest_entry);
+        let term = state.terms.highest;
+        let leadership = self.leaders.get(&term).filter(|leader| leader.server == server);
+        let won_candidacy = self.candidates.get(&(term, server)).filter(|_| {
+            state.votes_received.get(&term).is_some_and(|votes| votes.len() + 1 >= self.majority())
         });
-        let Some(end) = leads.map(|leader| leader.log.end).or(elected.map(|stood| stood.last))
+        let Some(end) = leadership
+            .map(|leader| leader.log.end)
+            .or(won_candidacy.map(|candidacy| candidacy.log_end))
         else {
-            return known;
+            return newest_received;
         };
-        // A leader's blank entry (§8) shows in its first AppendEntries, if it sends entries there.
-        let blank = LogIndex::from(self.chain.is_empty());
-        let own = if known.0 == term { known.1 } else { 0 };
-        let unsent = if self.sees_submissions { seen.starting } else { u32::MAX.into() };
-        let last = own.max(end.index + blank) + unsent;
-        if last > end.index || end.term == term { known.max((term, last)) } else { known }
+        // Until an entry has been observed, allow for one unseen no-op entry of the leader (§8). If
+        // the leader sends its entries in AppendEntries, its first request reveals that entry.
+        let blank_count = LogIndex::from(self.entry_tree.is_empty());
+        let own_term_index = if newest_received.0 == term { newest_received.1 } else { 0 };
+        let unsent_count =
+            if self.sees_submissions { state.pending_starts } else { u32::MAX.into() };
+        let last = own_term_index.max(end.index + blank_count) + unsent_count;
+        if last > end.index || end.term == term {
+            newest_received.max((term, last))
+        } else {
+            newest_received
+        }
     }
 
-    /// An opaque message may come from a later leader and cut the log of `server`, but not before
-    /// the entries that were committed when it acknowledged that log.
-    pub(crate) fn may_be_cut(&mut self, server: ServerId) {
-        let held = self.servers[server].held;
-        if self.sees_votes() && self.latest_election() <= held.acknowledged_in {
+    /// Records that an opaque (unparsed) message may have truncated the log of `server`, because
+    /// the message may be from a later leader. Entries that were already committed when the server
+    /// acknowledged its log cannot be truncated.
+    pub(crate) fn allow_opaque_truncation(&mut self, server: ServerId) {
+        let held = self.servers[server].held_log;
+        if self.sees_votes() && self.latest_election() <= held.acknowledged_term {
             return;
         }
-        let committed = self.commits.before(held.acknowledged_in.saturating_add(1));
-        let agrees = self.chain.agree(held.end, committed) == Some(true);
-        self.servers[server].disturb(if agrees { committed } else { Position::default() });
+        let committed =
+            self.commits.last_committed_before(held.acknowledged_term.saturating_add(1));
+        let agrees = self.entry_tree.logs_agree(held.end, committed) == Some(true);
+        self.servers[server].allow_truncation(if agrees { committed } else { Position::default() });
     }
 
-    /// Whether opaque messages may have brought `server` the votes that it lacks.
-    pub(crate) fn excuses_votes(&mut self, server: ServerId) -> bool {
-        let excused = self.servers[server].brought.since_it_stood;
-        if excused {
-            self.coverage.votes_may_be_hidden();
+    /// Returns whether opaque (unparsed) messages may have delivered the votes that `server` lacks.
+    /// If so, the checks of votes are disabled.
+    pub(crate) fn opaque_explains_votes(&mut self, server: ServerId) -> bool {
+        let is_explained = self.servers[server].opaque_input.may_have_votes;
+        if is_explained {
+            self.coverage.disable_vote_checks();
         }
-        excused
+        is_explained
     }
 
-    /// Whether they may have brought `server` the entry at `place`.
-    pub(crate) fn excuses_entry(&mut self, server: ServerId, place: Position) -> bool {
-        self.excuses((place.term, place.index) <= self.servers[server].brought.newest)
+    /// Returns whether opaque (unparsed) messages may have delivered the entry at `position` to
+    /// `server`. If so, the checks of entries are disabled.
+    pub(crate) fn opaque_explains_entry(&mut self, server: ServerId, position: Position) -> bool {
+        self.disable_entry_checks_if(
+            (position.term, position.index) <= self.servers[server].opaque_input.newest_entry,
+        )
     }
 
-    /// Whether they may have brought the entries up to `index` to a majority, in a leader's term.
-    pub(crate) fn excuses_commit(&mut self, index: LogIndex) -> bool {
-        let has_majority = |(term, reached): (&Term, &Vec<LogIndex>)| {
+    /// Returns whether opaque (unparsed) messages may have replicated the entries up to `index` to
+    /// a majority within one leader's term. If so, the checks of entries are disabled.
+    pub(crate) fn opaque_explains_commit(&mut self, index: LogIndex) -> bool {
+        let has_majority = |(term, max_indices): (&Term, &Vec<LogIndex>)| {
             let leader = self.leaders.get(term);
-            let is_seen = |server: &ServerId| match leader {
+            let is_known_holder = |server: &ServerId| match leader {
                 Some(leader) => {
-                    let held = leader.acknowledged[*server].end;
+                    let held = leader.acked_logs[*server].end;
                     leader.server == *server || held.term == *term && held.index >= index
                 }
                 None => self.candidates.contains_key(&(*term, *server)),
             };
-            let (seen, others): (Vec<_>, Vec<_>) = (0..reached.len()).partition(is_seen);
-            let unseen = others.iter().filter(|server| reached[**server] >= index).count();
-            unseen > 0 && seen.len() + unseen >= self.majority()
+            let (known_holders, others): (Vec<_>, Vec<_>) =
+                (0..max_indices.len()).partition(is_known_holder);
+            let possible_holders =
+                others.iter().filter(|server| max_indices[**server] >= index).count();
+            possible_holders > 0 && known_holders.len() + possible_holders >= self.majority()
         };
-        self.excuses(self.reached.iter().any(has_majority) || self.has_unseen_entries(index))
+        self.disable_entry_checks_if(
+            self.opaque_max_indices.iter().any(has_majority) || self.has_unseen_entries(index),
+        )
     }
 
-    /// Whether a majority has acknowledged `index` in its leader's term, and it cannot be committed
-    /// only because entries before that came in opaque messages and were never read.
+    /// Returns whether a majority has acknowledged `index` in its leader's term, but earlier
+    /// entries are unknown because they may have been sent in opaque (unparsed) messages. Only
+    /// those unknown entries keep `index` from being committable.
     fn has_unseen_entries(&self, index: LogIndex) -> bool {
         let has_majority = |(term, leader): (&Term, &Leader)| {
-            let holds = |held: &&Shown| held.end.term == *term && held.end.index >= index;
-            leader.acknowledged.iter().filter(holds).count() + 1 >= self.majority()
+            let has_index = |log: &&ObservedLog| log.end.term == *term && log.end.index >= index;
+            leader.acked_logs.iter().filter(has_index).count() + 1 >= self.majority()
         };
-        index > self.commits.possible_to()
-            && self.servers.iter().any(|seen| seen.brought.newest.1 > 0)
+        index > self.commits.last_committable()
+            && self.servers.iter().any(|state| state.opaque_input.newest_entry.1 > 0)
             && self.leaders.iter().any(has_majority)
     }
 
-    /// Whether the log may live in opaque messages alone. Its indices need not be those that
-    /// clients are told then.
-    pub(crate) fn excuses_indices(&mut self) -> bool {
-        self.excuses(self.chain.is_empty() && !self.reached.is_empty())
+    /// Returns whether the whole log may have been sent only in opaque (unparsed) messages. The log
+    /// indices may then differ from the indices that clients see. If so, the checks of entries are
+    /// disabled.
+    pub(crate) fn opaque_explains_indices(&mut self) -> bool {
+        self.disable_entry_checks_if(
+            self.entry_tree.is_empty() && !self.opaque_max_indices.is_empty(),
+        )
     }
 
-    /// Stops the checks of entries if they are `excused`, or if servers have talked and none of it
-    /// was an AppendEntries.
-    fn excuses(&mut self, excused: bool) -> bool {
-        let excused = excused || !self.has_seen_appends && self.coverage.has_opaque_methods();
+    /// Disables the checks of entries if `is_explained` is true, or if opaque (unparsed) messages
+    /// were observed but no AppendEntries was. Returns whether one of these conditions holds.
+    fn disable_entry_checks_if(&mut self, is_explained: bool) -> bool {
+        let excused = is_explained || !self.has_seen_appends && self.coverage.has_opaque_methods();
         if excused {
-            self.coverage.entries_may_be_hidden();
+            self.coverage.disable_entry_checks();
         }
         excused
     }

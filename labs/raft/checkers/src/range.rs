@@ -1,5 +1,5 @@
-//! Terms and indices that no run can reach. They are refused where they come in, so that no sum in
-//! a checker overflows.
+//! Rejects terms and indices that are too large for any run to reach. They are rejected on input,
+//! so that no arithmetic in the checkers overflows.
 
 use raft_trace::Property::{LogMatching, TermsNeverGoBack};
 
@@ -7,32 +7,34 @@ use crate::traffic::{Position, Request};
 use crate::violation::{SafetyResult, Violation};
 use crate::{CourseRule, LogIndex, ServerId, Term};
 
-/// The greatest term or index. Beyond it lie the negative numbers of a signed type.
-const MOST: u64 = i64::MAX.cast_unsigned();
+/// The maximum valid term or index. Larger values are negative numbers of a signed type that were
+/// cast to `u64`.
+const MAX_TERM_OR_INDEX: u64 = i64::MAX.cast_unsigned();
 
-const CAUSE: &str = "which no run can reach: has a number gone below zero?";
+const UNDERFLOW_HINT: &str = "which no run can reach: has a number gone below zero?";
 
-/// Checks a `term` that `server` shows.
-pub(crate) fn term(server: ServerId, term: Term) -> SafetyResult {
-    if term <= MOST {
+/// Checks that a `term` from `server` is within the valid range.
+pub(crate) fn check_term(server: ServerId, check_term: Term) -> SafetyResult {
+    if check_term <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names term {term}, {CAUSE}");
+    let message = format!("server {server} names term {check_term}, {UNDERFLOW_HINT}");
     Err(Violation::new(TermsNeverGoBack, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
-/// Checks an `index` that `server` shows.
-pub(crate) fn index(server: ServerId, index: LogIndex) -> SafetyResult {
-    if index <= MOST {
+/// Checks that an `index` from `server` is within the valid range.
+pub(crate) fn check_index(server: ServerId, check_index: LogIndex) -> SafetyResult {
+    if check_index <= MAX_TERM_OR_INDEX {
         return Ok(());
     }
-    let message = format!("server {server} names index {index}, {CAUSE}");
+    let message = format!("server {server} names index {check_index}, {UNDERFLOW_HINT}");
     Err(Violation::new(LogMatching, message).servers([server]).of_rule(CourseRule::Numbering))
 }
 
-/// Checks the term of a `request` of `server`, and the place that it names.
-pub(crate) fn request(server: ServerId, request: &Request<'_>) -> SafetyResult {
-    let (own, place) = match request {
+/// Checks that the term and the log position in a `request` from `server` are within the valid
+/// range.
+pub(crate) fn check_request(server: ServerId, check_request: &Request<'_>) -> SafetyResult {
+    let (request_term, position) = match check_request {
         Request::Vote(vote) => {
             (vote.term, Position { index: vote.last_log_index, term: vote.last_log_term })
         }
@@ -40,6 +42,6 @@ pub(crate) fn request(server: ServerId, request: &Request<'_>) -> SafetyResult {
         Request::Install(install) => (install.term, install.last),
         Request::PreVote | Request::Other(_) => return Ok(()),
     };
-    term(server, own.max(place.term))?;
-    index(server, place.index)
+    check_term(server, request_term.max(position.term))?;
+    check_index(server, position.index)
 }

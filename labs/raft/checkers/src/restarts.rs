@@ -1,4 +1,5 @@
-//! Violations that span a restart, and so point at what a server saves.
+//! Detects violations that involve a restart, and so suggest a bug in how a server persists its
+//! state.
 
 use protocol::clue::{Clue, LOOK_AT};
 use raft_trace::Property::{
@@ -9,27 +10,28 @@ use raft_trace::Property::{
 
 use crate::{Checkers, ServerId, Term, Violation};
 
-const SAVING: &str = "where term, vote and log are saved and restored";
+const PERSISTENCE_HINT: &str = "where term, vote and log are saved and restored";
 
 impl Checkers {
-    /// Notes that `server` starts again with an empty storage. Returns a clue if it had voted or
-    /// followed a leader, and so had something to save.
+    /// Records that `server` restarts with empty storage. Returns a debugging hint if the server
+    /// had voted or followed a leader, and so had state to persist.
     #[doc(hidden)]
     pub fn restores_nothing(&mut self, server: ServerId) -> Option<Clue> {
-        (self.servers[server].terms.bound > 0).then(|| {
-            self.unsaved.insert(server);
-            Clue::new(never_saved(server), SAVING)
+        (self.servers[server].terms.binding > 0).then(|| {
+            self.unsaved_servers.insert(server);
+            Clue::new(describe_never_saved(server), PERSISTENCE_HINT)
         })
     }
 
-    /// The end of the message of `violation`, if a restart may be its cause.
+    /// Returns a hint to append to the message of `violation`, if a restart may have caused the
+    /// violation.
     pub(crate) fn restart_hint(&self, violation: &Violation) -> Option<String> {
-        let mut servers = violation.servers.iter().chain(&self.unsaved);
-        if let Some(server) = servers.find(|server| self.unsaved.contains(server)) {
-            return Some(format!("; {}{LOOK_AT}{SAVING}", never_saved(*server)));
+        let mut servers = violation.servers.iter().chain(&self.unsaved_servers);
+        if let Some(server) = servers.find(|server| self.unsaved_servers.contains(server)) {
+            return Some(format!("; {}{LOOK_AT}{PERSISTENCE_HINT}", describe_never_saved(*server)));
         }
-        let server = self.restarted_within(violation)?;
-        let other = match violation.property {
+        let server = self.find_restarted_server(violation)?;
+        let next_hint = match violation.property {
             AcknowledgedEntriesStay => "where it removes entries",
             ElectionRestriction | LeaderCompleteness => "how the RequestVote handler compares logs",
             OneVoteATerm => "where it grants and clears its vote",
@@ -38,40 +40,45 @@ impl Checkers {
         };
         Some(format!(
             "{LOOK_AT}what server {server} saved and restored, since it restarted in between; \
-             then {other}"
+             then {next_hint}"
         ))
     }
 
-    /// The server that has restarted between the two events of `violation`, if one has.
-    fn restarted_within(&self, violation: &Violation) -> Option<ServerId> {
-        // A faulty message may name a server that does not exist.
+    /// Returns the server that restarted between the two conflicting events of `violation`, if any.
+    fn find_restarted_server(&self, violation: &Violation) -> Option<ServerId> {
+        // Skip invalid IDs, because a faulty message may refer to a server that does not exist.
         let mut servers = violation.servers.iter().copied().filter(|id| *id < self.servers.len());
         let first = servers.clone().next()?;
-        let was_in = |server: ServerId, term: Term| {
-            (1..=self.servers[server].terms_at_start.shown).contains(&term)
+        let had_reached = |server: ServerId, term: Term| {
+            (1..=self.servers[server].terms_at_start.highest).contains(&term)
         };
         match violation.property {
             AcknowledgedEntriesStay
             | ElectionRestriction
             | LeaderCompleteness
             | StateMachineSafety => {
-                let seen = &self.servers[first];
+                let state = &self.servers[first];
                 let index = violation.index?;
-                let had_acknowledged = seen.held.life < seen.life && seen.held.end.index >= index;
-                let mut accepted = self.promises.range((index, 0)..=(index, Term::MAX));
+                let had_acknowledged = state.held_log.incarnation < state.incarnation
+                    && state.held_log.end.index >= index;
+                let mut promises = self.promises.range((index, 0)..=(index, Term::MAX));
                 let had_accepted = violation.property != StateMachineSafety
-                    && accepted
-                        .any(|((_, term), (leader, _))| *leader == first && was_in(first, *term));
+                    && promises.any(|((_, term), (leader, _))| {
+                        *leader == first && had_reached(first, *term)
+                    });
                 (had_acknowledged || had_accepted).then_some(first)
             }
             OneVoteATerm | TermsNeverGoBack | StaleTermsAreRefused => {
-                was_in(first, *violation.terms.iter().max()?).then_some(first)
+                had_reached(first, *violation.terms.iter().max()?).then_some(first)
             }
-            // No server may stand in a term that it had reached before its restart.
+            // After a restart, a server must not become a candidate in a term that it had already
+            // reached before the restart.
             ElectionSafety | LeaderAppendOnly | LogMatching => servers.find(|&server| {
                 violation.terms.iter().any(|&term| {
-                    let life = self.candidates.get(&(term, server)).map(|stood| stood.life);
-                    life == Some(self.servers[server].life) && was_in(server, term)
+                    let incarnation =
+                        self.candidates.get(&(term, server)).map(|candidacy| candidacy.incarnation);
+                    incarnation == Some(self.servers[server].incarnation)
+                        && had_reached(server, term)
                 })
             }),
             _ => None,
@@ -79,6 +86,6 @@ impl Checkers {
     }
 }
 
-fn never_saved(server: ServerId) -> String {
+fn describe_never_saved(server: ServerId) -> String {
     format!("server {server} had saved nothing at all when it restarted")
 }

@@ -1,8 +1,9 @@
-//! The situations that a run gets into, for those who look for new ones.
+//! Collects the *situations* that occur in a run, so that an exploration can search for new ones.
 //!
-//! A *situation* is three things that happen to one server in a row, told without numbers: it
-//! votes, it restarts, and a candidate with a longer log asks for its vote. A run that gets into
-//! one where no other did has done something new, however familiar its faults are.
+//! A situation is a sequence of three consecutive events at one server, without concrete terms or
+//! indices. For example, a server votes, restarts, and then receives a vote request from a
+//! candidate with a longer log. A run that reaches a new situation has tested new behaviour, even
+//! if its faults are similar to those of earlier runs.
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -12,213 +13,229 @@ use scenario::Trigger;
 use crate::traffic::{PendingRequest, Position, Reply, Request};
 use crate::{LogIndex, ServerId, Term};
 
-/// An event at a server.
+/// The kind of an event at a server, without concrete terms or indices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum EventKind {
-    /// It comes back with what it had stored.
+    /// The server starts from its persisted state.
     Starts,
-    /// It sends messages as the leader of a term in which it did not before.
-    Leads,
-    /// It asks for votes.
-    Stands,
-    /// A vote comes to it, perhaps one of an older term.
-    Elected { stale: bool },
-    /// A follower acknowledges or refuses entries, perhaps in an older term or out of order.
-    Answered { stale: bool, accepted: bool, late: bool },
-    /// A candidate, whose term and log compare with its own like this, got its vote or did not.
-    Asked { term: Ordering, log: Ordering, granted: bool },
-    /// A leader, whose message compares with its term and begins before, at or behind the end of
-    /// its log, was believed or refused.
-    Told { term: Ordering, begins: Ordering, entries: bool, accepted: bool },
+    /// The server sends its first AppendEntries as the leader of a new term.
+    BecomesLeader,
+    /// The server requests votes in a new term.
+    RequestsVotes,
+    /// The server receives a vote. `stale` is true if the vote is for an older term.
+    ReceivesVote { stale: bool },
+    /// The server receives a follower's reply to entries or a snapshot. `stale` is true if the
+    /// request was from an older term. `late` is true if the reply may be out of order, because the
+    /// follower has already acknowledged more.
+    ReceivesAppendReply { stale: bool, accepted: bool, late: bool },
+    /// The server answers a RequestVote. `term` and `log` compare the candidate's term and log with
+    /// the server's own term and log.
+    HandlesVoteRequest { term: Ordering, log: Ordering, granted: bool },
+    /// The server answers an AppendEntries. `term` compares the request's term with the server's
+    /// term. `prev_index` compares the request's previous index with the end of the server's log.
+    HandlesAppend { term: Ordering, prev_index: Ordering, has_entries: bool, accepted: bool },
 }
 
 impl EventKind {
-    /// The trigger that it is, if it is one for which a scenario may wait.
+    /// Returns the trigger that this event fires, if a scenario can wait for this kind of event.
     fn trigger(self) -> Option<Trigger> {
         match self {
-            Self::Stands => Some(Trigger::Stands),
-            Self::Leads => Some(Trigger::Wins),
-            Self::Asked { granted: true, .. } => Some(Trigger::Votes),
-            Self::Asked { granted: false, .. } | Self::Told { accepted: false, .. } => {
-                Some(Trigger::Refuses)
-            }
-            Self::Told { entries: true, .. } => Some(Trigger::Follows),
+            Self::RequestsVotes => Some(Trigger::Stands),
+            Self::BecomesLeader => Some(Trigger::Wins),
+            Self::HandlesVoteRequest { granted: true, .. } => Some(Trigger::Votes),
+            Self::HandlesVoteRequest { granted: false, .. }
+            | Self::HandlesAppend { accepted: false, .. } => Some(Trigger::Refuses),
+            Self::HandlesAppend { has_entries: true, .. } => Some(Trigger::Follows),
             _ => None,
         }
     }
 }
 
-/// Numbers that [`EventKind::number`] gives.
-const NUMBERS: u32 = 67;
+/// Number of distinct values that [`EventKind::code`] can return.
+const EVENT_CODE_COUNT: u32 = 67;
 
 impl EventKind {
-    /// Each has a number of its own, below [`NUMBERS`].
-    fn number(self) -> u32 {
+    /// Returns a unique number for this event, which is less than [`EVENT_CODE_COUNT`].
+    fn code(self) -> u32 {
         let order = |order: Ordering| (order as i8 + 1) as u32;
         match self {
             Self::Starts => 0,
-            Self::Leads => 1,
-            Self::Stands => 2,
-            Self::Elected { stale } => 3 + u32::from(stale),
-            Self::Answered { stale, accepted, late } => {
+            Self::BecomesLeader => 1,
+            Self::RequestsVotes => 2,
+            Self::ReceivesVote { stale } => 3 + u32::from(stale),
+            Self::ReceivesAppendReply { stale, accepted, late } => {
                 5 + u32::from(stale) * 4 + u32::from(accepted) * 2 + u32::from(late)
             }
-            Self::Asked { term, log, granted } => {
+            Self::HandlesVoteRequest { term, log, granted } => {
                 13 + (order(term) * 3 + order(log)) * 2 + u32::from(granted)
             }
-            Self::Told { term, begins, entries, accepted } => {
-                31 + (order(term) * 3 + order(begins)) * 4
-                    + u32::from(entries) * 2
+            Self::HandlesAppend { term, prev_index, has_entries, accepted } => {
+                31 + (order(term) * 3 + order(prev_index)) * 4
+                    + u32::from(has_entries) * 2
                     + u32::from(accepted)
             }
         }
     }
 }
 
-/// The known state of a server.
+/// The state of a server, as inferred from its messages.
 #[derive(Clone, Debug, Default)]
 struct ServerState {
     term: Term,
-    /// The term that it leads, or has led last.
-    leads: Term,
-    /// The end of its log.
-    end: Position,
-    /// The last index that each follower has acknowledged to it, by follower.
-    acknowledged: Vec<LogIndex>,
-    /// The last two things that happened to it and differ.
-    last: [u32; 2],
+    /// The latest term in which the server was leader.
+    leader_term: Term,
+    /// The end of the server's log.
+    log_end: Position,
+    /// The highest index that each follower has acknowledged to this server, indexed by the
+    /// follower's ID.
+    acked_indices: Vec<LogIndex>,
+    /// The last two distinct events at the server. Each value is the event's code plus 1, and 0
+    /// means no event.
+    last_events: [u32; 2],
 }
 
-/// The situations of one cluster so far.
+/// The situations that have occurred in one cluster. A situation is a sequence of three consecutive
+/// events at one server.
 #[derive(Debug)]
 pub struct Situations {
     servers: Vec<ServerState>,
-    seen: BTreeSet<u32>,
+    situation_ids: BTreeSet<u32>,
 }
 
 impl Situations {
-    /// Follows a cluster of this many servers that has not started yet.
+    /// Creates an empty set of situations for a cluster of `servers` servers that has not started
+    /// yet.
     pub fn new(servers: usize) -> Self {
-        let known = ServerState { acknowledged: vec![0; servers], ..ServerState::default() };
-        Self { servers: vec![known; servers], seen: BTreeSet::new() }
+        let state = ServerState { acked_indices: vec![0; servers], ..ServerState::default() };
+        Self { servers: vec![state; servers], situation_ids: BTreeSet::new() }
     }
 
-    /// All of them, in order of their numbers, which mean nothing else.
+    /// Returns the IDs of all situations so far, in ascending order. An ID has no other meaning
+    /// than to identify a situation.
     pub fn seen(&self) -> Vec<u32> {
-        self.seen.iter().copied().collect()
+        self.situation_ids.iter().copied().collect()
     }
 
-    /// A life of `server` begins.
+    /// Records that an incarnation of `server` starts.
     pub fn starts(&mut self, server: ServerId) {
-        self.happens(server, EventKind::Starts);
+        self.record_event(server, EventKind::Starts);
     }
 
-    /// A request leaves. Returns the trigger that this is, if any.
+    /// Records that `from` sends `request`. Returns the scenario trigger that this event fires, if
+    /// any.
     pub fn sent(&mut self, from: ServerId, request: &Request<'_>) -> Option<Trigger> {
-        let known = &mut self.servers[from];
+        let state = &mut self.servers[from];
         match request {
-            Request::Vote(args) if args.term > known.term => {
-                known.term = args.term;
-                known.end = Position { index: args.last_log_index, term: args.last_log_term };
-                self.happens(from, EventKind::Stands)
+            Request::Vote(args) if args.term > state.term => {
+                state.term = args.term;
+                state.log_end = Position { index: args.last_log_index, term: args.last_log_term };
+                self.record_event(from, EventKind::RequestsVotes)
             }
             Request::Append(append) => {
-                known.term = known.term.max(append.term);
-                known.end = known.end.max(append.last());
-                if append.term <= known.leads {
+                state.term = state.term.max(append.term);
+                state.log_end = state.log_end.max(append.last());
+                if append.term <= state.leader_term {
                     return None;
                 }
-                known.leads = append.term;
-                known.acknowledged.fill(0);
-                self.happens(from, EventKind::Leads)
+                state.leader_term = append.term;
+                state.acked_indices.fill(0);
+                self.record_event(from, EventKind::BecomesLeader)
             }
             _ => None,
         }
     }
 
-    /// The `reply` of the server `from` comes to the server that `asked` for it.
+    /// Records that `to` receives the `reply` of the server `from` to `request`.
     pub fn returned(
         &mut self,
         to: ServerId,
         from: ServerId,
-        asked: &PendingRequest,
+        request: &PendingRequest,
         reply: &Reply,
     ) {
-        match (asked, reply) {
+        match (request, reply) {
             (&PendingRequest::Vote(term), Reply::Vote(reply)) if reply.vote_granted => {
                 let stale = term < self.servers[to].term;
-                self.happens(to, EventKind::Elected { stale });
+                self.record_event(to, EventKind::ReceivesVote { stale });
             }
             (
                 &(PendingRequest::Append(term, last) | PendingRequest::Install(term, last)),
                 Reply::Append(reply),
-            ) => self.append_answer_comes(to, from, term, reply.success.then_some(last.index)),
+            ) => self.record_append_reply(to, from, term, reply.success.then_some(last.index)),
             _ => {}
         }
     }
 
-    /// `follower` answers the leader of `term`: it holds the log up to `last`, or refuses.
-    fn append_answer_comes(
+    /// Records that `to`, the leader of `term`, receives a reply from `follower`. `last` is the
+    /// acknowledged index, or `None` if the follower refused the request.
+    fn record_append_reply(
         &mut self,
         to: ServerId,
         follower: ServerId,
         term: Term,
         last: Option<LogIndex>,
     ) {
-        let known = &mut self.servers[to];
-        let before = &mut known.acknowledged[follower];
-        let late = last.is_none_or(|last| last < *before) && *before > 0;
-        *before = last.unwrap_or_default().max(*before);
-        let stale = term < known.term;
-        self.happens(to, EventKind::Answered { stale, accepted: last.is_some(), late });
+        let state = &mut self.servers[to];
+        let acked_index = &mut state.acked_indices[follower];
+        let late = last.is_none_or(|last| last < *acked_index) && *acked_index > 0;
+        *acked_index = last.unwrap_or_default().max(*acked_index);
+        let stale = term < state.term;
+        self.record_event(
+            to,
+            EventKind::ReceivesAppendReply { stale, accepted: last.is_some(), late },
+        );
     }
 
-    /// A handler has ended. Returns the trigger that this is, if any.
+    /// Records that `server` has answered `request`. Returns the scenario trigger that this event
+    /// fires, if any.
     pub fn handled(
         &mut self,
-        at: ServerId,
+        server: ServerId,
         request: &Request<'_>,
         reply: &Reply,
     ) -> Option<Trigger> {
-        let known = &mut self.servers[at];
-        let what = match (request, reply) {
+        let state = &mut self.servers[server];
+        let event = match (request, reply) {
             (Request::Vote(args), Reply::Vote(reply)) => {
                 let log = (args.last_log_term, args.last_log_index);
-                let what = EventKind::Asked {
-                    term: args.term.cmp(&known.term),
-                    log: log.cmp(&(known.end.term, known.end.index)),
+                let event = EventKind::HandlesVoteRequest {
+                    term: args.term.cmp(&state.term),
+                    log: log.cmp(&(state.log_end.term, state.log_end.index)),
                     granted: reply.vote_granted,
                 };
-                known.term = known.term.max(reply.term);
-                what
+                state.term = state.term.max(reply.term);
+                event
             }
             (Request::Append(append), Reply::Append(reply)) => {
-                let what = EventKind::Told {
-                    term: append.term.cmp(&known.term),
-                    begins: append.prev.index.cmp(&known.end.index),
-                    entries: !append.entries.is_empty(),
+                let event = EventKind::HandlesAppend {
+                    term: append.term.cmp(&state.term),
+                    prev_index: append.prev.index.cmp(&state.log_end.index),
+                    has_entries: !append.entries.is_empty(),
                     accepted: reply.success,
                 };
-                known.term = known.term.max(reply.term);
+                state.term = state.term.max(reply.term);
                 if reply.success && !append.entries.is_empty() {
-                    known.end = append.last();
+                    state.log_end = append.last();
                 }
-                what
+                event
             }
             _ => return None,
         };
-        self.happens(at, what)
+        self.record_event(server, event)
     }
 
-    fn happens(&mut self, server: ServerId, what: EventKind) -> Option<Trigger> {
-        let [before, last] = self.servers[server].last;
-        let now = what.number() + 1;
-        // Heartbeats and their answers follow each other for ever.
-        if now == last || (now == before && what != EventKind::Starts) {
-            return what.trigger();
+    fn record_event(&mut self, server: ServerId, event: EventKind) -> Option<Trigger> {
+        let [second_last, last] = self.servers[server].last_events;
+        let current = event.code() + 1;
+        // Skip an event that repeats one of the last two events, because heartbeats and their
+        // replies alternate endlessly.
+        if current == last || (current == second_last && event != EventKind::Starts) {
+            return event.trigger();
         }
-        self.servers[server].last = [last, now];
-        self.seen.insert((before * (NUMBERS + 1) + last) * (NUMBERS + 1) + now);
-        what.trigger()
+        self.servers[server].last_events = [last, current];
+        self.situation_ids.insert(
+            (second_last * (EVENT_CODE_COUNT + 1) + last) * (EVENT_CODE_COUNT + 1) + current,
+        );
+        event.trigger()
     }
 }

@@ -1,12 +1,12 @@
-//! Snapshots (§7).
+//! Checks snapshots (§7).
 //!
-//! A snapshot stands for the committed log up to its last entry. So an InstallSnapshot is judged as
-//! an AppendEntries that brings this whole log and says that it is committed, and every other check
-//! stays as it is.
+//! A snapshot represents the committed log up to its last entry. An InstallSnapshot request is
+//! therefore checked like an AppendEntries request that contains this whole log and declares it
+//! committed. The other checks need no special cases for snapshots.
 //!
-//! Its receiver may hold that log from then on. But the reply does not prove that it does: the
-//! paper's reply cannot refuse, and some servers install a snapshot only after they have answered.
-//! No commit rests on that reply, since the snapshot's entries are committed already.
+//! From then on, the receiver may have that log. Its reply does not prove this, because the reply
+//! in the paper cannot refuse, and some servers install a snapshot only after they have replied. No
+//! commit depends on the reply, because the entries of a snapshot are already committed.
 
 use crate::{LogIndex, ServerId, range};
 use raft_trace::Property::{CommitRule, LogMatching};
@@ -17,92 +17,103 @@ use super::violation::{SafetyResult, Violation};
 use crate::traffic::{Append, AppendEntriesReply, EntrySeen, Install, Position};
 
 impl Checkers {
-    /// The AppendEntries that `install` stands for, as far back as its entries were seen.
-    pub(crate) fn as_append(&self, Install { term, leader, last, .. }: Install) -> Append {
+    /// Converts an InstallSnapshot request to the equivalent AppendEntries request. The result goes
+    /// back only as far as the snapshot's entries were observed.
+    pub(crate) fn snapshot_as_append(&self, Install { term, leader, last, .. }: Install) -> Append {
         let (mut entries, mut prev) = (Vec::new(), last);
-        while let Some((command, before)) = self.chain.command(prev).zip(self.chain.before(prev)) {
+        while let Some((command, previous)) =
+            self.entry_tree.command_at(prev).zip(self.entry_tree.predecessor(prev))
+        {
             entries.push(EntrySeen { term: prev.term, command });
-            prev = before;
+            prev = previous;
         }
         entries.reverse();
         Append { term, leader, prev, entries, commit: last.index }
     }
 
-    /// The leader `server` sends a snapshot to `to`.
-    pub(crate) fn sends_snapshot(
+    /// Checks a snapshot that the leader `server` sends to `to`.
+    pub(crate) fn check_sent_snapshot(
         &mut self,
         server: ServerId,
         to: ServerId,
         install: Install,
     ) -> SafetyResult {
-        self.has_snapshot(server, install.last)?;
-        let append = self.as_append(install);
-        self.leader_sends(server, &append)?;
-        self.tells(to, &append);
-        self.transfer_leaves(to, install);
+        self.check_snapshot_end(server, install.last)?;
+        let append = self.snapshot_as_append(install);
+        self.check_sent_append(server, &append)?;
+        self.record_sent_append(to, &append);
+        self.record_sent_snapshot(to, install);
         Ok(())
     }
 
-    /// An InstallSnapshot has come to `server`. Returns the number of its handling.
-    pub(crate) fn snapshot_comes(&mut self, server: ServerId, install: Install) -> u64 {
-        self.transfer_goes_on(server, install);
-        self.servers[server].held.snapshot = Some(install.last.index);
-        self.append_comes(server, &self.as_append(install))
+    /// Records that `server` starts to handle an InstallSnapshot request. Returns the ticket, which
+    /// is the ID of this handler call.
+    pub(crate) fn begin_install(&mut self, server: ServerId, install: Install) -> u64 {
+        self.record_received_snapshot(server, install);
+        self.servers[server].held_log.snapshot_index = Some(install.last.index);
+        self.begin_append(server, &self.snapshot_as_append(install))
     }
 
-    /// `server` has answered an InstallSnapshot.
-    pub(crate) fn snapshot_ends(
+    /// Checks the `reply` of `server` to the InstallSnapshot request with this `ticket`.
+    pub(crate) fn end_install(
         &mut self,
         server: ServerId,
         ticket: u64,
         install: Install,
         reply: &AppendEntriesReply,
     ) -> SafetyResult {
-        let handling = &mut self.servers[server].handling;
-        let Some(handling) = handling.extract_if(.., |it| it.ticket == ticket).last() else {
+        let active_calls = &mut self.servers[server].active_appends;
+        let Some(call) = active_calls.extract_if(.., |active| active.ticket == ticket).last()
+        else {
             return Ok(());
         };
         if let Some(leader) = self.leaders.get_mut(&install.term).filter(|_| install.is_whole) {
             let (prev, entries) = (install.last, Vec::new());
             let Install { term, leader: sender, .. } = install;
             let append = Append { term, leader: sender, prev, entries, commit: 0 };
-            leader.told[server].answered(&append, reply.success, LogIndex::MAX);
+            leader.sent_to[server].record_reply(&append, reply.success, LogIndex::MAX);
             if reply.success {
-                self.acknowledged(server, install.term, install.last);
+                self.record_ack(server, install.term, install.last);
             }
         }
-        self.replies_in(server, handling.terms.shown, reply.term)
+        self.check_reply_term(server, call.terms.highest, reply.term)
     }
 
-    /// `server` shows a snapshot that ends with `last`, which must be a committed entry.
-    pub(crate) fn has_snapshot(&mut self, server: ServerId, last: Position) -> SafetyResult {
+    /// Checks that `last`, the last entry in a snapshot of `server`, is a committed entry.
+    pub(crate) fn check_snapshot_end(&mut self, server: ServerId, last: Position) -> SafetyResult {
         if last.index == 0 || !self.sees_entries() || self.is_hidden_commit(last.index) {
             return Ok(());
         }
-        self.may_count_itself(server, last.index);
-        let who = format!("the snapshot of server {server} ends with {last}");
+        self.allow_early_commit(server, last.index);
+        let claim = format!("the snapshot of server {server} ends with {last}");
         let violation = match self.commits.term_at(last.index) {
             Some(term) if term == last.term => return Ok(()),
             Some(term) => {
-                let message = format!("{who}, but the entry there is of term {term} (§7)");
+                let message = format!("{claim}, but the entry there is of term {term} (§7)");
                 Violation::new(LogMatching, message).terms([last.term, term]).index(last.index)
             }
-            None => self.uncommitted(who, last.index),
+            None => self.uncommitted_violation(claim, last.index),
         };
         Err(violation.servers([server]))
     }
 
-    /// A state machine skips to a snapshot at `index`.
-    pub(crate) fn restores(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
-        range::index(server, index)?;
+    /// Checks that `server` can know that `index` is committed, because its state machine restores
+    /// a snapshot at that index.
+    pub(crate) fn check_restore(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
+        range::check_index(server, index)?;
         self.history.add(server, EventKind::Applies { index });
-        self.coverage.count(CommitRule);
-        self.may_count_itself(server, index);
-        if self.is_hidden_commit(index) { Ok(()) } else { self.has_heard_of_commit(server, index) }
+        self.coverage.count_check(CommitRule);
+        self.allow_early_commit(server, index);
+        if self.is_hidden_commit(index) {
+            Ok(())
+        } else {
+            self.check_commit_is_known(server, index)
+        }
     }
 
-    /// Whether `server` may have discarded the entry at `index`, and so cannot compare its term.
+    /// Returns whether `server` may have discarded the entry at `index` for a snapshot. If so, the
+    /// server cannot compare the term of that entry.
     pub(crate) fn may_have_discarded(&self, server: ServerId, index: LogIndex) -> bool {
-        self.compacts && index < self.servers[server].commit_heard
+        self.takes_snapshots && index < self.servers[server].known_commit
     }
 }

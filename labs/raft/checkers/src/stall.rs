@@ -1,113 +1,127 @@
-//! Whether a cluster has stopped making progress, for a test that does not say what it waited for.
+//! Detects whether a cluster has stopped making progress. This is for tests that do not report what
+//! they were waiting for.
 //!
-//! Every diagnosis has two parts: what the traffic shows, and after "Look at", the code that makes
-//! that step.
+//! Every diagnosis has two parts. The first part describes the observed messages. The second part
+//! starts with "Look at", and points to the code that is responsible for the missing step.
 
 use std::time::Duration;
 
 use crate::server::Leader;
 use crate::{Checkers, LogIndex, ServerId, Term};
 
-/// Testers wait about 5 s for a leader, and few election timeouts are longer than 2 s.
-const LEADERLESS: Duration = Duration::from_secs(3);
-/// Testers wait at least 2 s for a command.
-const UNAPPLIED: Duration = Duration::from_millis(1500);
+/// The time without a leader after which a cluster counts as stalled. The courses' tests wait about
+/// 5 s for a leader, and few election timeouts are longer than 2 s.
+const MAX_LEADERLESS_TIME: Duration = Duration::from_secs(3);
+/// The time without progress on a command or request after which a cluster counts as stalled. The
+/// courses' tests wait at least 2 s for a command.
+const MAX_PROGRESS_DELAY: Duration = Duration::from_millis(1500);
 
-/// A lack of progress that has lasted until now.
+/// An ongoing lack of progress in a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stall {
-    /// The time of the run at which it began.
+    /// The time of the run at which the cluster stopped making progress.
     pub since: Duration,
-    /// One or two sentences: the step that was not made, and the code to look at.
+    /// One or two sentences that describe the missing step and the code to look at.
     pub cause: String,
 }
 
-/// The part of a run that a diagnosis is about.
+/// The servers, terms and time range that a diagnosis examines.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scope<'a> {
-    /// The servers that run and reach each other.
+    /// The servers that are running and can reach each other.
     pub(crate) servers: &'a [ServerId],
-    /// Only elections of later terms count,
-    pub(crate) after: Term,
-    /// and only those from this time on.
+    /// Only elections of terms after this term are examined.
+    pub(crate) after_term: Term,
+    /// Only elections that started at or after this time are examined.
     pub(crate) since: Duration,
 }
 
 impl Checkers {
-    /// Diagnoses the `connected` servers, which have run and reached each other `since` that time.
-    /// Returns `None` if they are no majority, if they make progress, or if the traffic does not
-    /// show why they make none.
+    /// Diagnoses a lack of progress among the `connected` servers, which have been running and able
+    /// to reach each other since the time `since`.
+    ///
+    /// Returns `None` if these servers are not a majority, if they make progress, or if the
+    /// observed messages do not show the cause.
     pub fn stall(&self, connected: &[ServerId], since: Duration) -> Option<Stall> {
         if connected.len() < self.majority() || !self.sees_votes() {
             return None;
         }
-        let scope = Scope { servers: connected, after: 0, since };
-        if let Some(stall) = self.leaders_change(scope) {
+        let scope = Scope { servers: connected, after_term: 0, since };
+        if let Some(stall) = self.leader_churn_stall(scope) {
             return Some(stall);
         }
         let Some((term, leader)) = self.leader_among(connected) else {
-            return self.leaderless(scope);
+            return self.leaderless_stall(scope);
         };
-        if let Some(stall) = leader.shirks(term) {
-            return (self.age(stall.since) >= UNAPPLIED).then_some(stall);
+        if let Some(stall) = leader.inactive_leader_stall(term) {
+            return (self.elapsed_since(stall.since) >= MAX_PROGRESS_DELAY).then_some(stall);
         }
-        let waits = |server: &ServerId| {
-            let (applied, applied_at) = self.servers[*server].applied?;
-            let next = |leader: &Leader| {
-                leader.accepted.iter().copied().find(|(index, _)| *index > applied)
+        let pending_wait = |server: &ServerId| {
+            let (applied, applied_at) = self.servers[*server].last_applied?;
+            let next_command = |leader: &Leader| {
+                leader.accepted_commands.iter().copied().find(|(index, _)| *index > applied)
             };
-            let (index, at) = next(leader)?;
-            // Testers give the command to one leader after the other.
-            let first_at = self.leaders.values().filter_map(next).map(|(_, at)| at).min()?;
-            let [waited, began] = [at, first_at].map(|at| since.max(applied_at).max(at));
-            Some((waited, index, began))
+            let (index, accepted_at) = next_command(leader)?;
+            // Date the stall from the first leader that accepted a command, because tests submit
+            // the same command to one leader after another.
+            let first_accepted_at =
+                self.leaders.values().filter_map(next_command).map(|(_, time)| time).min()?;
+            let [waiting_since, stalled_since] =
+                [accepted_at, first_accepted_at].map(|time| since.max(applied_at).max(time));
+            Some((waiting_since, index, stalled_since))
         };
-        let (waited, index, since) = connected.iter().filter_map(waits).min()?;
-        let lacks = |server: &ServerId| self.is_behind(*server, index);
-        let waiting: Vec<ServerId> = connected.iter().copied().filter(lacks).collect();
+        let (waiting_since, index, since) = connected.iter().filter_map(pending_wait).min()?;
+        let is_waiting = |server: &ServerId| self.is_behind(*server, index);
+        let waiting: Vec<ServerId> = connected.iter().copied().filter(is_waiting).collect();
         let cause = self.stuck_after_snapshot(&waiting);
-        let cause = cause.or_else(|| self.missing_step(term, leader, index, &waiting))?;
-        (self.age(waited) >= UNAPPLIED).then_some(Stall { since, cause })
+        let cause = cause.or_else(|| self.explain_missing_step(term, leader, index, &waiting))?;
+        (self.elapsed_since(waiting_since) >= MAX_PROGRESS_DELAY).then_some(Stall { since, cause })
     }
 
-    /// Diagnoses the time since the servers of `scope` last had a leader, if that is long.
-    fn leaderless(&self, scope: Scope<'_>) -> Option<Stall> {
+    /// Returns a stall if the servers of `scope` have had no leader for a long time, and the
+    /// observed messages show why.
+    fn leaderless_stall(&self, scope: Scope<'_>) -> Option<Stall> {
         let led_until = |leader: &Leader| {
-            let followed = scope.servers.iter().map(|server| leader.told[*server].followed_at);
-            let own = scope.servers.contains(&leader.server).then(|| leader.last_sent());
-            followed.chain(own).max()
+            let follow_times =
+                scope.servers.iter().map(|server| leader.sent_to[*server].followed_at);
+            let last_sent_at =
+                scope.servers.contains(&leader.server).then(|| leader.last_sent_at());
+            follow_times.chain(last_sent_at).max()
         };
         let since = self.leaders.values().filter_map(led_until).fold(scope.since, Duration::max);
-        let why = self.why_elections_fail(Scope { since, ..scope })?;
+        let reason = self.explain_failed_elections(Scope { since, ..scope })?;
         let cause = match self.leaders.last_key_value() {
-            Some((term, leader)) => format!("server {} led term {term}; then {why}", leader.server),
-            None => why,
+            Some((term, leader)) => {
+                format!("server {} led term {term}; then {reason}", leader.server)
+            }
+            None => reason,
         };
-        (self.age(since) >= LEADERLESS).then_some(Stall { since, cause })
+        (self.elapsed_since(since) >= MAX_LEADERLESS_TIME).then_some(Stall { since, cause })
     }
 
-    /// Whether `server` is known not to have applied `index`.
+    /// Returns whether `server` is known not to have applied `index`.
     fn is_behind(&self, server: ServerId, index: LogIndex) -> bool {
-        self.servers[server].applied.is_some_and(|(applied, _)| applied < index)
+        self.servers[server].last_applied.is_some_and(|(applied, _)| applied < index)
     }
 
-    /// Names one of `servers` that has long answered no request, although some have come.
-    pub(crate) fn hanging_handler(&self, servers: &[ServerId]) -> Option<String> {
+    /// Describes one of `servers` that has received requests but has not answered any for a long
+    /// time. Returns `None` if there is no such server.
+    pub(crate) fn explain_hanging_handler(&self, servers: &[ServerId]) -> Option<String> {
         servers.iter().find_map(|server| {
-            let (method, since) = self.servers[*server].unanswered?;
-            (self.age(since) > UNAPPLIED).then(|| {
+            let (method, since) = self.servers[*server].unanswered_request?;
+            (self.elapsed_since(since) > MAX_PROGRESS_DELAY).then(|| {
                 format!(
                     "the {method} handler of server {server} has not returned for {:.1} s. Look \
                      at what it waits for, such as a lock that is held during a call",
-                    self.age(since).as_secs_f64()
+                    self.elapsed_since(since).as_secs_f64()
                 )
             })
         })
     }
 
-    /// How long ago the run was at `then`.
-    pub(crate) fn age(&self, then: Duration) -> Duration {
-        self.history.now.saturating_sub(then)
+    /// Returns how much time has passed in the run since `time`.
+    pub(crate) fn elapsed_since(&self, time: Duration) -> Duration {
+        self.history.now.saturating_sub(time)
     }
 }

@@ -1,8 +1,9 @@
-//! The terms that servers show (§5.1).
+//! Checks that the term of a server never decreases (§5.1).
 //!
-//! A server that forgets a term is unsafe only if the term *binds* it: it has voted for another
-//! server in that term, has led it, or has acknowledged an entry of it. Others count on that. A
-//! term that it has only heard of, or has stood in without winning, binds it to nothing.
+//! Forgetting a term is unsafe only if the term is *binding* for the server. A term is binding if
+//! the server has voted for another server in it, has been its leader, or has acknowledged an entry
+//! of it. Other servers rely on these actions. A term is not binding if the server has only learned
+//! of it, or was a candidate in it without winning.
 
 use raft_trace::Property::TermsNeverGoBack;
 
@@ -10,87 +11,112 @@ use super::Checkers;
 use super::violation::{SafetyResult, Violation};
 use crate::{ServerId, Term, range};
 
-/// The terms that a server has reached.
+/// The highest observed term and the highest binding term of a server. Other servers rely on a
+/// binding term, so the server must not forget it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Terms {
-    /// The highest that it has shown.
-    pub(crate) shown: Term,
-    /// The highest that binds it.
-    pub(crate) bound: Term,
+    /// The highest term that was observed for the server.
+    pub(crate) highest: Term,
+    /// The highest term in which the server voted for another server, was leader, or acknowledged
+    /// an entry. Forgetting this term is unsafe.
+    pub(crate) binding: Term,
 }
 
 impl Terms {
-    pub(crate) fn show(&mut self, term: Term) {
-        self.shown = self.shown.max(term);
+    pub(crate) fn observe(&mut self, term: Term) {
+        self.highest = self.highest.max(term);
     }
 
     pub(crate) fn bind(&mut self, term: Term) {
-        self.show(term);
-        self.bound = self.bound.max(term);
+        self.observe(term);
+        self.binding = self.binding.max(term);
     }
 }
 
 impl Checkers {
-    /// `server` has said that it is in `term`, when asked at a moment at which it had shown `asked`
-    /// or a later one already. Within a life its answer may lag behind its state.
-    pub(crate) fn says_term(&mut self, server: ServerId, asked: Term, term: Term) -> SafetyResult {
-        let is_unsafe = term < self.servers[server].terms_at_start.bound;
-        self.shows_term(server, asked, term)?.map_or(Ok(()), |it| self.finds(it, is_unsafe))
+    /// Checks the `term` that `server` has reported to the test. `term_before` is the highest term
+    /// that was observed for the server before the call.
+    ///
+    /// A lower term is a violation only if the server has forgotten a binding term in a restart.
+    /// Within one incarnation, the reported term may lag behind the real state.
+    pub(crate) fn check_reported_term(
+        &mut self,
+        server: ServerId,
+        term_before: Term,
+        term: Term,
+    ) -> SafetyResult {
+        let is_unsafe = term < self.servers[server].terms_at_start.binding;
+        self.record_term(server, term_before, term)?
+            .map_or(Ok(()), |finding| self.fail_or_warn(finding, is_unsafe))
     }
 
-    /// The same for the term in a reply, which only tells the caller to step down. Some leave it 0.
-    pub(crate) fn replies_in(&mut self, server: ServerId, asked: Term, term: Term) -> SafetyResult {
+    /// Checks the `term` in a reply of `server`. A term lower than `term_before` causes only a
+    /// warning, because the term in a reply only tells the caller to step down. Term 0 is ignored,
+    /// because some implementations never set the field.
+    pub(crate) fn check_reply_term(
+        &mut self,
+        server: ServerId,
+        term_before: Term,
+        term: Term,
+    ) -> SafetyResult {
         if term != 0
-            && let Some(earlier) = self.shows_term(server, asked, term)?
+            && let Some(finding) = self.record_term(server, term_before, term)?
         {
-            self.departs(earlier);
+            self.record_departure(finding);
         }
         Ok(())
     }
 
-    /// Takes in `term`, and describes it if it is earlier than `asked`.
-    fn shows_term(
+    /// Records that `server` is in `term`. Returns a description of the problem if `term` is lower
+    /// than `term_before`, and leaves it to the caller whether that is a violation or a warning.
+    fn record_term(
         &mut self,
         server: ServerId,
-        asked: Term,
+        term_before: Term,
         term: Term,
     ) -> SafetyResult<Option<Violation>> {
-        range::term(server, term)?;
-        self.coverage.count(TermsNeverGoBack);
-        let seen = &mut self.servers[server];
-        seen.terms.show(term);
-        if term >= asked {
+        range::check_term(server, term)?;
+        self.coverage.count_check(TermsNeverGoBack);
+        let state = &mut self.servers[server];
+        state.terms.observe(term);
+        if term >= term_before {
             return Ok(None);
         }
-        let before = seen.terms_at_start;
-        let (was, restarted) = match before {
-            Terms { bound, .. } if bound > term => (bound, ", before its last restart"),
-            Terms { shown, .. } if shown >= asked => (asked, ", before its last restart"),
-            _ => (asked, ""),
+        let terms_at_start = state.terms_at_start;
+        let (old_term, restarted) = match terms_at_start {
+            Terms { binding, .. } if binding > term => (binding, ", before its last restart"),
+            Terms { highest, .. } if highest >= term_before => {
+                (term_before, ", before its last restart")
+            }
+            _ => (term_before, ""),
         };
         let message = format!(
             "server {server} says that it is in term {term}; it was already in term \
-             {was}{restarted}"
+             {old_term}{restarted}"
         );
-        Ok(Some(Violation::new(TermsNeverGoBack, message).servers([server]).terms([term, was])))
+        Ok(Some(
+            Violation::new(TermsNeverGoBack, message).servers([server]).terms([term, old_term]),
+        ))
     }
 
-    /// `server` acts in `term`, as candidate or leader. Within a life such a message may be late;
-    /// over a restart nothing survives that could be.
-    pub(crate) fn acts_in_term(&mut self, server: ServerId, term: Term) -> SafetyResult {
-        self.coverage.count(TermsNeverGoBack);
-        let seen = &mut self.servers[server];
-        seen.terms.show(term);
-        let Terms { shown, bound } = seen.terms_at_start;
-        if term >= shown {
+    /// Checks the `term` of a request that `server` sends as candidate or leader.
+    ///
+    /// The term is compared only with the terms from before the last restart. Within one
+    /// incarnation a request may be sent late, but no pending request survives a restart.
+    pub(crate) fn check_request_term(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        self.coverage.count_check(TermsNeverGoBack);
+        let state = &mut self.servers[server];
+        state.terms.observe(term);
+        let Terms { highest, binding } = state.terms_at_start;
+        if term >= highest {
             return Ok(());
         }
-        let before = if term < bound { bound } else { shown };
+        let old_term = if term < binding { binding } else { highest };
         let message = format!(
             "server {server} acts in term {term} after a restart; before the restart it was \
-             already in term {before}"
+             already in term {old_term}"
         );
         let finding = Violation::new(TermsNeverGoBack, message).servers([server]);
-        self.finds(finding.terms([term, before]), term < bound)
+        self.fail_or_warn(finding.terms([term, old_term]), term < binding)
     }
 }

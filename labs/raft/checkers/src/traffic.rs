@@ -1,38 +1,39 @@
-//! The messages between servers, as far as the checkers understand them.
+//! The parsed form of the messages between servers, with the fields that the checkers need.
 
 use std::fmt;
 
 use serde::Deserialize;
 
-use crate::messages::hash_of_command;
+use crate::messages::deserialize_command_hash;
 use crate::{LogIndex, ServerId, Term};
 
-/// The method that asks for a vote.
+/// The name of the RPC method that requests a vote.
 pub const REQUEST_VOTE: &str = "Raft.RequestVote";
-/// The method that asks whether a vote would be granted.
+/// The name of the RPC method that asks whether a vote would be granted.
 pub const PRE_VOTE: &str = "Raft.PreVote";
-/// The method that sends entries or a heartbeat.
+/// The name of the RPC method that sends entries or a heartbeat.
 pub const APPEND_ENTRIES: &str = "Raft.AppendEntries";
-/// The method that sends a snapshot.
+/// The name of the RPC method that sends a snapshot.
 pub const INSTALL_SNAPSHOT: &str = "Raft.InstallSnapshot";
 
-/// A place in a log, and what stands there as far as Raft compares it (§5.3).
+/// The index and term of a log entry. Raft uses this pair to compare entries (§5.3).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
-    /// The index; 0 is the sentinel.
+    /// The index of the entry. Index 0 is the sentinel before the first entry.
     pub index: LogIndex,
-    /// The entry's term; 0 for the sentinel.
+    /// The term of the entry, or 0 for the sentinel before the first entry.
     pub term: Term,
 }
 
 impl Position {
-    /// What a log does that has its last entry here: "ends with index 2 of term 1", or "is empty".
+    /// Describes a log whose last entry is at this position, such as "ends with index 2 of term 1"
+    /// or "is empty".
     pub fn as_end(self) -> String {
         if self.index == 0 { "is empty".to_owned() } else { format!("ends with {self}") }
     }
 }
 
-/// "index 4 of term 2", "nothing".
+/// Formats the position as "index 4 of term 2", or as "nothing" for index 0.
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -42,33 +43,34 @@ impl fmt::Display for Position {
     }
 }
 
-/// An entry on its way.
+/// A log entry as the checkers see it, with its command reduced to a hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct EntrySeen {
     /// The term of the entry.
     pub term: Term,
-    /// The [hash](crate::Command::hash) of its command.
-    #[serde(deserialize_with = "hash_of_command")]
+    /// The [hash](crate::Command::hash) of the entry's command.
+    #[serde(deserialize_with = "deserialize_command_hash")]
     pub command: u64,
 }
 
-/// An AppendEntries on its way.
+/// A parsed AppendEntries request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Append {
     /// The leader's term.
     pub term: Term,
-    /// The leader, by its own account.
+    /// The leader's ID, as stated in the request.
     pub leader: ServerId,
-    /// The entry right before [`entries`](Self::entries).
+    /// The position of the entry directly before [`entries`](Self::entries).
     pub prev: Position,
-    /// The entries.
+    /// The entries to append. The list is empty in a heartbeat.
     pub entries: Vec<EntrySeen>,
     /// The leader's commit index.
     pub commit: LogIndex,
 }
 
 impl Append {
-    /// The last entry that a server holds which accepts this.
+    /// Returns the position of the last entry in this request, or `prev` if the request has no
+    /// entries.
     pub fn last(&self) -> Position {
         match self.entries.last() {
             None => self.prev,
@@ -80,72 +82,74 @@ impl Append {
     }
 }
 
-/// An InstallSnapshot on its way.
+/// A parsed InstallSnapshot request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Install {
     /// The leader's term.
     pub term: Term,
-    /// The leader, by its own account.
+    /// The leader's ID, as stated in the request.
     pub leader: ServerId,
     /// The last entry that the snapshot includes.
     pub last: Position,
-    /// Figure 13's `offset` and `done`, if they say that this is a part of the snapshot.
+    /// The `offset` and `done` fields of Figure 13, if they show that this request contains only a
+    /// part of the snapshot.
     pub chunk: Option<raft_trace::Chunk>,
-    /// Whether this is certainly the whole snapshot: it is no chunk, and has no unknown field that
-    /// could make it one.
+    /// Whether the request certainly contains the whole snapshot. This is true if the request is
+    /// not a chunk, and has no unknown field that could mark it as a chunk.
     pub is_whole: bool,
 }
 
-/// A RequestVote on its way. Its fields are those of the contract, in their order.
+/// A parsed RequestVote request. It has the same fields as the contract's type, in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct RequestVoteArgs {
     /// The candidate's term.
     pub term: Term,
-    /// The candidate, by its own account.
+    /// The candidate's ID, as stated in the request.
     pub candidate_id: ServerId,
-    /// The index of the last entry of its log.
+    /// The index of the candidate's last log entry.
     pub last_log_index: LogIndex,
-    /// The term of that entry.
+    /// The term of the candidate's last log entry.
     pub last_log_term: Term,
 }
 
-/// The answer to a RequestVote. Its fields are those of the contract, in their order.
+/// A parsed RequestVote reply. It has the same fields as the contract's type, in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct RequestVoteReply {
     /// The voter's term.
     pub term: Term,
-    /// Whether the candidate has the vote.
+    /// Whether the voter has granted its vote to the candidate.
     pub vote_granted: bool,
 }
 
-/// The answer to an AppendEntries. Its fields are those of the contract, in their order.
+/// A parsed AppendEntries reply. It has the same fields as the contract's type, in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct AppendEntriesReply {
     /// The follower's term.
     pub term: Term,
-    /// Whether the follower holds the entries now.
+    /// Whether the follower has accepted the entries.
     pub success: bool,
-    /// Where the leader should go on; 0 says nothing.
+    /// The index of the next entry that the leader should send, or 0 if the reply gives no hint.
     pub next_index: LogIndex,
 }
 
-/// A request of one server to another.
+/// A parsed request from one server to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request<'a> {
     /// A candidate asks for a vote.
     Vote(RequestVoteArgs),
-    /// A leader sends entries, or none as a heartbeat.
+    /// A leader sends entries, or a heartbeat without entries.
     Append(Append),
-    /// A leader sends a snapshot. Its reply is read as one to an AppendEntries.
+    /// A leader sends a snapshot. The reply to this request is represented as an AppendEntries
+    /// reply.
     Install(Install),
-    /// A server asks whether it would be elected; nothing comes of the request itself.
+    /// A server asks whether it would win an election. This request changes no state.
     PreVote,
-    /// Something else, by its method.
+    /// Any other request. The value is the name of its RPC method.
     Other(&'a str),
 }
 
 impl<'a> Request<'a> {
-    /// The name of the request's method.
+    /// Returns the name of the request's RPC method.
     pub fn method(&self) -> &'a str {
         match self {
             Self::Vote(_) => REQUEST_VOTE,
@@ -157,38 +161,39 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The answer of a handler.
+/// The parsed reply of an RPC handler.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// To RequestVote.
+    /// A reply to RequestVote.
     Vote(RequestVoteReply),
-    /// To AppendEntries.
+    /// A reply to AppendEntries or InstallSnapshot.
     Append(AppendEntriesReply),
-    /// To PreVote.
+    /// A reply to PreVote.
     PreVote,
-    /// Something that could not be read.
+    /// A reply that could not be parsed.
     Other,
-    /// No reply: the handler is missing, failed or gone.
+    /// There is no reply, because the handler does not exist, has failed or is gone.
     Error,
 }
 
-/// The request of a call, as far as its answer matters.
+/// The parts of a request that are needed to interpret its reply.
 #[derive(Clone, Debug)]
 pub enum PendingRequest {
-    /// For a vote in this term.
+    /// A RequestVote request, with the candidate's term.
     Vote(Term),
-    /// By the leader of this term, to hold a log that ends there.
+    /// An AppendEntries request, with the leader's term and the position at which the request ends.
     Append(Term, Position),
-    /// An InstallSnapshot, with its term and the last position that it covers.
+    /// An InstallSnapshot request, with the leader's term and the position of the snapshot's last
+    /// entry.
     Install(Term, Position),
-    /// For a pre-vote.
+    /// A PreVote request.
     PreVote,
-    /// Of this method.
+    /// Any other request, with the name of its RPC method.
     Other(Box<str>),
 }
 
 impl PendingRequest {
-    /// The name of the request's method.
+    /// Returns the name of the request's RPC method.
     pub fn method(&self) -> &str {
         match self {
             Self::Vote(_) => REQUEST_VOTE,
@@ -232,9 +237,11 @@ impl From<&Request<'_>> for raft_trace::Message {
                 last: append.last().into(),
                 commit: append.commit,
             },
-            Request::Install(it) => {
-                Self::Snapshot { term: it.term, last: it.last.into(), chunk: it.chunk }
-            }
+            Request::Install(install) => Self::Snapshot {
+                term: install.term,
+                last: install.last.into(),
+                chunk: install.chunk,
+            },
             Request::PreVote | Request::Other(_) => {
                 Self::Other { method: request.method().to_owned() }
             }

@@ -1,8 +1,8 @@
-//! Names the InstallSnapshot after which something went wrong.
+//! Finds the InstallSnapshot request that may have caused a failure.
 //!
-//! A wrong InstallSnapshot shows only later: in a refusal, a vote request, or a follower that never
-//! catches up. So a server's latest one is kept until it accepts an AppendEntries, which shows that
-//! the transfer has worked.
+//! A bug in InstallSnapshot becomes visible only later, in a refusal, in a vote request, or in a
+//! follower that never catches up. The latest InstallSnapshot to each server is therefore stored
+//! until the server accepts an AppendEntries, which shows that the transfer has worked.
 
 use std::fmt;
 use std::time::Duration;
@@ -16,29 +16,31 @@ use crate::history::EventKind;
 use crate::traffic::{Append, AppendEntriesReply, Install};
 use crate::{Checkers, LogIndex, ServerId, Violation};
 
-/// A follower that has refused or been sent so many messages in vain is stuck.
-const TRIES: u32 = 5;
-/// A snapshot that has had no answer for this long should have been sent again.
-const UNANSWERED: Duration = Duration::from_secs(1);
+/// Number of snapshot attempts or refused requests after which a follower is considered stuck.
+const STUCK_ATTEMPTS: u32 = 5;
+/// The time after which a leader should have resent a snapshot that got no reply.
+const RESEND_DEADLINE: Duration = Duration::from_secs(1);
 
-/// The snapshots that have come to a server since it last accepted an AppendEntries.
+/// A summary of the snapshots that a server has received since it last accepted an AppendEntries.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Transfer {
+pub(crate) struct SnapshotTransfer {
     to: ServerId,
-    /// The latest of them.
+    /// The latest InstallSnapshot request that the server has received.
     install: Install,
-    /// The number of the life that it came to.
-    life: u32,
-    /// How often a snapshot has begun to come.
+    /// The number of the server's incarnation that received the latest InstallSnapshot request.
+    incarnation: u32,
+    /// Number of times that the server has received a whole snapshot or the first chunk of a
+    /// snapshot.
     attempts: u32,
-    /// The AppendEntries that the server has refused since the first.
+    /// Number of AppendEntries requests that the server has refused since it received the first
+    /// snapshot.
     refusals: u32,
-    /// The index that the entries of the last refused one follow.
-    refused: LogIndex,
+    /// The previous log index in the latest AppendEntries request that the server refused.
+    refused_prev_index: LogIndex,
 }
 
-/// "the InstallSnapshot of server 0 to server 2, up to index 20 of term 1".
-impl fmt::Display for Transfer {
+/// Formats the transfer as "the InstallSnapshot of server 0 to server 2, up to index 20 of term 1".
+impl fmt::Display for SnapshotTransfer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (to, Install { leader, last, chunk, .. }) = (self.to, self.install);
         let chunks = if chunk.is_some() { "chunks of the " } else { "" };
@@ -47,23 +49,25 @@ impl fmt::Display for Transfer {
 }
 
 impl Checkers {
-    /// A leader sends `install` to `to`.
-    pub(crate) fn transfer_leaves(&mut self, to: ServerId, install: Install) {
+    /// Records that a leader sends the snapshot request `install` to the follower `to`.
+    pub(crate) fn record_sent_snapshot(&mut self, to: ServerId, install: Install) {
         if let Some(leader) = self.leaders.get_mut(&install.term) {
-            leader.told[to].snapshot = Some((install.last, self.history.now));
+            leader.sent_to[to].last_snapshot = Some((install.last, self.history.now));
         }
     }
 
-    /// Describes the latest leader's snapshot for `to`, if no answer has come back and the leader
-    /// has long sent only what `to` refuses.
-    fn abandoned_snapshot(&self, to: ServerId) -> Option<String> {
+    /// Describes the latest leader's snapshot for the follower `to`, if the leader got no reply and
+    /// has not resent the snapshot for a long time. The follower must also keep refusing the
+    /// leader's other requests.
+    fn explain_abandoned_snapshot(&self, to: ServerId) -> Option<String> {
         let (_, leader) = self.leaders.last_key_value()?;
-        let (last, sent_at) = leader.told[to].snapshot?;
+        let (last, sent_at) = leader.sent_to[to].last_snapshot?;
         let waited = self.history.now.saturating_sub(sent_at);
-        let has_arrived = leader.acknowledged[to].end.index >= last.index
+        let has_arrived = leader.acked_logs[to].end.index >= last.index
             || self.servers[to].transfer.is_some_and(|transfer| transfer.install.last == last);
-        let is_answered = has_arrived && leader.heard[to] >= last.index;
-        (!is_answered && waited > UNANSWERED && leader.told[to].refused >= TRIES).then(|| {
+        let is_answered = has_arrived && leader.received_acks[to] >= last.index;
+        let is_stuck = leader.sent_to[to].refusal_count >= STUCK_ATTEMPTS;
+        (!is_answered && waited > RESEND_DEADLINE && is_stuck).then(|| {
             format!(
                 "the InstallSnapshot of server {} to server {to}, up to {last}, got no answer, and \
                  has not been sent again for {:.1} s (§7)",
@@ -73,26 +77,36 @@ impl Checkers {
         })
     }
 
-    /// `install` has come to `server`.
-    pub(crate) fn transfer_goes_on(&mut self, server: ServerId, install: Install) {
+    /// Records that `server` has received the snapshot request `install`.
+    pub(crate) fn record_received_snapshot(&mut self, server: ServerId, install: Install) {
         let Install { term, leader, last, chunk, .. } = install;
-        let begins = chunk.is_none_or(|chunk| chunk.offset == 0);
-        if begins {
-            self.history.add(server, EventKind::GetsSnapshot { term, leader, last });
+        let is_first_chunk = chunk.is_none_or(|chunk| chunk.offset == 0);
+        if is_first_chunk {
+            self.history.add(server, EventKind::ReceivesSnapshot { term, leader, last });
         }
-        let seen = &mut self.servers[server];
-        if term < seen.terms.shown {
+        let state = &mut self.servers[server];
+        if term < state.terms.highest {
             return;
         }
-        let earlier = seen.transfer.filter(|earlier| earlier.install.term == term);
-        let (attempts, refusals, refused) =
-            earlier.map_or((0, 0, 0), |it| (it.attempts, it.refusals, it.refused));
-        let (attempts, life) = (attempts + u32::from(begins), seen.life);
-        seen.transfer = Some(Transfer { to: server, install, life, attempts, refusals, refused });
+        let earlier = state.transfer.filter(|earlier| earlier.install.term == term);
+        let (attempts, refusals, prev_index) = earlier.map_or((0, 0, 0), |previous| {
+            (previous.attempts, previous.refusals, previous.refused_prev_index)
+        });
+        let (attempts, incarnation) = (attempts + u32::from(is_first_chunk), state.incarnation);
+        state.transfer = Some(SnapshotTransfer {
+            to: server,
+            install,
+            incarnation,
+            attempts,
+            refusals,
+            refused_prev_index: prev_index,
+        });
     }
 
-    /// `server` has answered an AppendEntries, and broken no rule by it.
-    pub(crate) fn append_follows_snapshot(
+    /// Updates the pending snapshot transfer of `server` after its `reply` to an AppendEntries
+    /// request. A success ends the transfer, and a refusal is counted. The reply has already passed
+    /// the safety checks.
+    pub(crate) fn update_transfer(
         &mut self,
         server: ServerId,
         append: &Append,
@@ -102,56 +116,69 @@ impl Checkers {
             transfer if reply.success => *transfer = None,
             Some(transfer) if reply.term == append.term => {
                 transfer.refusals += 1;
-                transfer.refused = append.prev.index;
+                transfer.refused_prev_index = append.prev.index;
             }
             _ => {}
         }
     }
 
-    /// Describes the InstallSnapshot that came last before `violation`, if it can be its cause.
-    pub(crate) fn snapshot_before(&self, violation: &Violation) -> Option<String> {
-        let can_be_cause = |transfer: &&Transfer| {
+    /// Describes the latest InstallSnapshot before `violation`, if that request may have caused the
+    /// violation.
+    pub(crate) fn describe_suspect_snapshot(&self, violation: &Violation) -> Option<String> {
+        let can_be_cause = |transfer: &&SnapshotTransfer| {
             let Install { leader, last, .. } = transfer.install;
-            let is_of = |server| violation.servers.contains(&server);
+            let is_involved = |server| violation.servers.contains(&server);
             match violation.property {
                 AcknowledgedEntriesStay | ElectionRestriction => {
                     violation.servers.first() == Some(&transfer.to)
                 }
-                LogMatching | MatchIndex => is_of(transfer.to),
+                LogMatching | MatchIndex => is_involved(transfer.to),
                 StateMachineSafety | NoGaps => {
-                    is_of(transfer.to) && violation.index == Some(last.index)
+                    is_involved(transfer.to) && violation.index == Some(last.index)
                 }
-                CommitRule => is_of(leader) && violation.index > Some(last.index),
+                CommitRule => is_involved(leader) && violation.index > Some(last.index),
                 _ => false,
             }
         };
-        let mut transfers = self.servers.iter().filter_map(|seen| seen.transfer.as_ref());
+        let mut transfers = self.servers.iter().filter_map(|state| state.transfer.as_ref());
         let transfer = transfers.find(can_be_cause)?;
-        let has_restarted = self.servers[transfer.to].life > transfer.life;
+        let has_restarted = self.servers[transfer.to].incarnation > transfer.incarnation;
         Some(format!("{transfer}{}", if has_restarted { ", and a restart" } else { "" }))
     }
 
-    /// Says what went wrong with an InstallSnapshot, if one of `servers` has made no progress with
-    /// the latest leader since it was sent one.
+    /// Explains what went wrong with an InstallSnapshot, if one of `servers` has made no progress
+    /// since the latest leader sent it a snapshot.
     pub fn stuck_after_snapshot(&self, servers: &[ServerId]) -> Option<String> {
-        if let Some(why) = servers.iter().find_map(|server| self.abandoned_snapshot(*server)) {
-            return Some(why);
+        if let Some(reason) =
+            servers.iter().find_map(|server| self.explain_abandoned_snapshot(*server))
+        {
+            return Some(reason);
         }
         let (&term, leader) = self.leaders.last_key_value()?;
-        let is_stuck = |it: &Transfer| it.attempts.max(it.refusals) >= TRIES;
+        let is_stuck = |transfer: &SnapshotTransfer| {
+            transfer.attempts.max(transfer.refusals) >= STUCK_ATTEMPTS
+        };
         let mut transfers = servers.iter().filter_map(|server| self.servers[*server].transfer);
-        let transfer = transfers.find(|it| it.install.term == term && is_stuck(it))?;
-        let Transfer { to, install, attempts, refusals, refused, .. } = transfer;
-        let what = if refusals >= TRIES && refused > install.last.index {
-            if refused <= leader.acknowledged[to].end.index {
+        let transfer =
+            transfers.find(|transfer| transfer.install.term == term && is_stuck(transfer))?;
+        let SnapshotTransfer {
+            to,
+            install,
+            attempts,
+            refusals,
+            refused_prev_index: prev_index,
+            ..
+        } = transfer;
+        let problem = if refusals >= STUCK_ATTEMPTS && prev_index > install.last.index {
+            if prev_index <= leader.acked_logs[to].end.index {
                 format!(
-                    "makes server {to} lose index {refused}, which it had acknowledged; entries \
+                    "makes server {to} lose index {prev_index}, which it had acknowledged; entries \
                      after a snapshot stay if its last entry matches (Figure 13, rule 6)"
                 )
             } else {
                 format!(
-                    "is taken for more: server {} goes on after index {refused}, and server {to} \
-                     has refused {refusals} messages (§7)",
+                    "is taken for more: server {} goes on after index {prev_index}, and server \
+                     {to} has refused {refusals} messages (§7)",
                     install.leader
                 )
             }
@@ -159,20 +186,21 @@ impl Checkers {
             format!(
                 "never make a snapshot that it goes on from, in {attempts} attempts (Figure 13)"
             )
-        } else if refusals >= TRIES && refused < self.servers[to].snapshot_at {
-            // The server rightly ignores a snapshot that is older than its own.
+        } else if refusals >= STUCK_ATTEMPTS && prev_index < self.servers[to].snapshot_index {
+            // This is not a snapshot bug, because the server correctly ignores a snapshot that is
+            // older than its own snapshot.
             return None;
-        } else if refusals >= TRIES && refused == install.last.index {
+        } else if refusals >= STUCK_ATTEMPTS && prev_index == install.last.index {
             format!(
                 "is answered but not installed: server {to} refuses what follows that entry. \
                  Look at how the InstallSnapshot handler resets its log, which must match that \
                  entry or be discarded (Figure 13, rule 7)"
             )
-        } else if attempts >= TRIES {
+        } else if attempts >= STUCK_ATTEMPTS {
             format!("is sent {attempts} times, and the leader never goes on after it (§7)")
         } else {
             return None;
         };
-        Some(format!("{transfer}, {what}"))
+        Some(format!("{transfer}, {problem}"))
     }
 }

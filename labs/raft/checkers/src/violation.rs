@@ -1,29 +1,31 @@
-//! A property that did not hold.
+//! Defines `Violation`, which describes a safety property that did not hold.
 
 use crate::{CourseRule, LogIndex, ServerId, Term};
 use raft_trace::Property;
 
-/// A property that did not hold, and what it is about.
+/// A violation of a safety property, with the servers, terms and log index that it involves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The property.
+    /// The violated property.
     pub property: Property,
-    /// One line: who did what, and what would have been right.
+    /// A single line that describes what the servers did, and what would have been correct.
     pub message: String,
-    /// The servers that took part.
+    /// The servers that are involved in the violation.
     pub(crate) servers: Vec<ServerId>,
-    /// The terms that it is about.
+    /// The terms that are involved in the violation.
     pub(crate) terms: Vec<Term>,
-    /// The log index that it is about; none for elections.
+    /// The log index that is involved in the violation, or `None` if the violation is about an
+    /// election.
     pub(crate) index: Option<LogIndex>,
-    /// The index that was applied before that one, where it should have been another.
+    /// If a server applied an index out of order, the last index that the server had applied
+    /// before.
     pub applied_before: Option<LogIndex>,
-    /// The rule that it breaks, if a safe Raft can do this.
+    /// The course rule that was broken, if a safe Raft implementation can behave in this way.
     pub(crate) rule: Option<CourseRule>,
 }
 
 impl Violation {
-    /// A violation of `property`, which `message` tells.
+    /// Creates a violation of `property` with the given `message`.
     pub fn new(property: Property, message: String) -> Self {
         Self {
             property,
@@ -36,7 +38,7 @@ impl Violation {
         }
     }
 
-    /// Names the servers that took part.
+    /// Sets the servers that are involved in the violation.
     #[must_use]
     pub fn servers(self, servers: impl IntoIterator<Item = ServerId>) -> Self {
         Self { servers: servers.into_iter().collect(), ..self }
@@ -46,13 +48,13 @@ impl Violation {
         Self { terms: terms.into_iter().collect(), ..self }
     }
 
-    /// Names the log index that it is about.
+    /// Sets the log index that is involved in the violation.
     #[must_use]
     pub fn index(self, index: LogIndex) -> Self {
         Self { index: Some(index), ..self }
     }
 
-    /// Says that this breaks only a `rule` of the courses, and not Raft's safety.
+    /// Marks the violation as breaking only the course rule `rule`, and not Raft's safety.
     #[must_use]
     pub fn of_rule(self, rule: CourseRule) -> Self {
         Self { rule: Some(rule), ..self }
@@ -63,5 +65,5 @@ impl Violation {
     }
 }
 
-/// Whether something is as it must be.
+/// The result of a safety check. The error describes the violated property.
 pub type SafetyResult<T = ()> = Result<T, Violation>;

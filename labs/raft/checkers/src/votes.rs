@@ -1,4 +1,4 @@
-//! Whom servers vote for (§5.2, §5.4.1).
+//! Checks vote requests and granted votes (§5.2, §5.4.1).
 
 use crate::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
 use protocol::cluster::Incarnation;
@@ -15,197 +15,227 @@ use super::violation::{SafetyResult, Violation};
 use crate::traffic::Position;
 
 impl Checkers {
-    /// The candidate that `voter` was seen to vote for in `term`.
+    /// Returns the candidate that `voter` was observed to vote for in `term`, if any.
     #[doc(hidden)]
     pub fn vote_in(&self, voter: ServerId, term: Term) -> Option<ServerId> {
         self.servers[voter].votes.get(&term).map(|vote| vote.candidate)
     }
 
-    /// A candidate asks for a vote, and so means to vote for itself.
-    pub(crate) fn asks_for_votes(
+    /// Checks a RequestVote that a candidate sends. The request also counts as the candidate's vote
+    /// for itself.
+    pub(crate) fn check_vote_request(
         &mut self,
         from: Incarnation,
         args: &RequestVoteArgs,
     ) -> SafetyResult {
         let (server, term) = (from.server, args.term);
         let last = Position { index: args.last_log_index, term: args.last_log_term };
-        self.acts_in_term(server, term)?;
+        self.check_request_term(server, term)?;
         if args.candidate_id != server {
-            self.misnames(server, args);
+            self.handle_wrong_candidate_id(server, args);
             return Ok(());
         }
         if self.candidates.is_empty() && self.leaders.is_empty() && last.index > 0 {
-            self.coverage.logs_are_preset();
+            self.coverage.record_preset_logs();
         }
-        // A server that had not saved its term may stand in it again, with another log.
-        if self.candidates.get(&(term, server)).is_none_or(|stood| stood.life != from.number) {
-            let (life, at) = (from.number, self.history.now);
-            let unheard = self.time_since_it_heard(server);
+        // Treat a request from a new incarnation as a new candidacy. A server that did not persist
+        // its term may become a candidate in that term again, with a different log.
+        if self
+            .candidates
+            .get(&(term, server))
+            .is_none_or(|candidacy| candidacy.incarnation != from.number)
+        {
+            let (incarnation, started_at) = (from.number, self.history.now);
+            let leader_silence = self.leader_silence_for(server);
             let was_neglected = self.is_neglected(server);
             let restart = self.servers[server].timer_restart.take();
-            let waited = restart.map(|(event, then)| (event, at.saturating_sub(then)));
-            let stood = Candidate {
-                life,
-                last,
-                at,
-                unheard,
+            let timer_wait = restart.map(|(event, time)| (event, started_at.saturating_sub(time)));
+            let candidacy = Candidate {
+                incarnation,
+                log_end: last,
+                started_at,
+                leader_silence,
                 was_neglected,
-                waited,
+                timer_wait,
                 ..Candidate::default()
             };
-            self.candidates.insert((term, server), stood);
-            self.servers[server].brought.since_it_stood = false;
-            self.history.add(server, EventKind::Asks { term, last });
-            self.votes(from, term, server)?;
-            self.still_holds(server, term, last)?;
-            self.came_by(server, last, || {
+            self.candidates.insert((term, server), candidacy);
+            self.servers[server].opaque_input.may_have_votes = false;
+            self.history.add(server, EventKind::RequestsVotes { term, last });
+            self.record_vote(from, term, server)?;
+            self.check_keeps_acked_entries(server, term, last)?;
+            self.check_entry_origin(server, last, || {
                 format!("asks for votes in term {term} with a log up to {last}")
             })?;
         }
         Ok(())
     }
 
-    /// Stops the checks of votes, because a RequestVote names another server than its sender. A
-    /// Raft may number its servers in its own way, and then we cannot tell who gets a vote.
-    fn misnames(&mut self, server: ServerId, args: &RequestVoteArgs) {
-        let RequestVoteArgs { term, candidate_id: named, .. } = *args;
-        self.misnames_candidates = true;
-        self.coverage.candidates_are_misnamed();
+    /// Disables the checks of votes, because the candidate ID in a RequestVote is not the sender's
+    /// ID. An implementation may number its servers differently, and the checkers then cannot tell
+    /// which server gets a vote.
+    fn handle_wrong_candidate_id(&mut self, server: ServerId, args: &RequestVoteArgs) {
+        let RequestVoteArgs { term, candidate_id: stated_id, .. } = *args;
+        self.has_wrong_candidate_id = true;
+        self.coverage.record_wrong_candidate_id();
         let message = format!(
             "server {server} asks for votes in term {term}, but its RequestVote names server \
-             {named} as the candidate"
+             {stated_id} as the candidate"
         );
-        self.departs(Violation::new(ElectionSafety, message).servers([server]));
+        self.record_departure(Violation::new(ElectionSafety, message).servers([server]));
     }
 
-    /// A voter has answered. It had reached the terms `before` when the ballot came.
-    pub(crate) fn ballot(
+    /// Checks the `reply` of a voter to a RequestVote. `terms_before` contains the voter's terms
+    /// when the request arrived.
+    pub(crate) fn check_vote_reply(
         &mut self,
-        at: Incarnation,
-        before: Terms,
+        incarnation: Incarnation,
+        terms_before: Terms,
         args: &RequestVoteArgs,
         reply: &RequestVoteReply,
     ) -> SafetyResult {
-        let voter = at.server;
+        let voter = incarnation.server;
         let (term, candidate) = (args.term, args.candidate_id);
-        self.coverage.count(StaleTermsAreRefused);
-        if reply.vote_granted && term < before.shown {
+        self.coverage.count_check(StaleTermsAreRefused);
+        if reply.vote_granted && term < terms_before.highest {
             let message = format!(
                 "server {voter} votes for server {candidate} in term {term}, although it was \
                  already in term {}",
-                before.shown
+                terms_before.highest
             );
             let finding = Violation::new(StaleTermsAreRefused, message).servers([voter, candidate]);
             let earlier = self.servers[voter].votes.get(&term);
             let is_new = earlier.is_none_or(|vote| vote.candidate != candidate);
-            self.finds(finding.terms([term, before.shown]), is_new && term < before.bound)?;
+            self.fail_or_warn(
+                finding.terms([term, terms_before.highest]),
+                is_new && term < terms_before.binding,
+            )?;
         }
-        self.replies_in(voter, before.shown, reply.term)?;
+        self.check_reply_term(voter, terms_before.highest, reply.term)?;
         let last = Position { index: args.last_log_index, term: args.last_log_term };
         if !reply.vote_granted {
-            self.refuses_vote(voter, args, reply.term);
+            self.record_vote_refusal(voter, args, reply.term);
             return Ok(());
         }
         self.servers[voter].timer_restart = Some((TimerRestart::Vote, self.history.now));
         self.servers[voter].terms.bind(term);
-        if self.misnames_candidates {
+        if self.has_wrong_candidate_id {
             return Ok(());
         }
-        self.votes(at, term, candidate)?;
-        self.is_up_to_date(voter, term, candidate, last)
+        self.record_vote(incarnation, term, candidate)?;
+        self.check_election_restriction(voter, term, candidate, last)
     }
 
-    /// A vote, also one for itself.
-    fn votes(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> SafetyResult {
-        self.coverage.count(OneVoteATerm);
+    /// Records a vote, and checks that the voter votes only once in `term`. The vote may be a
+    /// candidate's vote for itself.
+    fn record_vote(&mut self, voter: Incarnation, term: Term, candidate: ServerId) -> SafetyResult {
+        self.coverage.count_check(OneVoteATerm);
         let Incarnation { server, number } = voter;
         let has_won = self.leaders.get(&term).is_some_and(|leader| leader.server == candidate);
-        let vote = Vote { candidate, life: number, is_late: has_won && candidate != server };
+        let vote = Vote { candidate, incarnation: number, is_late: has_won && candidate != server };
         let Some(earlier) = self.servers[server].votes.get(&term).copied() else {
             self.servers[server].votes.insert(term, vote);
             self.history.add(server, EventKind::Votes { term, candidate });
             return Ok(());
         };
         if earlier.candidate == candidate {
-            self.servers[server].votes.insert(term, Vote { life: number, ..earlier });
+            self.servers[server].votes.insert(term, Vote { incarnation: number, ..earlier });
             return Ok(());
         }
-        let since = self.since_vote(server, term, earlier);
+        let since = self.describe_since_vote(server, term, earlier);
         let name = |voted_for| match voted_for {
-            own if own == server => "itself".to_owned(),
+            id if id == server => "itself".to_owned(),
             other => format!("server {other}"),
         };
-        let (now, then) = (name(candidate), name(earlier.candidate));
-        // A request for votes does not show that its sender has voted for itself.
+        let (new_vote, old_vote) = (name(candidate), name(earlier.candidate));
+        // Write "stood for election" unless the server has won, because a vote request does not
+        // prove that its sender has voted for itself.
         let has_led = self.leaders.get(&term).is_some_and(|leader| leader.server == server);
-        let did = match earlier.candidate {
-            own if own == server && !has_led => "stood for election".to_owned(),
-            _ => format!("voted for {then}"),
+        let action = match earlier.candidate {
+            id if id == server && !has_led => "stood for election".to_owned(),
+            _ => format!("voted for {old_vote}"),
         };
         let message =
-            format!("server {server} votes for {now} in term {term}, but had {did}{since}");
+            format!("server {server} votes for {new_vote} in term {term}, but had {action}{since}");
         self.history.add(server, EventKind::Votes { term, candidate });
-        // Within a life, a request for votes may leave after the server has given up.
-        let has_forgotten = candidate == server && earlier.life < number && !earlier.is_late;
+        // A vote request after a vote for another server proves a forgotten vote only across a
+        // restart. Within one incarnation, the request may be sent late, after the server has given
+        // up its candidacy.
+        let has_forgotten = candidate == server && earlier.incarnation < number && !earlier.is_late;
         let is_unsafe =
-            has_forgotten || self.may_count_both(server, term, earlier, Some(candidate));
+            has_forgotten || self.is_unsafe_vote_change(server, term, earlier, Some(candidate));
         if earlier.candidate == server || earlier.is_late {
             self.servers[server].votes.insert(term, vote);
         }
-        self.finds(Violation::new(OneVoteATerm, message).servers([server]).terms([term]), is_unsafe)
+        self.fail_or_warn(
+            Violation::new(OneVoteATerm, message).servers([server]).terms([term]),
+            is_unsafe,
+        )
     }
 
-    /// Whether it can make two leaders that `server` changes its vote in `term` from `then` to
-    /// `now`, which is none if it may vote again.
+    /// Returns whether two leaders could be elected because `server` changes its vote in `term`
+    /// from `old_vote` to `new_vote`. `new_vote` is `None` if the server has cleared its vote, and
+    /// so may vote again.
     ///
-    /// Its vote for itself counts only if it leads, and then its majority is checked. A vote for
-    /// the server that has won already changes nothing.
-    pub(crate) fn may_count_both(
+    /// A server's vote for itself matters only if the server becomes leader, and its majority is
+    /// checked in that case. A vote for a server that has already won changes nothing.
+    pub(crate) fn is_unsafe_vote_change(
         &self,
         server: ServerId,
         term: Term,
-        then: Vote,
-        now: Option<ServerId>,
+        old_vote: Vote,
+        new_vote: Option<ServerId>,
     ) -> bool {
         let leader = self.leaders.get(&term).map(|leader| leader.server);
-        let counts = |candidate| candidate != server || leader == Some(server);
-        counts(then.candidate)
-            && !then.is_late
-            && now.is_none_or(|now| counts(now) && leader != Some(now))
+        let is_effective = |candidate| candidate != server || leader == Some(server);
+        is_effective(old_vote.candidate)
+            && !old_vote.is_late
+            && new_vote.is_none_or(|new_vote| is_effective(new_vote) && leader != Some(new_vote))
     }
 
-    /// What `server` has done since its `vote` in `term` that may have made it forget the vote. A
-    /// restart alone is named only if the server has had no other occasion.
-    pub(crate) fn since_vote(&self, server: ServerId, term: Term, vote: Vote) -> &'static str {
+    /// Returns a phrase about what `server` has done since its `vote` in `term` that may have made
+    /// it forget the vote. The phrase mentions only a restart if there is no other possible cause.
+    pub(crate) fn describe_since_vote(
+        &self,
+        server: ServerId,
+        term: Term,
+        vote: Vote,
+    ) -> &'static str {
         match self.leaders.get(&term) {
-            // It may have stepped down unseen, and saved that.
+            // A former leader may have stepped down unobserved and persisted the cleared vote, so a
+            // restart is not blamed.
             Some(leader) if leader.server == server => ", before it led that term",
-            _ if vote.life == self.servers[server].life => "",
-            Some(leader) if leader.told[server].has_accepted => {
+            _ if vote.incarnation == self.servers[server].incarnation => "",
+            Some(leader) if leader.sent_to[server].has_accepted => {
                 ", before it followed that term's leader and before its restart"
             }
             _ => ", before its restart",
         }
     }
 
-    /// A voter's log ends at least where the log ends that it holds for certain, so a candidate
-    /// whose log is less up to date than that must not get its vote.
-    fn is_up_to_date(
+    /// Checks the election restriction for a granted vote. The voter's log is at least as up to
+    /// date as the log that the voter is known to have. A candidate whose log (ending at `last`) is
+    /// less up to date than that known log must not get the vote.
+    fn check_election_restriction(
         &mut self,
         voter: ServerId,
         term: Term,
         candidate: ServerId,
         last: Position,
     ) -> SafetyResult {
-        let Some(held) = self.servers[voter].held_before(term).filter(|_| self.sees_all()) else {
+        let Some(held) =
+            self.servers[voter].log_acked_before(term).filter(|_| self.sees_votes_and_entries())
+        else {
             return Ok(());
         };
-        self.coverage.count(ElectionRestriction);
+        self.coverage.count_check(ElectionRestriction);
         let is_newer = |log: Position| (log.term, log.index) > (last.term, last.index);
-        let Some(held) = self.lost(voter, held, |_, held| is_newer(held)) else { return Ok(()) };
-        let seen = &self.servers[voter];
-        let is_explained = seen.held.shorter.is_some_and(|cut| !is_newer(cut));
-        if let Some(cut) = seen.held.cut_before(held.index).filter(|_| is_explained) {
+        let Some(held) = self.find_lost_entry(voter, held, |_, held| is_newer(held)) else {
+            return Ok(());
+        };
+        let state = &self.servers[voter];
+        let is_explained = state.held_log.shortest_append.is_some_and(|cut| !is_newer(cut));
+        if let Some(cut) = state.held_log.describe_truncation(held.index).filter(|_| is_explained) {
             let message = format!(
                 "server {voter} had acknowledged {held}, but votes in term {term} for server \
                  {candidate}, whose log {}: it has lost that entry, or does not compare logs; \
@@ -217,13 +247,13 @@ impl Checkers {
                 .terms([held.term, term])
                 .index(held.index));
         }
-        let own = match self.servers[voter].before_restart() {
+        let voter_log = match self.servers[voter].restart_suffix() {
             "" => format!("had {held}"),
             restarted => format!("had {held}{restarted}"),
         };
         let message = format!(
             "server {voter} votes in term {term} for server {candidate}, whose log {}: its own \
-             {own}, which is more up to date",
+             {voter_log}, which is more up to date",
             last.as_end()
         );
         Err(Violation::new(ElectionRestriction, message)

@@ -1,4 +1,4 @@
-//! Commands: started, applied, agreed upon.
+//! Submits commands to a cluster and waits until the servers have applied them.
 
 use labkit::Result;
 use labrt::thread;
@@ -8,204 +8,240 @@ use protocol::trace::TraceEvent;
 use raft_api::{Command, LogIndex, ServerId, Started, Term};
 use rand::RngExt;
 
-use super::leader::also;
+use super::leader::reason_suffix;
 use super::watch::Committed;
 use super::{Cluster, name_servers};
 use crate::hashes;
-use crate::limits::{AGREE, APPLY, WAIT_LOOKS};
+use crate::limits::{AGREE_TIMEOUT, APPLY_TIMEOUT, MAX_COMMIT_POLLS};
 
-/// Between two looks at what was applied.
-const LOOK: Duration = Duration::from_millis(20);
-/// Between two rounds of asking when no server accepts.
-const ASK: Duration = Duration::from_millis(50);
+/// Interval between two checks of whether the servers have applied a command.
+const APPLY_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Delay before a command is submitted again after every connected server has refused it.
+const SUBMIT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// [`Cluster::wait`] sleeps this long at first, twice as long after each look,
-const WAIT_FIRST: Duration = Duration::from_millis(10);
-/// and no longer once it is this long.
-const WAIT_LONG: Duration = Duration::from_secs(1);
+/// Initial delay between two checks in [`Cluster::wait`]. The delay doubles after each check.
+const INITIAL_BACKOFF: Duration = Duration::from_millis(10);
+/// The delay between two checks in `Cluster::wait` stops doubling once it reaches this value.
+const BACKOFF_THRESHOLD: Duration = Duration::from_secs(1);
 
-/// The outcome of one attempt to agree, for the message when all fail.
+/// One failed attempt to get a command applied. The failure message describes the last attempt.
 struct Attempt {
     server: ServerId,
     started: Started,
-    seen: Committed,
+    committed: Committed,
 }
 
-/// The servers that have accepted the command when an agreement fails.
+/// Summary of the attempts in which a server accepted the command, but too few servers applied it.
 #[derive(Default)]
 struct Attempts {
-    accepted: u32,
+    accepted_count: u32,
     last: Option<Attempt>,
 }
 
 impl Cluster {
-    /// Which servers have applied `index` since their last start, and what.
+    /// Returns the servers that have applied `index` since their last start, and the command that
+    /// they applied.
     pub fn committed(&self, index: LogIndex) -> Committed {
         self.applied().at(index)
     }
 
-    /// Expects that no server has applied `index`.
+    /// Checks that no server has applied `index`.
     pub fn nobody_committed(&self, index: LogIndex) -> Result {
         match self.committed(index) {
             Committed { command: None, .. } => Ok(()),
             Committed { servers, command: Some(command) } => {
-                let (who, has) = (name_servers(&servers), has_or_have(servers.len()));
+                let (names, verb) = (name_servers(&servers), has_or_have(servers.len()));
                 let message = format!(
-                    "expected nothing committed at index {index} yet; {who} {has} applied \
+                    "expected nothing committed at index {index} yet; {names} {verb} applied \
                      {command} there"
                 );
-                Err(self.misplaced(index, message))
+                Err(self.wrong_index_failure(index, message))
             }
         }
     }
 
-    /// Waits until `n` servers have applied `index` and returns the command. With a `term`, it
-    /// gives up as soon as a server is in a later one: none, and no failure, since a new leader
-    /// need not keep the entry.
-    pub fn wait(&self, index: LogIndex, n: usize, term: Option<Term>) -> Result<Option<Command>> {
-        let began = Instant::now();
+    /// Waits until `min_servers` servers have applied `index`, and returns the applied command.
+    ///
+    /// If `term` is given, returns `None` as soon as any server is in a later term. This is not a
+    /// failure, because a new leader does not have to keep the entry.
+    pub fn wait(
+        &self,
+        index: LogIndex,
+        min_servers: usize,
+        term: Option<Term>,
+    ) -> Result<Option<Command>> {
+        let start_time = Instant::now();
         let since = labrt::world::elapsed();
-        let mut pause = WAIT_FIRST;
-        for _ in 0..WAIT_LOOKS.count() {
-            if self.committed(index).servers.len() >= n {
+        let mut pause = INITIAL_BACKOFF;
+        for _ in 0..MAX_COMMIT_POLLS.count() {
+            if self.committed(index).servers.len() >= min_servers {
                 break;
             }
             thread::sleep(pause);
-            if pause < WAIT_LONG {
+            if pause < BACKOFF_THRESHOLD {
                 pause *= 2;
             }
             if term.is_some_and(|term| self.any_beyond(term)) {
                 return Ok(None);
             }
         }
-        let seen = self.committed(index);
-        if seen.servers.len() >= n {
-            return Ok(seen.command);
+        let committed = self.committed(index);
+        if committed.servers.len() >= min_servers {
+            return Ok(committed.command);
         }
         Err(self.ctx().overdue(format!(
             "expected {} to apply index {index}; after {:.1} s {}{}",
-            servers(n),
-            began.elapsed().as_secs_f64(),
-            seen.describe(&self.connected()),
-            self.what_keeps(index, &seen, since),
+            format_server_count(min_servers),
+            start_time.elapsed().as_secs_f64(),
+            committed.describe(&self.connected()),
+            self.unapplied_reason(index, &committed, since),
         )))
     }
 
-    /// The end of a failure: what keeps others from applying `index`, too, as far as that is known.
-    /// It was waited for `since` that time of the run.
-    fn what_keeps(&self, index: LogIndex, seen: &Committed, since: Duration) -> String {
+    /// Returns a suffix for a failure message that explains why the remaining servers have not
+    /// applied `index`. The suffix is empty if the reason is unknown.
+    ///
+    /// `since` is the elapsed time of the run when the wait began.
+    fn unapplied_reason(&self, index: LogIndex, committed: &Committed, since: Duration) -> String {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
-        also(
-            safety.note(|checkers| checkers.why_unapplied(index, &connected, &seen.servers, since)),
-        )
+        reason_suffix(safety.with_checkers(|checkers| {
+            checkers.why_unapplied(index, &connected, &committed.servers, since)
+        }))
     }
 
-    /// Gets `n` servers to apply `command` and returns its index. A command that was accepted and
-    /// then lost with its leader is started anew, so it may end up in the log twice.
-    pub fn agree(&self, command: impl Into<Command>, n: usize) -> Result<LogIndex> {
-        self.reach_agreement(&command.into(), n, true, AGREE.time())
+    /// Submits `command`, waits until `min_servers` servers have applied it, and returns its log
+    /// index.
+    ///
+    /// If a leader accepts the command and then loses it, the command is submitted again. The log
+    /// may therefore contain the command twice.
+    pub fn agree(&self, command: impl Into<Command>, min_servers: usize) -> Result<LogIndex> {
+        self.reach_agreement(&command.into(), min_servers, true, AGREE_TIMEOUT.time())
     }
 
-    /// As [`agree`](Self::agree), within another time than the courses' ten seconds.
+    /// Like [`agree`](Self::agree), but uses the given `timeout` instead of the default of ten
+    /// seconds.
     pub fn agree_within(
         &self,
         command: impl Into<Command>,
-        n: usize,
-        within: Duration,
+        min_servers: usize,
+        timeout: Duration,
     ) -> Result<LogIndex> {
-        self.reach_agreement(&command.into(), n, true, within)
+        self.reach_agreement(&command.into(), min_servers, true, timeout)
     }
 
-    /// As [`agree`](Self::agree), but the first server that accepts the command must bring it
-    /// about.
-    pub fn agree_at_once(&self, command: impl Into<Command>, n: usize) -> Result<LogIndex> {
-        self.reach_agreement(&command.into(), n, false, AGREE.time())
+    /// Like [`agree`](Self::agree), but does not retry. The first server that accepts the command
+    /// must get it committed.
+    pub fn agree_at_once(
+        &self,
+        command: impl Into<Command>,
+        min_servers: usize,
+    ) -> Result<LogIndex> {
+        self.reach_agreement(&command.into(), min_servers, false, AGREE_TIMEOUT.time())
     }
 
-    /// Agrees on a random command.
-    pub fn agree_on_any(&self, n: usize) -> Result<LogIndex> {
-        self.agree(random_command(), n)
+    /// Submits a random command, waits until `min_servers` servers have applied it, and returns its
+    /// log index.
+    pub fn agree_on_any(&self, min_servers: usize) -> Result<LogIndex> {
+        self.agree(random_command(), min_servers)
     }
 
     fn reach_agreement(
         &self,
         command: &Command,
-        n: usize,
+        min_servers: usize,
         retry: bool,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<LogIndex> {
-        let began = Instant::now();
+        let start_time = Instant::now();
         let since = labrt::world::elapsed();
         let mut attempts = Attempts::default();
-        let mut asked = 0;
-        while began.elapsed() < within {
-            let Some((server, started)) = self.ask_around(&mut asked, command) else {
-                thread::sleep(ASK);
+        let mut last_asked = 0;
+        while start_time.elapsed() < timeout {
+            let Some((server, started)) = self.submit_round_robin(&mut last_asked, command) else {
+                thread::sleep(SUBMIT_RETRY_DELAY);
                 continue;
             };
-            let seen = self.applied_in_time(started.index, n, command);
-            if seen.agrees(n, command) {
+            let committed = self.poll_for_agreement(started.index, min_servers, command);
+            if committed.has_agreement(min_servers, command) {
                 trace::emit(
                     TraceEvent::Agree,
-                    n as u32,
+                    min_servers as u32,
                     hashes::entry_hash(started.index, command),
-                    format_args!("{command} at index {} is on {}", started.index, servers(n)),
+                    format_args!(
+                        "{command} at index {} is on {}",
+                        started.index,
+                        format_server_count(min_servers)
+                    ),
                 );
                 return Ok(started.index);
             }
-            attempts.accepted += 1;
-            attempts.last = Some(Attempt { server, started, seen });
+            attempts.accepted_count += 1;
+            attempts.last = Some(Attempt { server, started, committed });
             if !retry {
                 break;
             }
         }
-        let (servers, waited) = (servers(n), began.elapsed().as_secs_f64());
+        let (servers, waited) =
+            (format_server_count(min_servers), start_time.elapsed().as_secs_f64());
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
-        Err(self.ctx().overdue(match safety.note(|it| it.stuck_after_snapshot(&connected)) {
-            Some(cause) => format!("{cause}; so {servers} do not agree within {waited:.1} s"),
-            None => format!(
-                "expected {servers} to agree on command {command}; after {waited:.1} s {}",
-                attempts.describe(self, since),
-            ),
-        }))
+        Err(self.ctx().overdue(
+            match safety.with_checkers(|checkers| checkers.stuck_after_snapshot(&connected)) {
+                Some(cause) => format!("{cause}; so {servers} do not agree within {waited:.1} s"),
+                None => format!(
+                    "expected {servers} to agree on command {command}; after {waited:.1} s {}",
+                    attempts.describe(self, since),
+                ),
+            },
+        ))
     }
 
-    /// Goes once round the connected servers, beginning after the one asked last, until one
-    /// accepts.
-    fn ask_around(&self, asked: &mut ServerId, command: &Command) -> Option<(ServerId, Started)> {
+    /// Submits `command` to each connected server in turn, starting after `last_asked`, until a
+    /// server accepts it. Returns that server and its response, or `None` if all servers refuse.
+    fn submit_round_robin(
+        &self,
+        last_asked: &mut ServerId,
+        command: &Command,
+    ) -> Option<(ServerId, Started)> {
         for _ in self.servers() {
-            *asked = self.after(*asked, 1);
-            if !self.is_connected(*asked) {
+            *last_asked = self.after(*last_asked, 1);
+            if !self.is_connected(*last_asked) {
                 continue;
             }
-            if let Some(started) = self.submit(*asked, command) {
-                return Some((*asked, started));
+            if let Some(started) = self.submit(*last_asked, command) {
+                return Some((*last_asked, started));
             }
         }
         None
     }
 
-    /// Waits until `n` servers agree on `command` at `index`, or time is up. Returns what is
-    /// applied there by then.
-    fn applied_in_time(&self, index: LogIndex, n: usize, command: &Command) -> Committed {
-        let began = Instant::now();
+    /// Waits until `min_servers` servers have applied `command` at `index`, or until the timeout
+    /// expires. Returns the command applied at `index` by then, and the servers that applied it.
+    fn poll_for_agreement(
+        &self,
+        index: LogIndex,
+        min_servers: usize,
+        command: &Command,
+    ) -> Committed {
+        let start_time = Instant::now();
         loop {
-            let seen = self.committed(index);
-            if seen.agrees(n, command) || began.elapsed() >= APPLY.time() {
-                return seen;
+            let committed = self.committed(index);
+            if committed.has_agreement(min_servers, command)
+                || start_time.elapsed() >= APPLY_TIMEOUT.time()
+            {
+                return committed;
             }
-            thread::sleep(LOOK);
+            thread::sleep(APPLY_POLL_INTERVAL);
         }
     }
 
-    /// Starts `count` random commands on `server`, whether it accepts them or not.
+    /// Submits `count` random commands to `server`, and ignores whether the server accepts them.
     pub fn submit_any(&self, server: ServerId, count: usize) {
         for _ in 0..count {
             self.submit(server, &random_command());
         }
     }
 
-    /// Starts `command` on `leader`, which must accept it.
+    /// Submits `command` to `leader`. Returns an error if the leader refuses the command.
     pub fn leader_accepts(&self, leader: ServerId, command: impl Into<Command>) -> Result<Started> {
         let command = command.into();
         self.submit(leader, &command).ok_or_else(|| {
@@ -216,7 +252,7 @@ impl Cluster {
         })
     }
 
-    /// Expects that a command has got an index of `expected`.
+    /// Checks that `index`, the log index that `command` received, is in the range `expected`.
     pub fn index_within(
         &self,
         command: impl Into<Command>,
@@ -235,7 +271,7 @@ impl Cluster {
         let message =
             format!("expected command {command} at index {range}; it is at index {index}");
         Err(if index > *last {
-            self.misplaced(index, message)
+            self.wrong_index_failure(index, message)
         } else {
             self.ctx().failure(message)
         })
@@ -243,51 +279,61 @@ impl Cluster {
 }
 
 impl Committed {
-    fn agrees(&self, n: usize, command: &Command) -> bool {
-        self.servers.len() >= n && self.command.as_ref() == Some(command)
+    fn has_agreement(&self, min_servers: usize, command: &Command) -> bool {
+        self.servers.len() >= min_servers && self.command.as_ref() == Some(command)
     }
 }
 
 impl Committed {
-    /// One line on which servers have applied which command there, and which of the `connected`
-    /// ones have applied none.
+    /// Returns one line of text that reports how many servers have applied the command, and which
+    /// of the `connected` servers have not.
     pub(super) fn describe(&self, connected: &[ServerId]) -> String {
         let Some(command) = &self.command else {
             return "no server has applied that index".to_owned();
         };
         let count = self.servers.len();
-        let lacks = |server: &&ServerId| !self.servers.contains(server);
-        let others: Vec<ServerId> = connected.iter().filter(lacks).copied().collect();
+        let has_not_applied = |server: &&ServerId| !self.servers.contains(server);
+        let others: Vec<ServerId> = connected.iter().filter(has_not_applied).copied().collect();
         let others = match others.len() {
             0 => String::new(),
             count => format!("; {} {} not", name_servers(&others), has_or_have(count)),
         };
-        format!("{} {} applied {command} there{others}", servers(count), has_or_have(count))
+        format!(
+            "{} {} applied {command} there{others}",
+            format_server_count(count),
+            has_or_have(count)
+        )
     }
 }
 
 impl Attempts {
-    /// `since` is the time of the run at which the first attempt began.
+    /// Describes the failed attempts for a failure message. `since` is the elapsed time of the run
+    /// when the first attempt began.
     fn describe(&self, cluster: &Cluster, since: Duration) -> String {
         let connected = cluster.connected();
-        let Some(Attempt { server, started: Started { index, term }, seen }) = &self.last else {
-            // Nobody is asked once more: whoever hangs would keep the verdict back.
+        let Some(Attempt { server, started: Started { index, term }, committed: seen }) =
+            &self.last
+        else {
+            // Use the checkers' data instead of querying the servers again, because a server that
+            // hangs would delay the verdict.
             let winner = cluster.lab().observers.safety.latest_winner();
-            let why = match (cluster.why_nobody_leads(since), winner) {
-                (why, Some((server, term))) if why.is_empty() && connected.contains(&server) => {
+            let reason = match (cluster.no_leader_reason(since), winner) {
+                (reason, Some((server, term)))
+                    if reason.is_empty() && connected.contains(&server) =>
+                {
                     format!(", not even server {server}, elected in term {term}")
                 }
-                (why, _) => why,
+                (reason, _) => reason,
             };
-            return format!("none of {} has accepted it{why}", name_servers(&connected));
+            return format!("none of {} has accepted it{reason}", name_servers(&connected));
         };
-        let accepted = match self.accepted {
+        let accepted = match self.accepted_count {
             1 => format!("server {server} has accepted it"),
             n => format!("it was accepted {n} times, last by server {server}"),
         };
-        let why = cluster.what_keeps(*index, seen, since);
-        let seen = seen.describe(&connected);
-        format!("{accepted} at index {index} in term {term}, and {seen}{why}")
+        let reason = cluster.unapplied_reason(*index, seen, since);
+        let description = seen.describe(&connected);
+        format!("{accepted} at index {index} in term {term}, and {description}{reason}")
     }
 }
 
@@ -295,15 +341,15 @@ fn has_or_have(count: usize) -> &'static str {
     if count == 1 { "has" } else { "have" }
 }
 
-/// "1 server", "3 servers".
-fn servers(count: usize) -> String {
+/// Formats `count` as "1 server" or "3 servers".
+fn format_server_count(count: usize) -> String {
     match count {
         1 => "1 server".to_string(),
         n => format!("{n} servers"),
     }
 }
 
-/// A command that no other will equal.
+/// Returns a random integer command. The range is so large that the command is unique in practice.
 pub fn random_command() -> Command {
     Command::Int(labrt::rand::rng().random_range(0..i64::MAX))
 }
@@ -314,18 +360,22 @@ mod tests {
 
     #[test]
     fn it_is_said_who_has_not_applied_an_index() {
-        let seen = |servers: &[ServerId]| Committed {
+        let applied_by = |servers: &[ServerId]| Committed {
             servers: servers.to_vec(),
             command: (!servers.is_empty()).then_some(Command::Int(100)),
         };
         let all = [0, 1, 2, 3, 4];
-        for (seen, connected, expected) in [
-            (seen(&[]), &all[..], "no server has applied that index"),
-            (seen(&all), &all, "5 servers have applied 100 there"),
-            (seen(&[0, 1, 2, 4]), &all, "4 servers have applied 100 there; server 3 has not"),
-            (seen(&[2]), &all[..3], "1 server has applied 100 there; servers 0 and 1 have not"),
+        for (committed, connected, expected) in [
+            (applied_by(&[]), &all[..], "no server has applied that index"),
+            (applied_by(&all), &all, "5 servers have applied 100 there"),
+            (applied_by(&[0, 1, 2, 4]), &all, "4 servers have applied 100 there; server 3 has not"),
+            (
+                applied_by(&[2]),
+                &all[..3],
+                "1 server has applied 100 there; servers 0 and 1 have not",
+            ),
         ] {
-            assert_eq!(seen.describe(connected), expected);
+            assert_eq!(committed.describe(connected), expected);
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Workload: ballots whose answers get lost.
+//! A workload in which the replies to vote requests are lost.
 //!
-//! That a server asks again when no answer comes (§5.1) is a matter of speed here, and so is how
-//! often it does: what is found is a warning.
+//! A server should resend a request that gets no reply (§5.1). In this workload, whether and how
+//! often a server resends only affects speed. Problems are therefore reported as warnings.
 
 use labkit::{PropertyCheck, Result};
 use labrt::thread;
@@ -9,13 +9,14 @@ use labrt::time::Duration;
 
 use super::Cluster;
 
-/// For so long no answer comes back.
-const LOST: Duration = Duration::from_secs(10);
-/// Calls to each server in that time at the most: one each 40 ms. Who votes waits for an election
-/// timeout from then on, so that there is mostly one candidate.
-const MOST: u64 = 250;
+/// How long the network drops all replies.
+const REPLY_LOSS_DURATION: Duration = Duration::from_secs(10);
+/// Maximum number of vote requests per voter while replies are lost, which is one request every 40
+/// ms. There is usually only one candidate at a time, because a server that grants a vote restarts
+/// its election timer.
+const MAX_REQUESTS_PER_VOTER: u64 = 250;
 
-/// The steps of [`lost_ballots`].
+/// Descriptions of the steps of the [`lost_ballots`] workload.
 pub const LOST_BALLOTS_STEPS: &[&str] = &[
     "1. Agree on a command on three servers",
     "2. Crash the leader, and lose every reply for 10 s",
@@ -23,8 +24,8 @@ pub const LOST_BALLOTS_STEPS: &[&str] = &[
     "4. Stop losing replies, and agree on two servers",
 ];
 
-/// Two of three servers, none of which can be elected: does a candidate ask again, and with a
-/// pause?
+/// Crashes the leader of three servers and drops all replies, so that no election can succeed.
+/// Warns if candidates do not resend their vote requests, or resend them without a pause.
 pub fn lost_ballots(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(1, 3)?;
@@ -34,17 +35,19 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
     cluster.reliable(false);
     cluster.crash(leader);
     let safety = &cluster.lab().observers.safety;
-    // Calls of the submission's own methods need not be ballots.
-    let ballots = || cluster.ctx().network().total_count().saturating_sub(safety.other_requests());
-    let (term, sent) = (cluster.latest_term(), ballots());
-    thread::sleep(LOST);
+    // Do not count calls to methods that the submission defines itself, because they may not be
+    // vote requests.
+    let count_requests =
+        || cluster.ctx().network().total_count().saturating_sub(safety.unrecognized_requests());
+    let (term, sent_before) = (cluster.latest_term(), count_requests());
+    thread::sleep(REPLY_LOSS_DURATION);
 
     cluster.step(3);
     let elections = cluster.latest_term() - term;
-    let sent = ballots().saturating_sub(sent);
-    if let hidden @ Some(_) = safety.hidden_votes() {
+    let sent = count_requests().saturating_sub(sent_before);
+    if let hidden @ Some(_) = safety.hidden_votes_reason() {
         cluster.ctx().record_check(PropertyCheck::unless_hidden("repeated ballots", 0, hidden));
-    } else if let Some(warning) = judge(elections, sent, cluster.size() as u64 - 1) {
+    } else if let Some(warning) = resend_warning(elections, sent, cluster.size() as u64 - 1) {
         cluster.ctx().warn(warning);
     }
 
@@ -54,10 +57,12 @@ pub fn lost_ballots(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// The warning about `sent` calls in so many `elections`, if they deserve one. Servers that stand
-/// only when they can win, as with pre-votes, enter no terms, and nothing is known of their
-/// elections.
-fn judge(elections: u64, sent: u64, voters: u64) -> Option<String> {
+/// Returns a warning if `sent` vote requests are too few for the number of `elections`, or too many
+/// for the elapsed time.
+///
+/// With pre-votes, a server that cannot win does not start a new term. `elections` is then 0, and
+/// the check for too few requests is skipped.
+fn resend_warning(elections: u64, sent: u64, voters: u64) -> Option<String> {
     if elections > 0 && 2 * sent < 3 * elections * voters {
         return Some(format!(
             "candidates do not repeat unanswered vote requests: {sent} calls were made in \
@@ -65,11 +70,11 @@ fn judge(elections: u64, sent: u64, voters: u64) -> Option<String> {
              leader takes long that way (§5.1)"
         ));
     }
-    (sent > voters * MOST).then(|| {
+    (sent > voters * MAX_REQUESTS_PER_VOTER).then(|| {
         format!(
             "servers repeat unanswered calls without a pause: {sent} calls were made in {} s, to \
              {voters} others each",
-            LOST.as_secs()
+            REPLY_LOSS_DURATION.as_secs()
         )
     })
 }
@@ -80,14 +85,14 @@ mod tests {
 
     #[test]
     fn once_a_term_is_too_seldom_and_each_millisecond_too_often() {
-        let seldom = judge(20, 43, 2).unwrap();
+        let seldom = resend_warning(20, 43, 2).unwrap();
         assert!(seldom.starts_with(
             "candidates do not repeat unanswered vote requests: 43 calls were made in 20 "
         ));
-        assert_eq!(judge(20, 60, 2), None);
-        assert_eq!(judge(0, 60, 2), None, "nobody stood");
-        assert_eq!(judge(20, 500, 2), None);
-        let often = judge(0, 501, 2).unwrap();
+        assert_eq!(resend_warning(20, 60, 2), None);
+        assert_eq!(resend_warning(0, 60, 2), None, "nobody stood");
+        assert_eq!(resend_warning(20, 500, 2), None);
+        let often = resend_warning(0, 501, 2).unwrap();
         assert!(often.starts_with("servers repeat unanswered calls without a pause: 501 calls "));
     }
 }

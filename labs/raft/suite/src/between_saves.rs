@@ -1,8 +1,9 @@
-//! Workload: servers that crash between two saves of one step.
+//! Workloads in which a server crashes between two saves that belong to one state change.
 //!
-//! A save is atomic, and two are not. Whatever a server has stored after any of them, it must be
-//! able to start from (Figure 2). Each round gives a server one reason to save, crashes it after
-//! its first, second or third save, and then asks it for what it may have lost.
+//! A single save is atomic, but a sequence of two saves is not. A server must be able to restart
+//! from the state that any of its saves has stored (Figure 2). Each round makes a server save for
+//! one reason, and crashes it after its first, second or third save. The round then checks whether
+//! the server has lost state.
 
 use labkit::Result;
 use raft_api::ServerId;
@@ -10,19 +11,20 @@ use raft_api::ServerId;
 use super::agree::random_command;
 use super::{Cluster, election_time, filters};
 
-/// A step that changes term, vote and log saves each of them once at most.
-const MOST_SAVES: u32 = 3;
+/// Maximum number of saves for one state change. A server needs at most one save each for its term,
+/// its vote and its log.
+const MAX_SAVES: u32 = 3;
 
-/// The ways in which a server leaves the term in which it has voted.
+/// The event that moves a server from the term in which it has voted to a later term.
 #[derive(Clone, Copy, Debug)]
-enum NewTerm {
+enum NewTermCause {
     Timeout,
-    Ballot,
+    VoteRequest,
     Heartbeat,
     Reply,
 }
 
-/// The steps of [`votes`].
+/// Descriptions of the steps of the [`votes`] workload.
 pub const VOTES_STEPS: &[&str] = &[
     "1. Agree on five servers",
     "2. Hold back a follower's vote request, crash it and another, and let the other three elect a \
@@ -32,76 +34,92 @@ pub const VOTES_STEPS: &[&str] = &[
     "5. Bring all servers back, and agree on five",
 ];
 
-/// Five servers. A voter that stores its new term and its empty vote separately comes back in the
-/// old term without its vote, and elects a second leader of that term.
+/// Checks on five servers that a voter saves its term and its vote together.
+///
+/// A voter that clears its vote and stores its new term in separate saves can restart in the old
+/// term without a vote. It then helps to elect a second leader for that term.
 pub fn votes(cluster: &Cluster) -> Result {
-    let causes = [NewTerm::Timeout, NewTerm::Ballot, NewTerm::Heartbeat, NewTerm::Reply];
+    let causes = [
+        NewTermCause::Timeout,
+        NewTermCause::VoteRequest,
+        NewTermCause::Heartbeat,
+        NewTermCause::Reply,
+    ];
     cluster.step(1);
     cluster.agree_on_any(5)?;
-    rounds(cluster, "term and vote are saved together", &causes, |cause, nth| {
+    run_crash_rounds(cluster, "term and vote are saved together", &causes, |cause, nth| {
         cluster.step(2);
         let leader = cluster.one_leader()?;
-        let mut late = vec![cluster.after(leader, 1), cluster.after(leader, 2)];
-        let before = cluster.term_of(leader);
-        let ballot = cluster.hold_ballot(late[0], before)?;
-        for server in &late {
+        let mut late_servers = vec![cluster.after(leader, 1), cluster.after(leader, 2)];
+        let old_term = cluster.term_of(leader);
+        let vote_requests = cluster.hold_vote_requests(late_servers[0], old_term)?;
+        for server in &late_servers {
             cluster.crash(*server);
         }
-        // A winner's blank entry would give the voter another reason to refuse the late request.
-        let blanks = cluster.hold(filters::entries());
+        // Hold back log entries, because a blank entry from the election winner would give the
+        // voter another reason to reject the late vote request.
+        let held_entries = cluster.hold(filters::nonempty_appends());
         cluster.restart(leader)?;
         cluster.heal_links();
-        let winner = cluster.leader_after(before)?;
+        let winner = cluster.leader_after(old_term)?;
         let term = cluster.term_of(winner);
 
         cluster.step(3);
-        let voter = leave_term(cluster, winner, &mut late, cause, nth)?;
+        let voter = crash_on_new_term(cluster, winner, &mut late_servers, cause, nth)?;
 
         cluster.step(4);
         let has_crashed = !cluster.is_running(voter);
         cluster.disconnect_all(cluster.connected());
         cluster.heal_links();
-        blanks.discard();
-        let asked_in = cluster.ask_again(voter, &late, ballot.as_ref())?;
+        held_entries.discard();
+        let request_term =
+            cluster.request_vote_again(voter, &late_servers, vote_requests.as_ref())?;
 
         cluster.step(5);
-        cluster.reunite().map(|()| has_crashed && asked_in == Some(term))
+        cluster.recover_cluster().map(|()| has_crashed && request_term == Some(term))
     })
 }
 
-/// Makes one of the three servers that have elected `winner` enter a later term, and crashes it
-/// after its `nth` save. Returns that server. It may use up one of the `late` servers.
-fn leave_term(
+/// Makes one of the three servers that elected `winner` enter a later term, and crashes that server
+/// after its `nth` save. Returns the ID of that server.
+///
+/// Depending on `cause`, one server is removed from `late_servers` and restarted.
+fn crash_on_new_term(
     cluster: &Cluster,
     winner: ServerId,
-    late: &mut Vec<ServerId>,
-    cause: NewTerm,
+    late_servers: &mut Vec<ServerId>,
+    cause: NewTermCause,
     nth: u32,
 ) -> Result<ServerId> {
     let mut followers = cluster.running();
     followers.retain(|server| *server != winner);
     let [voter, other] = [followers[0], followers[1]];
-    let victim = if matches!(cause, NewTerm::Reply) { winner } else { voter };
+    let victim = if matches!(cause, NewTermCause::Reply) { winner } else { voter };
     let term = cluster.term_of(winner);
     match cause {
-        NewTerm::Ballot if !cluster.pre_votes() => cluster.cut_both_ways(winner, other),
-        NewTerm::Timeout | NewTerm::Ballot => {
-            cluster.silence_all_but(if matches!(cause, NewTerm::Timeout) { voter } else { other });
-            // A leader grants no pre-vote.
+        NewTermCause::VoteRequest if !cluster.pre_votes() => cluster.cut_both_ways(winner, other),
+        NewTermCause::Timeout | NewTermCause::VoteRequest => {
+            cluster.silence_all_but(if matches!(cause, NewTermCause::Timeout) {
+                voter
+            } else {
+                other
+            });
+            // Restart the leader to make it a follower, because a leader does not grant pre-votes.
             cluster.restart(winner)?;
         }
-        NewTerm::Heartbeat => {
+        NewTermCause::Heartbeat => {
             cluster.crash(voter);
-            late.pop()
+            late_servers
+                .pop()
                 .into_iter()
                 .chain([winner])
                 .try_for_each(|server| cluster.restart(server))?;
             cluster.leader_after(term)?;
             cluster.start(voter)?;
         }
-        NewTerm::Reply => {
+        NewTermCause::Reply => {
             cluster.disconnect(winner);
-            late.pop().into_iter().try_for_each(|server| cluster.restart(server))?;
+            late_servers.pop().into_iter().try_for_each(|server| cluster.restart(server))?;
             cluster.leader_after(term)?;
             cluster.silence_all_but(winner);
         }
@@ -110,15 +128,15 @@ fn leave_term(
     Ok(victim)
 }
 
-/// The ways in which a log changes.
+/// The event that changes the log of a server.
 #[derive(Clone, Copy, Debug)]
-enum NewEntries {
-    Started,
+enum LogChange {
+    Submitted,
     Appended,
     Replaced,
 }
 
-/// The steps of [`entries`].
+/// Descriptions of the steps of the [`entries`] workload.
 pub const ENTRIES_STEPS: &[&str] = &[
     "1. Disconnect a follower, and agree on the other two",
     "2. Let one of the two add or replace entries, and crash it after its first, second or third \
@@ -127,24 +145,26 @@ pub const ENTRIES_STEPS: &[&str] = &[
     "4. Agree on three servers",
 ];
 
-/// Three servers. One whose storage lacks committed entries between two saves comes back without
-/// them, and elects a leader that replaces them.
+/// Checks on three servers that every save contains all committed entries.
+///
+/// If the storage of a server lacks committed entries between two saves, the server can restart
+/// without them. It then helps to elect a leader that overwrites those entries.
 pub fn entries(cluster: &Cluster) -> Result {
-    let causes = [NewEntries::Started, NewEntries::Appended, NewEntries::Replaced];
-    rounds(cluster, "each save has all committed entries", &causes, |cause, nth| {
+    let causes = [LogChange::Submitted, LogChange::Appended, LogChange::Replaced];
+    run_crash_rounds(cluster, "each save has all committed entries", &causes, |cause, nth| {
         cluster.step(1);
-        let behind = cluster.after(cluster.one_leader()?, 1);
-        cluster.disconnect(behind);
+        let lagging = cluster.after(cluster.one_leader()?, 1);
+        cluster.disconnect(lagging);
         cluster.agree_on_any(2)?;
 
         cluster.step(2);
-        let (victim, other) = change_log(cluster, behind, cause, nth)?;
+        let (victim, other) = crash_on_log_change(cluster, lagging, cause, nth)?;
 
         cluster.step(3);
         let has_crashed = !cluster.is_running(victim);
         cluster.disconnect(other);
-        cluster.restart_and_ask(victim)?;
-        cluster.connect(behind);
+        cluster.restart_and_check_term(victim)?;
+        cluster.connect(lagging);
         cluster.agree_within(random_command(), 2, 20 * election_time())?;
 
         cluster.step(4);
@@ -153,44 +173,44 @@ pub fn entries(cluster: &Cluster) -> Result {
     })
 }
 
-/// Changes the log of one of the two servers other than `behind`, and crashes it after its `nth`
-/// save. Returns that server, and the other one.
-fn change_log(
+/// Changes the log of one of the two servers other than `lagging`, and crashes that server after
+/// its `nth` save. Returns the IDs of that server and of the remaining server.
+fn crash_on_log_change(
     cluster: &Cluster,
-    behind: ServerId,
-    cause: NewEntries,
+    lagging: ServerId,
+    cause: LogChange,
     nth: u32,
 ) -> Result<(ServerId, ServerId)> {
     let leader = cluster.one_leader()?;
-    let follower = cluster.third(leader, behind);
+    let follower = cluster.third_server(leader, lagging);
     let (victim, other) = match cause {
-        NewEntries::Appended => (follower, leader),
-        NewEntries::Started | NewEntries::Replaced => (leader, follower),
+        LogChange::Appended => (follower, leader),
+        LogChange::Submitted | LogChange::Replaced => (leader, follower),
     };
-    if matches!(cause, NewEntries::Replaced) {
+    if matches!(cause, LogChange::Replaced) {
         cluster.disconnect(leader);
         cluster.submit_any(leader, 2);
-        cluster.connect(behind);
+        cluster.connect(lagging);
         cluster.agree_within(random_command(), 2, 20 * election_time())?;
-        cluster.disconnect(behind);
+        cluster.disconnect(lagging);
     }
     cluster.crash_after_save(&[victim], nth, election_time(), || match cause {
-        NewEntries::Started | NewEntries::Appended => cluster.submit_any(leader, 2),
-        NewEntries::Replaced => cluster.connect(leader),
+        LogChange::Submitted | LogChange::Appended => cluster.submit_any(leader, 2),
+        LogChange::Replaced => cluster.connect(leader),
     });
     Ok((victim, other))
 }
 
-/// Plays a round for each cause and each of its saves.
-fn rounds<C: Copy>(
+/// Runs `round` for each combination of a cause and a save number from 1 to `MAX_SAVES`.
+fn run_crash_rounds<C: Copy>(
     cluster: &Cluster,
     property: &'static str,
     causes: &[C],
     round: impl Fn(C, u32) -> Result<bool>,
 ) -> Result {
     let count = causes.len() as u32;
-    cluster.steer(property, MOST_SAVES * count, |number| {
-        let before = number - 1;
-        round(causes[(before % count) as usize], 1 + before / count % MOST_SAVES)
+    cluster.run_until_reached(property, MAX_SAVES * count, |number| {
+        let round_index = number - 1;
+        round(causes[(round_index % count) as usize], 1 + round_index / count % MAX_SAVES)
     })
 }

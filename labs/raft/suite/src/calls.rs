@@ -1,4 +1,4 @@
-//! Calls into the submission.
+//! Calls the Raft methods of the submission and reports each call to the observers.
 
 use labkit::cluster::Incarnation;
 use labrt::{thread, trace, world};
@@ -7,28 +7,35 @@ use raft_api::{Command, ServerId, Started, Term};
 use raft_checkers::CourseRule;
 
 use super::Cluster;
-use super::demands::{STATE, Severity};
+use super::demands::{STATE_METHOD, Severity};
 use crate::hashes;
-use crate::limits::AT_ONCE;
+use crate::limits::MAX_CALL_TIME;
 
 impl Cluster {
-    /// Asks the instance of `server` for agreement on `command`. None when it refuses, does not
-    /// run or is paused.
+    /// Submits `command` to `server` by calling its `start` method. Returns `None` if the server
+    /// refuses the command, is not running or is paused.
     pub fn submit(&self, server: ServerId, command: &Command) -> Option<Started> {
-        let (instance, life) = self.instance(server).filter(|_| !self.is_paused(server))?;
-        let asked = self.lab().observers.asks(life);
-        // The call is under way until it is known what has come of it.
-        self.on_behalf(server, "start", || {
-            self.lab().observers.safety.submitting(server, command, || {
+        let (instance, incarnation) = self.instance(server).filter(|_| !self.is_paused(server))?;
+        let term_before = self.lab().observers.term_before_call(incarnation);
+        // Record the result inside the closure, so that the observers treat the call as pending
+        // until they know its result.
+        self.call_as_server(server, "start", || {
+            self.lab().observers.safety.track_submission(server, command, || {
                 let started = instance.raft.start(command.clone())?;
-                self.accepted(life, asked, command, started);
+                self.record_accepted(incarnation, term_before, command, started);
                 Some(started)
             })
         })
     }
 
-    fn accepted(&self, life: Incarnation, asked: Term, command: &Command, started: Started) {
-        let (server, Started { index, term }) = (life.server, started);
+    fn record_accepted(
+        &self,
+        incarnation: Incarnation,
+        term_before: Term,
+        command: &Command,
+        started: Started,
+    ) {
+        let (server, Started { index, term }) = (incarnation.server, started);
         trace::emit(
             TraceEvent::Accept,
             server as u32,
@@ -40,41 +47,43 @@ impl Cluster {
                 format!("server {server} accepted {command} at index 0; the first index is 1");
             self.ctx().fail(CourseRule::Numbering.broken(self.ctx().failure(message)));
         }
-        self.lab().observers.accepted(life, asked, command, started);
+        self.lab().observers.on_accepted(incarnation, term_before, command, started);
     }
 
-    /// The term of `server`, and whether it claims to lead it. None when it does not run or is
-    /// paused.
+    /// Returns the current term of `server` and whether it claims to be the leader. Returns `None`
+    /// if the server is not running or is paused.
     pub fn state(&self, server: ServerId) -> Option<(Term, bool)> {
-        let (instance, life) = self.instance(server).filter(|_| !self.is_paused(server))?;
+        let (instance, incarnation) = self.instance(server).filter(|_| !self.is_paused(server))?;
         let name = self.name(server);
-        let asked = self.lab().observers.asks(life);
-        self.lab().observers.calls(server, STATE);
-        let (term, leads) = thread::with_server(name, || instance.raft.state());
-        self.lab().observers.returned();
-        self.lab().observers.state(life, asked, term, leads);
-        Some((term, leads))
+        let term_before = self.lab().observers.term_before_call(incarnation);
+        self.lab().observers.on_call_start(server, STATE_METHOD);
+        let (term, is_leader) = thread::with_server(name, || instance.raft.state());
+        self.lab().observers.on_call_return();
+        self.lab().observers.on_state(incarnation, term_before, term, is_leader);
+        Some((term, is_leader))
     }
 
-    /// Calls into the submission, which must return at once, for `server`: what it spawns carries
-    /// the server's name.
-    pub(super) fn on_behalf<T>(
+    /// Runs `f`, which calls a method of the submission that must return immediately. A slow call
+    /// causes a warning or a failure, depending on the course.
+    ///
+    /// Threads that the call spawns are labelled with the name of `server`.
+    pub(super) fn call_as_server<T>(
         &self,
         server: ServerId,
-        call: &'static str,
+        method_name: &'static str,
         f: impl FnOnce() -> T,
     ) -> T {
         let name = self.name(server);
-        let began = world::elapsed();
-        self.lab().observers.calls(server, call);
+        let start_time = world::elapsed();
+        self.lab().observers.on_call_start(server, method_name);
         let result = thread::with_server(name, f);
-        let told = self.lab().observers.returned();
-        if !told && world::elapsed().saturating_sub(began) > AT_ONCE.time() {
+        let is_reported = self.lab().observers.on_call_return();
+        if !is_reported && world::elapsed().saturating_sub(start_time) > MAX_CALL_TIME.time() {
             let message = format!(
-                "server {server}: {call} took longer than {} s; it must return at once",
-                AT_ONCE.value()
+                "server {server}: {method_name} took longer than {} s; it must return at once",
+                MAX_CALL_TIME.value()
             );
-            match self.lab().at_once {
+            match self.lab().slow_call_severity {
                 Severity::Warning => self.ctx().warn(message),
                 Severity::Failure => self.fail(message),
             }

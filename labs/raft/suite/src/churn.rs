@@ -1,4 +1,4 @@
-//! Workload: servers come and go while clients start commands.
+//! A workload in which servers crash, disconnect and recover while clients submit commands.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use rand::RngExt;
 use super::agree::random_command;
 use super::{Cluster, election_time};
 
-/// The steps of [`churn`].
+/// Descriptions of the steps of the [`churn`] workload.
 pub const CHURN_STEPS: &[&str] = &[
     "1. Let three clients start commands until step 4",
     "2. Disconnect, restart and crash servers at random",
@@ -24,29 +24,32 @@ pub const CHURN_STEPS: &[&str] = &[
     "6. Expect every command that a client saw committed in the log",
 ];
 
-/// Clients that start commands.
-const CLIENTS: u64 = 3;
-/// How often servers come and go.
+/// Number of clients that submit commands concurrently.
+const CLIENT_COUNT: u64 = 3;
+/// Number of rounds of random crashes, disconnections and recoveries.
 const ROUNDS: u32 = 20;
-/// A client looks before each of these pauses, in milliseconds, whether its command is committed.
-const LOOKS_MS: [u64; 5] = [10, 20, 50, 100, 200];
+/// Delays in milliseconds for a client that waits for a commit. Before each delay, the client
+/// checks whether its command is committed.
+const POLL_DELAYS_MS: [u64; 5] = [10, 20, 50, 100, 200];
 
-/// Keeps a few clients busy while servers of the cluster come and go; what a client saw committed
-/// must be in the log in the end.
+/// Runs several clients while servers crash, disconnect and recover at random. Checks that the
+/// final log contains every command that a client saw committed.
 pub fn churn(cluster: &Cluster) -> Result {
     cluster.step(1);
     let stop = Arc::new(AtomicBool::new(false));
-    let clients: Vec<_> = (0..CLIENTS)
-        .map(|me| {
+    let clients: Vec<_> = (0..CLIENT_COUNT)
+        .map(|client_id| {
             let stop = Arc::clone(&stop);
-            cluster.client(format!("client {me}"), move |cluster| Ok(client(cluster, me, &stop)))
+            cluster.client(format!("client {client_id}"), move |cluster| {
+                Ok(run_client(cluster, client_id, &stop))
+            })
         })
         .collect();
 
     cluster.step(2);
     for round in 1..=ROUNDS {
         cluster.ctx().round(round, ROUNDS);
-        come_and_go(cluster)?;
+        inject_random_faults(cluster)?;
         thread::sleep(election_time() * 7 / 10);
     }
     cluster.ctx().rounds_over();
@@ -63,7 +66,7 @@ pub fn churn(cluster: &Cluster) -> Result {
 
     cluster.step(4);
     stop.store(true, Ordering::SeqCst);
-    let kept: Vec<Command> = clients.into_iter().flat_map(join).collect();
+    let committed: Vec<Command> = clients.into_iter().flat_map(join).collect();
     thread::sleep(election_time());
 
     cluster.step(5);
@@ -71,7 +74,7 @@ pub fn churn(cluster: &Cluster) -> Result {
 
     cluster.step(6);
     let log = log_up_to(cluster, last)?;
-    match kept.iter().find(|command| !log.contains(command)) {
+    match committed.iter().find(|command| !log.contains(command)) {
         None => Ok(()),
         Some(missing) => Err(cluster.ctx().failure(format!(
             "expected the log up to index {last} to hold command {missing}, which a client saw \
@@ -80,28 +83,30 @@ pub fn churn(cluster: &Cluster) -> Result {
     }
 }
 
-/// Three draws, each with a server of its own.
-fn come_and_go(cluster: &Cluster) -> Result {
-    let happens = |percent| labrt::rand::rng().random_range(0..100) < percent;
-    if happens(20) {
+/// Disconnects, recovers and crashes servers at random. Each of these three actions has its own
+/// probability and chooses its own random server.
+fn inject_random_faults(cluster: &Cluster) -> Result {
+    let with_probability = |percent| labrt::rand::rng().random_range(0..100) < percent;
+    if with_probability(20) {
         cluster.disconnect(cluster.random_server());
     }
-    if happens(50) {
+    if with_probability(50) {
         let server = cluster.random_server();
         if !cluster.is_running(server) {
             cluster.start(server)?;
         }
         cluster.connect(server);
     }
-    if happens(20) {
+    if with_probability(20) {
         cluster.crash(cluster.random_server());
     }
     Ok(())
 }
 
-/// Starts commands until `stop`. Returns those that it saw committed.
-fn client(cluster: &Cluster, me: u64, stop: &AtomicBool) -> Vec<Command> {
-    let mut kept = Vec::new();
+/// Submits random commands until `stop` is set. Returns the commands that this client saw
+/// committed.
+fn run_client(cluster: &Cluster, client_id: u64, stop: &AtomicBool) -> Vec<Command> {
+    let mut committed = Vec::new();
     while !stop.load(Ordering::SeqCst) {
         let command = random_command();
         let mut accepted = None;
@@ -109,26 +114,29 @@ fn client(cluster: &Cluster, me: u64, stop: &AtomicBool) -> Vec<Command> {
             accepted = cluster.submit(server, &command).or(accepted);
         }
         match accepted {
-            Some(started) if is_committed(cluster, started.index, &command) => kept.push(command),
+            Some(started) if is_committed(cluster, started.index, &command) => {
+                committed.push(command);
+            }
             Some(_) => {}
-            None => thread::sleep(Duration::from_millis(79 + 17 * me)),
+            None => thread::sleep(Duration::from_millis(79 + 17 * client_id)),
         }
     }
-    kept
+    committed
 }
 
-/// Whether `command`, rather than another one, is soon seen committed at `index`.
+/// Polls briefly until a server has applied `index`. Returns `true` if the applied command is
+/// `command`, and `false` if it is a different command or the wait times out.
 fn is_committed(cluster: &Cluster, index: LogIndex, command: &Command) -> bool {
-    for pause in LOOKS_MS {
-        if let Some(seen) = cluster.committed(index).command {
-            return seen == *command;
+    for pause in POLL_DELAYS_MS {
+        if let Some(applied) = cluster.committed(index).command {
+            return applied == *command;
         }
         thread::sleep(Duration::from_millis(pause));
     }
     false
 }
 
-/// The commands that all servers have applied up to index `last`.
+/// Waits until all servers have applied every index up to `last`, and returns the applied commands.
 fn log_up_to(cluster: &Cluster, last: LogIndex) -> Result<BTreeSet<Command>> {
     let mut log = BTreeSet::new();
     for index in 1..=last {

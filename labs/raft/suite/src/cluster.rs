@@ -1,4 +1,5 @@
-//! A cluster of Rafts: the kit's cluster, with those who watch it.
+//! Builds a cluster of Raft servers on top of `labkit::Cluster`, and attaches the observers that
+//! check it.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -14,34 +15,37 @@ use raft_api::compacting::Compaction;
 use raft_api::{Compacted, Config, RaftInstance, ServerId, needs_description};
 use scenario::Trigger;
 
-use super::demands::{Demands, Severity, Watcher};
+use super::demands::{DemandChecker, Demands, Severity};
 use super::observe::Observers;
 use super::proxy;
 use super::safety::{Inspector, Safety};
-use super::situations::Situations;
-use super::traffic::{Incoming, Outgoing, REQUESTS};
+use super::situations::SituationTracker;
+use super::traffic::{IncomingTap, OutgoingTap, RAFT_METHODS};
 use super::watch::Applied;
 use crate::limits::{HEARTBEATS, NEW_LEADER};
 
-/// The settings that a cluster starts with.
+/// The initial settings of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Setup {
     /// Number of servers.
     pub servers: usize,
     /// Whether the network loses and delays messages.
     pub unreliable: bool,
-    /// Whether a call to an unreachable server may take up to 7 s to fail, instead of 0.1 s.
+    /// Whether a call to an unreachable server may take up to 7 s to fail, instead of up to 0.1 s.
     pub long_delays: bool,
-    /// The course's demands beyond correctness.
+    /// The requirements of the course other than correctness, such as a limit on the heartbeat
+    /// rate.
     pub demands: Demands,
-    /// Whether somebody looks for new situations.
+    /// Whether to track situations, which are sequences of three events at one server. An
+    /// exploration uses them to measure coverage. `Cluster::next` also needs this tracking.
     pub situations: bool,
-    /// When state machines take snapshots; none for never.
+    /// The rule for when state machines take snapshots, or `None` if they take no snapshots.
     pub compaction: Option<Compaction>,
 }
 
 impl Setup {
-    /// A cluster of COMP385: reliable, and calls to unreachable servers hang long.
+    /// Returns the settings for a COMP385 cluster. The network is reliable, and calls to
+    /// unreachable servers can take a long time to fail.
     pub const fn comp385(servers: usize) -> Self {
         Self {
             servers,
@@ -53,20 +57,24 @@ impl Setup {
         }
     }
 
-    /// A cluster of CS350: reliable, and calls to unreachable servers hang long. Its tester
-    /// switches them on, while its network begins without them.
+    /// Returns the settings for a CS350 cluster. The network is reliable, and calls to unreachable
+    /// servers can take a long time to fail.
+    ///
+    /// The original CS350 network has these long delays off by default, but the course's tester
+    /// enables them.
     pub const fn cs350(servers: usize) -> Self {
         Self { demands: Demands::CS350, ..Self::comp385(servers) }
     }
 
-    /// Makes the network unreliable.
+    /// Returns these settings with a network that loses and delays messages.
     #[must_use]
     pub const fn unreliable(self) -> Self {
         Self { unreliable: true, ..self }
     }
 }
 
-/// A cluster of Raft servers on the test's network. Clones drive the same cluster.
+/// A cluster of Raft servers on the network of a test. Clones of this value control the same
+/// cluster.
 #[derive(Clone, Debug)]
 pub struct Cluster(labkit::Cluster<Rafts>);
 
@@ -78,13 +86,14 @@ impl Deref for Cluster {
     }
 }
 
-/// Makes and watches the servers of a [`Cluster`].
+/// The Raft-specific part of a [`Cluster`], which creates the servers and monitors them.
 pub struct Rafts {
     applied: Arc<Applied>,
     pub(super) observers: Arc<Observers>,
-    /// The consequence of a call that must return at once and does not.
-    pub(super) at_once: Severity,
-    /// When each server's state machine takes snapshots.
+    /// Whether a slow call to `make`, `start` or `kill` causes a warning or a failure.
+    pub(super) slow_call_severity: Severity,
+    /// For each server, the rule for when its state machine takes snapshots. `None` disables
+    /// snapshots.
     compactions: Vec<Option<Compaction>>,
 }
 
@@ -97,22 +106,23 @@ impl Servers for Rafts {
     ) -> Result<(RaftInstance, Server)> {
         let cluster = Cluster(cluster.clone());
         match cluster.lab().compactions[start.life.server] {
-            None => cluster.begin(start, |config| cluster.make(config)),
-            Some(compaction) => cluster.begin_compacting(start, compaction),
+            None => cluster.start_incarnation(start, |config| cluster.make_instance(config)),
+            Some(compaction) => cluster.start_compacting(start, compaction),
         }
     }
 
-    fn stop(cluster: &labkit::Cluster<Self>, life: Incarnation, instance: RaftInstance) {
-        cluster.lab().applied.retire(life.server);
-        Cluster(cluster.clone()).on_behalf(life.server, "kill", || instance.raft.kill());
+    fn stop(cluster: &labkit::Cluster<Self>, incarnation: Incarnation, instance: RaftInstance) {
+        cluster.lab().applied.retire(incarnation.server);
+        Cluster(cluster.clone())
+            .call_as_server(incarnation.server, "kill", || instance.raft.kill());
     }
 
     fn tap(&self, from: Incarnation, to: ServerId, end: ClientEnd) -> ClientEnd {
-        let end = end.with_requests(REQUESTS);
-        if !self.observers.tapped() {
+        let end = end.with_requests(RAFT_METHODS);
+        if !self.observers.needs_traffic() {
             return end;
         }
-        let tap = Outgoing::new(Arc::clone(&self.observers), from, to);
+        let tap = OutgoingTap::new(Arc::clone(&self.observers), from, to);
         end.tapped(Arc::new(tap)).describing(needs_description)
     }
 
@@ -122,24 +132,33 @@ impl Servers for Rafts {
 
     fn on_event(&self, event: ClusterEvent) {
         match event {
-            ClusterEvent::Connected(server, is) => self.observers.connects(server, is),
-            ClusterEvent::Reliable(is) => self.observers.reliable(is),
-            ClusterEvent::Reordering(is) => self.observers.reordering(is),
+            ClusterEvent::Connected(server, is_connected) => {
+                self.observers.on_connection_change(server, is_connected);
+            }
+            ClusterEvent::Reliable(is_reliable) => {
+                self.observers.on_reliability_change(is_reliable);
+            }
+            ClusterEvent::Reordering(is_reordering) => {
+                self.observers.on_reordering_change(is_reordering);
+            }
             ClusterEvent::Saved(..) => {}
-            ClusterEvent::CutOff(life) => self.observers.crashes(life),
-            ClusterEvent::CrashedAfterSave(life) => self.applied.retire(life.server),
-            ClusterEvent::Ending(life) => self.observers.safety.await_inspections(life.server),
+            ClusterEvent::CutOff(incarnation) => self.observers.on_crash(incarnation),
+            ClusterEvent::CrashedAfterSave(incarnation) => self.applied.retire(incarnation.server),
+            ClusterEvent::Ending(incarnation) => {
+                self.observers.safety.await_inspections(incarnation.server);
+            }
         }
     }
 }
 
 impl Cluster {
-    /// Starts and connects `setup.servers` servers.
+    /// Creates a cluster of `setup.servers` servers, and starts and connects them.
     pub fn new(ctx: &Context, setup: Setup) -> Result<Self> {
         Self::with_compactions(ctx, setup, vec![setup.compaction; setup.servers])
     }
 
-    /// Like [`new`](Self::new), but each server takes snapshots as its entry of `compactions` says.
+    /// Like [`new`](Self::new), but takes a separate snapshot rule for each server in
+    /// `compactions`.
     pub(super) fn with_compactions(
         ctx: &Context,
         setup: Setup,
@@ -148,44 +167,48 @@ impl Cluster {
         ctx.set_commits(0);
         ctx.network().reliable(!setup.unreliable);
         ctx.network().long_delays(setup.long_delays);
-        let observers = observers(ctx, setup);
+        let observers = create_observers(ctx, setup);
         let rafts = || Rafts {
             applied: Arc::new(Applied::new(ctx, setup.servers, Arc::clone(&observers))),
             observers,
-            at_once: setup.demands.at_once,
+            slow_call_severity: setup.demands.at_once,
             compactions,
         };
         labkit::Cluster::new(ctx, setup.servers, rafts).map(Self)
     }
 
-    /// The situations that servers got into, by numbers that mean nothing else; none unless the
-    /// setup wants them.
+    /// Returns opaque IDs of the situations that the servers have reached, as a measure of
+    /// coverage. A situation is a sequence of three events at one server. The list is empty unless
+    /// `Setup::situations` is enabled.
     pub fn situations(&self) -> Vec<u32> {
-        self.lab().observers.situations()
+        self.lab().observers.situation_ids()
     }
 
-    /// Waits for the next server that does this, for at most `timeout`; none where nobody looks
-    /// for situations.
+    /// Waits for the next server that performs the action `trigger`, and returns its ID. Returns
+    /// `None` if `timeout` expires or if the cluster does not track situations (see
+    /// `Setup::situations`).
     pub fn next(&self, trigger: Trigger, timeout: Duration) -> Option<ServerId> {
-        self.lab().observers.next(trigger)?.wait_timeout(timeout)
+        self.lab().observers.register_trigger(trigger)?.wait_timeout(timeout)
     }
 
-    pub(super) fn make(&self, config: Config) -> Option<RaftInstance> {
-        self.on_behalf(config.me, "make", || proxy::make(self.ctx().submission(), config))
+    pub(super) fn make_instance(&self, config: Config) -> Option<RaftInstance> {
+        self.call_as_server(config.me, "make", || {
+            proxy::create_server(self.ctx().submission(), config)
+        })
     }
 
-    /// Begins a life with the instance that `make` makes.
-    pub(super) fn begin(
+    /// Starts a new incarnation of a server, and calls `make` to create its Raft instance.
+    pub(super) fn start_incarnation(
         &self,
-        StartContext { life, peers, storage }: StartContext,
+        StartContext { life: incarnation, peers, storage }: StartContext,
         make: impl FnOnce(Config) -> Option<RaftInstance>,
     ) -> Result<(RaftInstance, Server)> {
         let (apply, messages) = channel::bounded(0);
-        self.lab().applied.watch(life, messages);
-        self.lab().observers.starts(life);
-        self.lab().observers.restores(life, &storage);
+        self.lab().applied.spawn_apply_reader(incarnation, messages);
+        self.lab().observers.on_start(incarnation);
+        self.lab().observers.on_restore(incarnation, &storage);
 
-        let config = Config { peers, me: life.server, persister: storage, apply };
+        let config = Config { peers, me: incarnation.server, persister: storage, apply };
         let instance =
             make(config).ok_or_else(|| self.ctx().failure("the submission has no Raft"))?;
         let inspector = instance.internals.clone().map(|internals| -> Inspector {
@@ -198,47 +221,54 @@ impl Cluster {
                 })
             })
         });
-        Ok(self.serve(life, instance, inspector))
+        Ok(self.attach_rpc_server(incarnation, instance, inspector))
     }
 
-    /// Begins a life whose state machine takes snapshots.
-    pub(super) fn begin_compacting(
+    /// Starts a new incarnation of a server whose state machine takes snapshots.
+    pub(super) fn start_compacting(
         &self,
-        StartContext { life, peers, storage }: StartContext,
+        StartContext { life: incarnation, peers, storage }: StartContext,
         compaction: Compaction,
     ) -> Result<(RaftInstance, Server)> {
-        let env = Env { peers, storage, events: self.lab().applied.listen(life) };
-        self.lab().observers.starts(life);
-        self.lab().observers.restores(life, &env.storage);
-        let make =
-            || proxy::make_compacting(self.ctx().submission(), (life.server, compaction), env);
+        let env =
+            Env { peers, storage, events: self.lab().applied.snapshot_event_sink(incarnation) };
+        self.lab().observers.on_start(incarnation);
+        self.lab().observers.on_restore(incarnation, &env.storage);
+        let make = || {
+            proxy::create_compacting_server(
+                self.ctx().submission(),
+                (incarnation.server, compaction),
+                env,
+            )
+        };
         let (instance, inspector) = self
-            .on_behalf(life.server, "make", make)
+            .call_as_server(incarnation.server, "make", make)
             .ok_or_else(|| self.ctx().failure("the submission's Raft takes no snapshots"))?;
-        Ok(self.serve(life, instance, Some(inspector)))
+        Ok(self.attach_rpc_server(incarnation, instance, Some(inspector)))
     }
 
-    /// Adds the server that answers the peers of `instance`, and is watched.
-    fn serve(
+    /// Creates the RPC server that handles requests to `instance`, and returns it together with the
+    /// instance. The observers see the requests if they need the traffic.
+    fn attach_rpc_server(
         &self,
-        life: Incarnation,
+        incarnation: Incarnation,
         instance: RaftInstance,
         inspector: Option<Inspector>,
     ) -> (RaftInstance, Server) {
         let services = Arc::clone(&instance.raft).services();
         let mut services = services.into_iter().fold(Server::new(), Server::service);
-        if self.lab().observers.tapped() {
+        if self.lab().observers.needs_traffic() {
             let observers = Arc::clone(&self.lab().observers);
             if inspector.is_some() {
-                observers.opens(life);
+                observers.mark_inspectable(incarnation);
             }
-            let tap = Arc::new(Incoming { observers, at: life, inspector });
+            let tap = Arc::new(IncomingTap { observers, receiver: incarnation, inspector });
             services = services.tapped(tap).describing(needs_description);
         }
         (instance, services)
     }
 
-    /// See [`labkit::Cluster::client`].
+    /// Spawns a client thread that runs `f` on this cluster. See [`labkit::Cluster::client`].
     #[track_caller]
     pub fn client<T: Send + 'static>(
         &self,
@@ -248,7 +278,8 @@ impl Cluster {
         self.0.client(name, |cluster| f(&Self(cluster.clone())))
     }
 
-    /// See [`labkit::Cluster::background`].
+    /// Spawns a thread that runs `f` and may still be running when the test ends. See
+    /// [`labkit::Cluster::background`].
     #[track_caller]
     pub fn background<T: Send + 'static>(
         &self,
@@ -258,28 +289,30 @@ impl Cluster {
         self.0.background(name, |cluster| f(&Self(cluster.clone())))
     }
 
-    /// The entries that the servers have applied.
+    /// Returns the record of the entries that the servers have applied.
     pub fn applied(&self) -> &Applied {
         &self.lab().applied
     }
 }
 
-/// Those who watch the whole run of a cluster, as far as the test wants them.
-fn observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
+/// Creates the observers that monitor a cluster during the whole run. `ctx` and `setup` determine
+/// which observers are enabled.
+fn create_observers(ctx: &Context, setup: Setup) -> Arc<Observers> {
     let Setup { servers, unreliable, demands, situations, .. } = setup;
-    let requests_per_s = HEARTBEATS.configured().map(|own| own as u32);
+    let requests_per_s = HEARTBEATS.configured().map(|limit| limit as u32);
     let leader_within = NEW_LEADER.configured().map(Duration::from_secs_f64);
     let demands = Demands {
-        requests_per_s: demands.requests_per_s.map(|usual| requests_per_s.unwrap_or(usual)),
-        leader_within: demands.leader_within.map(|usual| leader_within.unwrap_or(usual)),
+        requests_per_s: demands.requests_per_s.map(|default| requests_per_s.unwrap_or(default)),
+        leader_within: demands.leader_within.map(|default| leader_within.unwrap_or(default)),
         ..demands
     };
-    let tapped = ctx.checkers();
+    let checks_traffic = ctx.checkers();
     let safety = Arc::new(Safety::new(ctx, servers, setup.compaction.is_some()));
-    let demands = tapped.then(|| Watcher::new(ctx, &safety, demands, servers, !unreliable));
-    let situations = (tapped && situations).then(|| Situations::new(servers));
-    let observers = Arc::new(Observers::new(safety, tapped, demands, situations));
-    let watching = Arc::clone(&observers);
-    ctx.set_monitor(move || watching.watched());
+    let demands =
+        checks_traffic.then(|| DemandChecker::new(ctx, &safety, demands, servers, !unreliable));
+    let situations = (checks_traffic && situations).then(|| SituationTracker::new(servers));
+    let observers = Arc::new(Observers::new(safety, checks_traffic, demands, situations));
+    let monitored = Arc::clone(&observers);
+    ctx.set_monitor(move || monitored.property_checks());
     observers
 }

@@ -1,4 +1,5 @@
-//! Workload: commands started on a leader at once, from as many threads.
+//! A workload that submits several commands to a leader at the same time, each from a separate
+//! thread.
 
 use labkit::Result;
 use labkit::threads::join;
@@ -9,41 +10,41 @@ use raft_api::{Command, ServerId, Started, Term};
 use super::Cluster;
 use crate::limits::TRIES;
 
-/// Pause between tries.
-const PAUSE: Duration = Duration::from_secs(3);
-/// The commands.
+/// Delay before the test retries after a term change.
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+/// The values of the five commands that are submitted concurrently.
 const COMMANDS: std::ops::Range<i64> = 100..105;
 
-/// The steps of [`concurrent_starts`].
+/// Descriptions of the steps of the [`concurrent_starts`] workload.
 pub const CONCURRENT_STARTS_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Start five commands on the leader at once, from five threads",
     "3. Expect all of them committed by all servers in that term",
 ];
 
-/// Commands that come before those that are started at once.
+/// Specifies whether the test submits an extra command before the concurrent commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prelude {
-    /// None (COMP385).
+    /// The test submits no extra command (COMP385).
     Nothing,
-    /// One more command, started first (CS350).
+    /// The test submits one extra command before the concurrent commands (CS350).
     OneCommand,
 }
 
-/// Starts five commands on the leader at once and expects all of them to be committed by every
-/// server in the leader's term. A try during which the term changes does not count.
+/// Submits five commands to the leader concurrently, and checks that every server commits all of
+/// them in the leader's term. If the term changes during an attempt, the test tries again.
 pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
     let tries = TRIES.count() as u32;
     let since = labrt::world::elapsed();
     for number in 1..=tries {
         if number > 1 {
-            thread::sleep(PAUSE);
+            thread::sleep(RETRY_DELAY);
         }
         cluster.ctx().round(number, tries);
         cluster.step(1);
         let leader = cluster.one_leader()?;
         if let Some(term) = leading_term(cluster, leader, prelude)
-            && try_in_term(cluster, leader, term)?
+            && try_commit_in_term(cluster, leader, term)?
         {
             cluster.ctx().rounds_over();
             return Ok(());
@@ -52,38 +53,40 @@ pub fn concurrent_starts(cluster: &Cluster, prelude: Prelude) -> Result {
     Err(cluster.ctx().failure(format!(
         "expected the term to stay the same while five commands are committed; it changed in each \
          of {tries} tries, {} s apart, although nothing failed{}",
-        PAUSE.as_secs(),
-        cluster.why_nobody_leads(since)
+        RETRY_DELAY.as_secs(),
+        cluster.no_leader_reason(since)
     )))
 }
 
-/// The term that the leader leads; none if it no longer does.
+/// Returns the term in which `leader` is the leader, or `None` if that server is no longer the
+/// leader.
 fn leading_term(cluster: &Cluster, leader: ServerId, prelude: Prelude) -> Option<Term> {
     match prelude {
         Prelude::OneCommand => Some(cluster.submit(leader, &Command::Int(1))?.term),
         Prelude::Nothing => {
-            let (term, leads) = cluster.state(leader)?;
-            leads.then_some(term)
+            let (term, is_leader) = cluster.state(leader)?;
+            is_leader.then_some(term)
         }
     }
 }
 
-/// Whether all five were committed; false when the term changed.
-fn try_in_term(cluster: &Cluster, leader: ServerId, term: Term) -> Result<bool> {
+/// Submits the five commands concurrently and waits for them. Returns `true` if all were committed,
+/// and `false` if the term changed.
+fn try_commit_in_term(cluster: &Cluster, leader: ServerId, term: Term) -> Result<bool> {
     cluster.step(2);
-    let answers = start_together(cluster, leader);
+    let responses = submit_concurrently(cluster, leader);
     if !cluster.all_in(term) {
         return Ok(false);
     }
 
     cluster.step(3);
     let mut committed = Vec::new();
-    for (command, started) in COMMANDS.zip(answers) {
+    for (command, started) in COMMANDS.zip(responses) {
         let Some(Started { index, .. }) = started.filter(|started| started.term == term) else {
             return Err(cluster.ctx().failure(format!(
                 "expected server {leader}, which leads term {term} throughout, to accept command \
                  {command} in it; it {}",
-                started.map_or("refused".to_string(), |s| format!("says term {}", s.term)),
+                started.map_or("refused".to_string(), |entry| format!("says term {}", entry.term)),
             )));
         };
         match cluster.wait(index, cluster.size(), Some(term))? {
@@ -91,18 +94,19 @@ fn try_in_term(cluster: &Cluster, leader: ServerId, term: Term) -> Result<bool> 
             None => return Ok(false),
         }
     }
-    match COMMANDS.map(Command::Int).find(|c| !committed.contains(c)) {
+    match COMMANDS.map(Command::Int).find(|command| !committed.contains(command)) {
         None => Ok(true),
         Some(missing) => Err(cluster.ctx().failure(format!(
             "expected commands 100 to 104 at the indices that the leader gave them; {missing} is \
              missing among {}",
-            list(&committed)
+            format_commands(&committed)
         ))),
     }
 }
 
-/// Starts each command from a thread of its own; their answers, in order of the commands.
-fn start_together(cluster: &Cluster, leader: ServerId) -> Vec<Option<Started>> {
+/// Submits each command to `leader` from a separate thread. Returns the responses in the order of
+/// the commands.
+fn submit_concurrently(cluster: &Cluster, leader: ServerId) -> Vec<Option<Started>> {
     let clients: Vec<_> = COMMANDS
         .map(|command| {
             cluster.client(format!("client {command}"), move |cluster| {
@@ -113,8 +117,8 @@ fn start_together(cluster: &Cluster, leader: ServerId) -> Vec<Option<Started>> {
     clients.into_iter().map(join).collect()
 }
 
-/// "100, 102, 103".
-pub(crate) fn list(commands: &[Command]) -> String {
+/// Formats `commands` as a comma-separated list, such as "100, 102, 103".
+pub(crate) fn format_commands(commands: &[Command]) -> String {
     let texts: Vec<String> = commands.iter().map(ToString::to_string).collect();
     texts.join(", ")
 }

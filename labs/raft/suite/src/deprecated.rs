@@ -1,4 +1,4 @@
-//! Earlier names of public items, which courses' suites may still use.
+//! Deprecated aliases of renamed public items. Test suites written by courses may still use them.
 
 #[doc(hidden)]
 #[deprecated = "renamed to `DEFAULT`"]

@@ -1,4 +1,4 @@
-//! Workload: commands whose RPCs, or their bytes, are counted.
+//! Workloads that count how many RPCs and bytes a cluster needs to commit commands.
 
 use labkit::Result;
 use labkit::{Failure, Limit};
@@ -11,12 +11,13 @@ use rand::RngExt;
 use super::{Cluster, election_time};
 use crate::limits::{AGREEMENT_RPCS, FIRST_LEADER_RPCS, IDLE_RPCS, OTHER_BYTES, TRIES};
 
-/// Pause between tries.
-const PAUSE: Duration = Duration::from_secs(3);
-/// Commands started on the leader; all but the last are waited for.
-const COMMANDS: usize = 12;
+/// Delay before the test retries after a term change.
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+/// Number of commands that are submitted to the leader. The test waits for all except the last
+/// command.
+const COMMAND_COUNT: usize = 12;
 
-/// The steps of [`rpc_efficiency`].
+/// Descriptions of the steps of the [`rpc_efficiency`] workload.
 pub const RPC_EFFICIENCY_STEPS: &[&str] = &[
     "1. Wait for the first leader: it takes 1 to 30 RPCs",
     "2. Count the RPCs received so far",
@@ -25,52 +26,54 @@ pub const RPC_EFFICIENCY_STEPS: &[&str] = &[
     "5. Expect at most 60 RPCs in a second of idleness",
 ];
 
-/// The steps of [`rpc_bytes`].
+/// Descriptions of the steps of the [`rpc_bytes`] workload.
 pub const RPC_BYTES_STEPS: &[&str] = &[
     "1. Agree on a small command",
     "2. Agree on ten commands of 5000 bytes and expect them at consecutive indices",
     "3. Expect each command to have travelled to each server once",
 ];
 
-/// Large commands,
+/// Number of large commands that `rpc_bytes` submits.
 const LARGE_COMMANDS: u64 = 10;
-/// of so many bytes.
-const LARGE: usize = 5000;
+/// Size of each large command, in bytes.
+const COMMAND_SIZE: usize = 5000;
 
-/// The result of one try.
-enum Try {
-    /// RPCs received in total when the commands were committed.
+/// The result of one attempt to commit all commands within a single term.
+enum AttemptResult {
+    /// The commands were committed. The value is the total number of RPCs received by then.
     Committed(u64),
-    /// An election came between.
+    /// An election interrupted the attempt.
     TermChanged,
 }
 
-/// Counts the RPCs for an election, for twelve commands and in idleness, with three servers.
+/// Counts the RPCs that three servers need for an election, for twelve commands, and while idle.
 ///
-/// The commands are also expected at consecutive indices, as they were started: COMP385's tester
-/// does not look, CS350's does, and the paper wants it (Leader Append-Only, Figure 3).
+/// Also checks that the commands get consecutive indices in the order of submission. The original
+/// CS350 tester checks this, and the COMP385 tester does not. The paper requires it (Leader
+/// Append-Only, Figure 3).
 pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.one_leader()?;
-    let received = rpcs(cluster);
-    let most = FIRST_LEADER_RPCS.count();
-    if !(1..=most).contains(&received) {
-        let message = format!("expected 1 to {most} RPCs until the first leader, got {received}");
-        return Err(too_many(cluster, &FIRST_LEADER_RPCS, message));
+    let received = rpc_count(cluster);
+    let max_rpcs = FIRST_LEADER_RPCS.count();
+    if !(1..=max_rpcs).contains(&received) {
+        let message =
+            format!("expected 1 to {max_rpcs} RPCs until the first leader, got {received}");
+        return Err(too_many_rpcs(cluster, &FIRST_LEADER_RPCS, message));
     }
 
     let received = commit_in_one_term(cluster)?;
 
     cluster.step(5);
     thread::sleep(election_time());
-    let idle = rpcs(cluster) - received;
-    let most = IDLE_RPCS.count();
-    if idle > most {
-        return Err(too_many(
+    let idle = rpc_count(cluster) - received;
+    let max_rpcs = IDLE_RPCS.count();
+    if idle > max_rpcs {
+        return Err(too_many_rpcs(
             cluster,
             &IDLE_RPCS,
             format!(
-                "expected at most {most} RPCs in {} s of idleness, got {idle}",
+                "expected at most {max_rpcs} RPCs in {} s of idleness, got {idle}",
                 election_time().as_secs_f64()
             ),
         ));
@@ -78,36 +81,39 @@ pub fn rpc_efficiency(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-fn too_many(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
-    FewRpcs.broken(over(cluster, limit, message))
+fn too_many_rpcs(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
+    FewRpcs.broken(limit_exceeded(cluster, limit, message))
 }
 
-/// The failure of a run that has sent more than `limit` allows, with what it has sent.
-fn over(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
-    let sent = cluster.lab().observers.safety.note(|checkers| checkers.requests_by_kind());
+/// Creates the failure for a run that has sent more than `limit` allows. The details list the
+/// requests that the servers sent, and explain how to raise the limit.
+fn limit_exceeded(cluster: &Cluster, limit: &Limit, message: String) -> Failure {
+    let sent = cluster.lab().observers.safety.with_checkers(|checkers| checkers.requests_by_kind());
     let sent = (!sent.is_empty()).then(|| format!("since their start, the servers sent {sent}"));
-    let raise = format!(
+    let hint = format!(
         "a course can raise this limit: `limits.{}` under [suites.ID] in grader.toml",
         limit.name
     );
-    Failure { details: sent.into_iter().chain([raise]).collect(), ..cluster.ctx().failure(message) }
+    Failure { details: sent.into_iter().chain([hint]).collect(), ..cluster.ctx().failure(message) }
 }
 
-/// The RPCs received so far. An RPC is two messages, so a one-way message counts as half of one.
-fn rpcs(cluster: &Cluster) -> u64 {
+/// Returns the number of RPCs received so far. An RPC consists of two messages, so a one-way
+/// message counts as half an RPC.
+fn rpc_count(cluster: &Cluster) -> u64 {
     let one_way = cluster.ctx().network().one_way_count();
     cluster.rpcs_received().saturating_sub(one_way / 2)
 }
 
-/// RPCs received in total when the commands of the first undisturbed try were committed.
+/// Commits the commands, and retries if the term changes. Returns the total number of RPCs received
+/// when the commands were committed.
 fn commit_in_one_term(cluster: &Cluster) -> Result<u64> {
     let tries = TRIES.count() as u32;
     for number in 1..=tries {
         if number > 1 {
-            thread::sleep(PAUSE);
+            thread::sleep(RETRY_DELAY);
         }
         cluster.ctx().round(number, tries);
-        if let Try::Committed(received) = try_once(cluster)? {
+        if let AttemptResult::Committed(received) = try_once(cluster)? {
             cluster.ctx().rounds_over();
             return Ok(received);
         }
@@ -115,31 +121,31 @@ fn commit_in_one_term(cluster: &Cluster) -> Result<u64> {
     Err(cluster.ctx().failure(format!(
         "expected the term to stay the same while twelve commands are committed; it changed in \
          each of {tries} tries, {} s apart, although nothing failed",
-        PAUSE.as_secs()
+        RETRY_DELAY.as_secs()
     )))
 }
 
-fn try_once(cluster: &Cluster) -> Result<Try> {
+fn try_once(cluster: &Cluster) -> Result<AttemptResult> {
     cluster.step(2);
     let leader = cluster.one_leader()?;
-    let before = rpcs(cluster);
+    let before = rpc_count(cluster);
 
     cluster.step(3);
     let commands: Vec<Command> = {
         let mut rng = labrt::rand::rng();
-        (0..COMMANDS).map(|_| Command::Int(rng.random_range(0..1 << 31))).collect()
+        (0..COMMAND_COUNT).map(|_| Command::Int(rng.random_range(0..1 << 31))).collect()
     };
-    let Some((first, term)) = start_in_one_term(cluster, leader, &commands)? else {
-        return Ok(Try::TermChanged);
+    let Some((first, term)) = submit_in_one_term(cluster, leader, &commands)? else {
+        return Ok(AttemptResult::TermChanged);
     };
-    for (index, command) in (first..).zip(&commands).take(COMMANDS - 1) {
+    for (index, command) in (first..).zip(&commands).take(COMMAND_COUNT - 1) {
         match cluster.wait(index, cluster.size(), Some(term))? {
-            None => return Ok(Try::TermChanged),
-            Some(seen) if seen == *command => {}
-            Some(seen) => {
+            None => return Ok(AttemptResult::TermChanged),
+            Some(applied) if applied == *command => {}
+            Some(applied) => {
                 return Err(cluster.ctx().failure(format!(
                     "expected command {command} at index {index}, where the leader of term {term} \
-                     had put it; {seen} was applied there"
+                     had put it; {applied} was applied there"
                 )));
             }
         }
@@ -147,25 +153,26 @@ fn try_once(cluster: &Cluster) -> Result<Try> {
 
     cluster.step(4);
     if !cluster.all_in(term) {
-        return Ok(Try::TermChanged);
+        return Ok(AttemptResult::TermChanged);
     }
-    let received = rpcs(cluster);
-    let most = AGREEMENT_RPCS.count();
-    if received - before > most {
-        return Err(too_many(
+    let received = rpc_count(cluster);
+    let max_rpcs = AGREEMENT_RPCS.count();
+    if received - before > max_rpcs {
+        return Err(too_many_rpcs(
             cluster,
             &AGREEMENT_RPCS,
             format!(
-                "expected at most {most} RPCs for {COMMANDS} commands, got {}",
+                "expected at most {max_rpcs} RPCs for {COMMAND_COUNT} commands, got {}",
                 received - before
             ),
         ));
     }
-    Ok(Try::Committed(received))
+    Ok(AttemptResult::Committed(received))
 }
 
-/// Starts the commands; the index of the first and their term, or none if the term changed.
-fn start_in_one_term(
+/// Submits `commands` to `leader`, and checks that they get consecutive indices. Returns the index
+/// and term of the first command, or `None` if the leader refuses a command or the term changes.
+fn submit_in_one_term(
     cluster: &Cluster,
     leader: ServerId,
     commands: &[Command],
@@ -185,7 +192,8 @@ fn start_in_one_term(
     Ok(first.map(|started| (started.index, started.term)))
 }
 
-/// Counts the bytes of the RPCs for a few large commands: no server should be sent a command twice.
+/// Counts the RPC bytes that the cluster needs for several large commands. A leader should not send
+/// the same command to a server twice.
 pub fn rpc_bytes(cluster: &Cluster) -> Result {
     cluster.step(1);
     let first = cluster.agree_at_once(99, cluster.size())?;
@@ -193,28 +201,35 @@ pub fn rpc_bytes(cluster: &Cluster) -> Result {
 
     cluster.step(2);
     for expected in first + 1..=first + LARGE_COMMANDS {
-        let index = cluster.agree_at_once(random_text(LARGE), cluster.size())?;
+        let index = cluster.agree_at_once(random_text(COMMAND_SIZE), cluster.size())?;
         if index != expected {
             let message = format!(
-                "expected a command of {LARGE} bytes at index {expected}; it is at index {index}"
+                "expected a command of {COMMAND_SIZE} bytes at index {expected}; it is at index \
+                 {index}"
             );
-            return Err(cluster.misplaced(index, message));
+            return Err(cluster.wrong_index_failure(index, message));
         }
     }
 
     cluster.step(3);
     let sent = cluster.ctx().network().total_bytes() - before;
-    let most = cluster.size() as u64 * LARGE_COMMANDS * LARGE as u64 + OTHER_BYTES.count();
-    if sent > most {
-        return Err(FewBytes.broken(over(cluster, &OTHER_BYTES, format!(
-            "expected at most {most} bytes in RPCs for {LARGE_COMMANDS} commands of {LARGE} bytes \
-             each, got {sent}"
-        ))));
+    let max_bytes =
+        cluster.size() as u64 * LARGE_COMMANDS * COMMAND_SIZE as u64 + OTHER_BYTES.count();
+    if sent > max_bytes {
+        return Err(FewBytes.broken(limit_exceeded(
+            cluster,
+            &OTHER_BYTES,
+            format!(
+                "expected at most {max_bytes} bytes in RPCs for {LARGE_COMMANDS} commands of \
+             {COMMAND_SIZE} bytes each, got {sent}"
+            ),
+        )));
     }
     Ok(())
 }
 
-/// A text of so many letters that no other command will equal.
+/// Returns a command that consists of `bytes` random letters. A long random command is unique in
+/// practice.
 pub(super) fn random_text(bytes: usize) -> Command {
     let mut rng = labrt::rand::rng();
     let text: String = (0..bytes).map(|_| char::from(rng.random_range(b'a'..=b'z'))).collect();

@@ -1,4 +1,4 @@
-//! Workload: elections, without and with servers that are cut off.
+//! Workloads that test leader election, with and without disconnected servers.
 
 use labkit::Result;
 use labrt::thread;
@@ -7,39 +7,42 @@ use raft_api::ServerId;
 
 use super::{Cluster, election_time};
 
-/// The expectation of a leader and its term while nothing fails.
+/// Specifies whether a test expects the leader and its term to stay the same while nothing fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderStability {
-    /// Both last (COMP385), unless a leader that was cut off comes back and has stepped down.
+    /// The leader and its term must stay the same (COMP385). The exception is when a disconnected
+    /// former leader steps down and then reconnects.
     Lasting,
-    /// There is a leader, whichever; a term that changed is worth a warning (CS350).
+    /// Any server may be the leader. A term change only causes a warning (CS350).
     Any,
 }
 
 impl LeaderStability {
-    /// Expects `leader` to lead still, or some server to lead; returns who does.
-    fn expect(self, cluster: &Cluster, leader: ServerId) -> Result<ServerId> {
+    /// Checks that `leader` is still the leader (for `Lasting`), or that any server is the leader
+    /// (for `Any`). Returns the current leader.
+    fn expect_leader(self, cluster: &Cluster, leader: ServerId) -> Result<ServerId> {
         match self {
             Self::Lasting => cluster.still_leads(leader).map(|()| leader),
             Self::Any => cluster.one_leader(),
         }
     }
 
-    /// Reconnects `back`, which has led and was cut off since. Returns what to expect of the
-    /// present leader then.
+    /// Reconnects `old_leader`, which was disconnected while it was the leader. Returns whether the
+    /// current leader is expected to stay the leader afterwards.
     ///
-    /// A leader that goes on to lead its term while it is cut off comes back in an old term, and
-    /// deposes nobody. One that has stepped down meanwhile, since no majority answers it (§6.2 of
-    /// Ongaro's thesis), may have stood for election in later terms, and whoever leads has to
-    /// follow it there (§5.1): then any one leader is right.
-    fn after_return(self, cluster: &Cluster, back: ServerId) -> Self {
-        let lasting = self == Self::Lasting && cluster.state(back).is_some_and(|(_, leads)| leads);
-        cluster.connect(back);
-        if lasting { Self::Lasting } else { Self::Any }
+    /// If `old_leader` still claims leadership, it returns with an old term and cannot depose the
+    /// current leader. It may instead have stepped down because no majority answered it (§6.2 of
+    /// Ongaro's thesis), and started elections in later terms. The current leader must then move to
+    /// the later term (§5.1), so any server may become the leader.
+    fn reconnect_old_leader(self, cluster: &Cluster, old_leader: ServerId) -> Self {
+        let is_lasting = self == Self::Lasting
+            && cluster.state(old_leader).is_some_and(|(_, is_leader)| is_leader);
+        cluster.connect(old_leader);
+        if is_lasting { Self::Lasting } else { Self::Any }
     }
 }
 
-/// Three servers elect a leader, and nothing fails.
+/// Checks that three servers elect a leader when nothing fails.
 pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     cluster.step(1);
 
@@ -57,25 +60,26 @@ pub fn without_failure(cluster: &Cluster, stability: LeaderStability) -> Result 
 
     cluster.step(4);
     thread::sleep(2 * election_time());
-    let later = cluster.same_term()?;
-    if later != term {
-        let changed = format!(
-            "expected term {term} to last, since nothing failed; after {} s it is term {later}{}",
+    let new_term = cluster.same_term()?;
+    if new_term != term {
+        let message = format!(
+            "expected term {term} to last, since nothing failed; after {} s it is term \
+             {new_term}{}",
             (2 * election_time()).as_secs_f64(),
-            cluster.why_leader_changed()
+            cluster.leader_change_reason()
         );
         match stability {
-            LeaderStability::Lasting => return Err(cluster.ctx().overdue(changed)),
-            LeaderStability::Any => cluster.ctx().warn(changed),
+            LeaderStability::Lasting => return Err(cluster.ctx().overdue(message)),
+            LeaderStability::Any => cluster.ctx().warn(message),
         }
     }
 
     cluster.step(5);
-    stability.expect(cluster, leader)?;
+    stability.expect_leader(cluster, leader)?;
     Ok(())
 }
 
-/// Three servers: leaders are cut off and come back.
+/// Checks the elections among three servers while leaders are disconnected and reconnected.
 pub fn with_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     cluster.step(1);
     let first = cluster.one_leader()?;
@@ -87,10 +91,10 @@ pub fn with_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     let second = cluster.one_leader()?;
 
     cluster.step(4);
-    let returned = stability.after_return(cluster, first);
+    let expectation = stability.reconnect_old_leader(cluster, first);
 
     cluster.step(5);
-    let second = returned.expect(cluster, second)?;
+    let second = expectation.expect_leader(cluster, second)?;
 
     cluster.step(6);
     let successor = cluster.after(second, 1);
@@ -107,18 +111,18 @@ pub fn with_failure(cluster: &Cluster, stability: LeaderStability) -> Result {
     let third = cluster.one_leader()?;
 
     cluster.step(10);
-    let returned = stability.after_return(cluster, second);
+    let expectation = stability.reconnect_old_leader(cluster, second);
 
     cluster.step(11);
-    returned.expect(cluster, third)?;
+    expectation.expect_leader(cluster, third)?;
     Ok(())
 }
 
-/// How often [`in_turn`] cuts the leader off. Of three servers one can lead for the first time in
-/// each of the first two of these rounds, and in the others who has led before must lead again.
-const TURNS: u32 = 8;
+/// Number of times that [`in_turn`] disconnects the leader. With three servers, at most two of
+/// these rounds can elect a server for the first time. The other rounds must elect a former leader.
+const LEADER_CHANGES: u32 = 8;
 
-/// The steps of [`in_turn`].
+/// Descriptions of the steps of the [`in_turn`] workload.
 pub const IN_TURN_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Disconnect the leader",
@@ -126,13 +130,14 @@ pub const IN_TURN_STEPS: &[&str] = &[
     "4. Reconnect the old one, and agree on another",
 ];
 
-/// Three servers: the leader is cut off, again and again, so that who has led must lead again.
+/// Repeatedly disconnects the leader of three servers, so that former leaders must be elected
+/// again.
 pub fn in_turn(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.one_leader()?;
 
-    for round in 1..=TURNS {
-        cluster.ctx().round(round, TURNS);
+    for round in 1..=LEADER_CHANGES {
+        cluster.ctx().round(round, LEADER_CHANGES);
         cluster.step(2);
         let leader = cluster.one_leader()?;
         cluster.disconnect(leader);
@@ -149,10 +154,10 @@ pub fn in_turn(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// How often [`many`] cuts servers off.
+/// Number of rounds in which [`many`] disconnects random servers.
 const ROUNDS: u32 = 9;
 
-/// The steps of [`many`].
+/// Descriptions of the steps of the [`many`] workload.
 pub const MANY_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Disconnect up to three random servers",
@@ -161,8 +166,8 @@ pub const MANY_STEPS: &[&str] = &[
     "5. Wait for a leader",
 ];
 
-/// Seven servers: up to three of them, drawn at random, are cut off, again and again. The others
-/// are a majority.
+/// Repeatedly disconnects up to three random servers out of seven, and checks that the remaining
+/// majority has a leader.
 pub fn many(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.one_leader()?;
@@ -170,14 +175,14 @@ pub fn many(cluster: &Cluster) -> Result {
     for round in 1..=ROUNDS {
         cluster.ctx().round(round, ROUNDS);
         cluster.step(2);
-        let drawn = [(); 3].map(|()| cluster.random_server());
-        cluster.disconnect_all(drawn);
+        let disconnected = [(); 3].map(|()| cluster.random_server());
+        cluster.disconnect_all(disconnected);
 
         cluster.step(3);
         cluster.one_leader()?;
 
         cluster.step(4);
-        cluster.connect_all(drawn);
+        cluster.connect_all(disconnected);
     }
     cluster.ctx().rounds_over();
 

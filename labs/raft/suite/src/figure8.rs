@@ -1,9 +1,9 @@
-//! Workload: the situation of the paper's Figure 8, very often.
+//! A workload that tries many times to produce the situation in Figure 8 of the Raft paper.
 //!
-//! A leader that has just accepted a command fails, mostly before the command is committed. When
-//! too few servers are left for a majority, one comes back, perhaps with entries that were never
-//! committed. A server that counts replicas of an old term's entry as a commit (Figure 8, c and d;
-//! §5.4.2) sooner or later applies what another server then overwrites.
+//! A leader fails just after it has accepted a command, usually before the command is committed.
+//! When too few servers remain for a majority, one server recovers, possibly with uncommitted
+//! entries. A faulty leader commits an entry of an earlier term by counting its replicas (Figure 8,
+//! c and d; §5.4.2). Such a leader eventually applies an entry that another server then overwrites.
 
 use labkit::Result;
 use labrt::thread;
@@ -14,7 +14,7 @@ use rand::RngExt;
 use super::Cluster;
 use super::agree::random_command;
 
-/// The steps of [`Figure8`].
+/// Descriptions of the steps of the [`Figure8`] workload.
 pub const FIGURE8_STEPS: &[&str] = &[
     "1. Start a command on every server; the one that accepts leads",
     "2. Sleep briefly in 90 % of the rounds, longer in the others",
@@ -23,47 +23,52 @@ pub const FIGURE8_STEPS: &[&str] = &[
     "5. Bring all servers back and agree once more, on five",
 ];
 
-/// How a leader fails.
+/// The way in which the workload makes a leader fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// It crashes, and comes back by a restart.
+    /// The leader crashes, and is later restarted.
     Crash,
-    /// It is disconnected, and comes back by being connected.
+    /// The leader is disconnected, and is later reconnected.
     Disconnect,
 }
 
-/// Which server comes back when fewer than a majority are up.
+/// Specifies how the workload chooses a server to recover when fewer than a majority of the servers
+/// are up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RestartChoice {
-    /// One of those that are down (COMP385).
+    /// Choose a random server among the servers that are down (COMP385).
     OneThatIsDown,
-    /// Any server is drawn; nothing happens if that one is up (CS350).
+    /// Choose a random server among all servers, and do nothing if that server is already up
+    /// (CS350).
     IfDrawn,
 }
 
-/// The workload. Where two courses differ, they differ in these values.
+/// The parameters of the workload that reproduces Figure 8 of the Raft paper. Each course uses
+/// different values.
 #[derive(Clone, Copy, Debug)]
 pub struct Figure8 {
-    /// How often a command is started and the leader may fail.
+    /// Number of iterations. In each iteration, a command is submitted and the leader may fail.
     pub iterations: u32,
-    /// Longest sleep of most iterations, in milliseconds; each is uniform from 0.
+    /// Maximum duration of a short sleep, in milliseconds. Most iterations sleep for a uniformly
+    /// random time between 0 and this value.
     pub short_ms: u64,
-    /// Longest sleep of the others, in milliseconds.
+    /// Maximum duration of a long sleep, in milliseconds.
     pub long_ms: u64,
     /// Percentage of iterations with a long sleep.
     pub long_percent: u32,
-    /// How a leader fails.
+    /// Whether a failing leader crashes or is disconnected.
     pub fault: Fault,
-    /// Percentage of iterations with a leader in which it fails.
+    /// Probability, in percent, that the leader fails in an iteration that has a leader.
     pub fault_percent: u32,
-    /// The server that comes back.
+    /// How to choose the server that recovers when fewer than a majority of the servers are up.
     pub restart_choice: RestartChoice,
-    /// The iteration, counted from 0, from which replies are reordered; none for never.
+    /// The zero-based iteration at which the network starts to reorder replies, or `None` to
+    /// disable reordering.
     pub reorder_from: Option<u32>,
 }
 
 impl Figure8 {
-    /// COMP385's values on a reliable network.
+    /// The parameters that COMP385 uses on a reliable network.
     pub const COMP385: Self = Self {
         iterations: 1000,
         short_ms: 14,
@@ -75,15 +80,15 @@ impl Figure8 {
         reorder_from: None,
     };
 
-    /// COMP385's values on an unreliable network.
+    /// The parameters that COMP385 uses on an unreliable network.
     pub const COMP385_UNRELIABLE: Self =
         Self { fault_percent: 50, reorder_from: Some(200), ..Self::COMP385 };
 
-    /// CS350's values on a reliable network.
+    /// The parameters that CS350 uses on a reliable network.
     pub const CS350: Self =
         Self { short_ms: 12, restart_choice: RestartChoice::IfDrawn, ..Self::COMP385 };
 
-    /// CS350's values on an unreliable network.
+    /// The parameters that CS350 uses on an unreliable network.
     pub const CS350_UNRELIABLE: Self = Self {
         fault: Fault::Disconnect,
         fault_percent: 50,
@@ -99,30 +104,31 @@ impl Figure8 {
                 cluster.long_reordering(true);
             }
             cluster.ctx().round(iteration + 1, self.iterations);
-            self.iterate(cluster)?;
+            self.run_iteration(cluster)?;
         }
         cluster.ctx().rounds_over();
 
         cluster.step(5);
         for server in cluster.servers() {
             if !self.is_up(cluster, server) {
-                self.bring_back(cluster, server)?;
+                self.recover_server(cluster, server)?;
             }
         }
         cluster.agree_on_any(cluster.size())?;
         Ok(())
     }
 
-    fn iterate(&self, cluster: &Cluster) -> Result {
+    fn run_iteration(&self, cluster: &Cluster) -> Result {
         cluster.step(1);
-        let leader = start_everywhere(cluster);
+        let leader = submit_to_all(cluster);
 
         cluster.step(2);
         let mut rng = labrt::rand::rng();
-        let longest_ms =
+        let max_sleep_ms =
             if rng.random_range(0..100) < self.long_percent { self.long_ms } else { self.short_ms };
-        // Whole milliseconds, so that a leader often fails at the very moment of accepting.
-        thread::sleep(Duration::from_millis(rng.random_range(0..=longest_ms)));
+        // Sleep for whole milliseconds, so that the sleep is often zero and the leader fails
+        // immediately after it accepts the command.
+        thread::sleep(Duration::from_millis(rng.random_range(0..=max_sleep_ms)));
 
         cluster.step(3);
         if let Some(leader) = leader
@@ -135,18 +141,18 @@ impl Figure8 {
         }
 
         cluster.step(4);
-        let down: Vec<ServerId> =
+        let down_servers: Vec<ServerId> =
             cluster.servers().filter(|server| !self.is_up(cluster, *server)).collect();
         let majority = cluster.size() / 2 + 1;
-        if cluster.size() - down.len() >= majority {
+        if cluster.size() - down_servers.len() >= majority {
             return Ok(());
         }
-        let drawn = match self.restart_choice {
-            RestartChoice::OneThatIsDown => down[rng.random_range(0..down.len())],
+        let chosen_server = match self.restart_choice {
+            RestartChoice::OneThatIsDown => down_servers[rng.random_range(0..down_servers.len())],
             RestartChoice::IfDrawn => cluster.random_server(),
         };
-        if down.contains(&drawn) {
-            self.bring_back(cluster, drawn)?;
+        if down_servers.contains(&chosen_server) {
+            self.recover_server(cluster, chosen_server)?;
         }
         Ok(())
     }
@@ -158,7 +164,7 @@ impl Figure8 {
         }
     }
 
-    fn bring_back(&self, cluster: &Cluster, server: ServerId) -> Result {
+    fn recover_server(&self, cluster: &Cluster, server: ServerId) -> Result {
         if self.fault == Fault::Crash {
             cluster.start(server)?;
         }
@@ -167,8 +173,9 @@ impl Figure8 {
     }
 }
 
-/// Starts a random command on every server that runs; the last connected one that accepts its own.
-fn start_everywhere(cluster: &Cluster) -> Option<ServerId> {
+/// Submits a different random command to each running server. Returns the last connected server
+/// that accepted its command, if any.
+fn submit_to_all(cluster: &Cluster) -> Option<ServerId> {
     let mut leader = None;
     for server in cluster.running() {
         let accepted = cluster.submit(server, &random_command()).is_some();

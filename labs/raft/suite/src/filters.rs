@@ -1,55 +1,59 @@
-//! Chooses Raft's messages by their content, for a test that holds them back. A message that cannot
-//! be read is never chosen.
+//! Filters that select Raft messages by their content, so that a test can hold those messages back.
+//! A filter never selects a message that cannot be decoded.
 
 use labkit::cluster::Messages;
 use raft_api::{APPEND_ENTRIES, LogIndex, REQUEST_VOTE};
 
-use crate::traffic::{Append, Reply, Request, encoded};
+use crate::traffic::{Append, Reply, Request, as_encoded};
 
-/// Requests for real votes, as opposed to pre-votes.
-pub(crate) fn ballots() -> Messages {
-    by_content(Messages::requests(), REQUEST_VOTE, |request, _| matches!(request, Request::Vote(_)))
+/// Selects RequestVote requests for real votes. Pre-vote requests are not selected.
+pub(crate) fn vote_requests() -> Messages {
+    filter_by_content(Messages::requests(), REQUEST_VOTE, |request, _| {
+        matches!(request, Request::Vote(_))
+    })
 }
 
-/// Replies that grant a real vote.
-pub(crate) fn votes() -> Messages {
-    by_content(
+/// Selects RequestVote replies that grant a real vote, as opposed to a pre-vote.
+pub(crate) fn granted_votes() -> Messages {
+    filter_by_content(
         Messages::replies(),
         REQUEST_VOTE,
         |_, reply| matches!(reply, Reply::Vote(vote) if vote.vote_granted),
     )
 }
 
-/// The AppendEntries requests that `is_chosen` accepts.
-pub(crate) fn appends(is_chosen: impl Fn(&Append) -> bool + Send + Sync + 'static) -> Messages {
-    by_content(
+/// Selects the AppendEntries requests for which `predicate` returns `true`.
+pub(crate) fn append_requests(
+    predicate: impl Fn(&Append) -> bool + Send + Sync + 'static,
+) -> Messages {
+    filter_by_content(
         Messages::requests(),
         APPEND_ENTRIES,
-        move |request, _| matches!(request, Request::Append(append) if is_chosen(append)),
+        move |request, _| matches!(request, Request::Append(append) if predicate(append)),
     )
 }
 
-/// AppendEntries requests that are no mere heartbeats.
-pub(crate) fn entries() -> Messages {
-    appends(|append| !append.entries.is_empty())
+/// Selects AppendEntries requests that contain at least one entry. Heartbeats are not selected.
+pub(crate) fn nonempty_appends() -> Messages {
+    append_requests(|append| !append.entries.is_empty())
 }
 
-/// Replies that acknowledge a log up to `index` or further.
+/// Selects successful AppendEntries replies that acknowledge the log at least up to `index`.
 pub(crate) fn acknowledgements(index: LogIndex) -> Messages {
-    by_content(Messages::replies(), APPEND_ENTRIES, move |request, reply| {
+    filter_by_content(Messages::replies(), APPEND_ENTRIES, move |request, reply| {
         matches!(request, Request::Append(append) if append.last().index >= index)
             && matches!(reply, Reply::Append(reply) if reply.success)
     })
 }
 
-fn by_content(
+fn filter_by_content(
     messages: Messages,
     method: &'static str,
-    is_chosen: impl Fn(&Request<'_>, &Reply) -> bool + Send + Sync + 'static,
+    predicate: impl Fn(&Request<'_>, &Reply) -> bool + Send + Sync + 'static,
 ) -> Messages {
     messages.method(method).matching(move |request, reply| {
-        let (request, _) = Request::read(method, encoded(request));
-        let (reply, _) = Reply::read(&(&request).into(), reply.map(encoded));
-        is_chosen(&request, &reply)
+        let (request, _) = Request::read(method, as_encoded(request));
+        let (reply, _) = Reply::read(&(&request).into(), reply.map(as_encoded));
+        predicate(&request, &reply)
     })
 }

@@ -1,11 +1,11 @@
-//! CS350 Homework 4, Part A: leader election.
+//! The test suite for CS350 Homework 4, Part A, which covers leader election.
 
 use labkit::{Suite, Test};
 
 use crate::elections::{self, LeaderStability};
 use crate::{Setup, on_cluster};
 
-/// The suite.
+/// The leader election test suite of CS350 (`4a`).
 pub const SUITE: Suite = Suite {
     id: "4a",
     title: "Homework 4, Part A: leader election",

@@ -1,4 +1,4 @@
-//! CS350 Homework 4, Part B: log replication and persistence.
+//! The test suite for CS350 Homework 4, Part B, which covers log replication and persistence.
 
 use labkit::Suite;
 use labkit::suite::test;
@@ -12,7 +12,7 @@ use crate::replication::{self, Recheck};
 use crate::unreliable::{CONCURRENT_AGREEMENTS_STEPS, Heal, concurrent_agreements};
 use crate::{Setup, on_cluster};
 
-/// The suite.
+/// The log replication and persistence test suite of CS350 (`4b`).
 pub const SUITE: Suite = Suite {
     id: "4b",
     title: "Homework 4, Part B: log replication and persistence",
@@ -122,7 +122,7 @@ pub const SUITE: Suite = Suite {
             "A leader commits no entry of an earlier term by counting its replicas (Figure 8 of \
              the paper)",
             FIGURE8_STEPS,
-            |ctx| on_cluster(ctx, Setup::cs350(5), |c| Figure8::CS350.run(c)),
+            |ctx| on_cluster(ctx, Setup::cs350(5), |cluster| Figure8::CS350.run(cluster)),
         ),
         test(
             "unreliable-agree",
@@ -130,7 +130,7 @@ pub const SUITE: Suite = Suite {
             "Consensus proceeds while messages are lost and delayed",
             CONCURRENT_AGREEMENTS_STEPS,
             |ctx| {
-                on_cluster(ctx, UNRELIABLE, |cluster| {
+                on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {
                     concurrent_agreements(cluster, Heal::BeforeJoin)
                 })
             },
@@ -141,7 +141,9 @@ pub const SUITE: Suite = Suite {
             "Figure 8 of the paper while leaders are cut off and messages are lost, delayed and \
              reordered. The last agreement must succeed on that network, too",
             FIGURE8_STEPS,
-            |ctx| on_cluster(ctx, UNRELIABLE, |c| Figure8::CS350_UNRELIABLE.run(c)),
+            |ctx| {
+                on_cluster(ctx, UNRELIABLE_SETUP, |cluster| Figure8::CS350_UNRELIABLE.run(cluster))
+            },
         ),
         test(
             "reliable-churn",
@@ -156,11 +158,11 @@ pub const SUITE: Suite = Suite {
             "What clients saw committed stays in the log while servers come and go and messages \
              are lost and delayed",
             CHURN_STEPS,
-            |ctx| on_cluster(ctx, UNRELIABLE, churn),
+            |ctx| on_cluster(ctx, UNRELIABLE_SETUP, churn),
         ),
     ],
     ..crate::DEFAULT
 };
 
-/// A cluster whose network loses and delays messages.
-const UNRELIABLE: Setup = Setup::cs350(5).unreliable();
+/// Settings for five servers on a network that loses and delays messages.
+const UNRELIABLE_SETUP: Setup = Setup::cs350(5).unreliable();

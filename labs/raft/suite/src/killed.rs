@@ -1,4 +1,4 @@
-//! Workload: servers that are killed, and what must not go on after that.
+//! A workload that checks that all threads of a server exit after the server is killed.
 
 use labkit::{Failure, PropertyCheck, Result};
 use labrt::thread;
@@ -9,13 +9,13 @@ use raft_api::{Command, ServerId};
 
 use super::{Cluster, Threads};
 
-/// The name of the property in reports.
+/// The name that reports use for the property that this workload checks.
 const PROPERTY: &str = "killed servers end";
-/// A killed server's threads have ended by now: what they called has failed, and what they slept
-/// for is over.
-const ENDED: Duration = Duration::from_secs(10);
+/// Time within which all threads of a killed server must exit. It is long enough for their pending
+/// RPCs to fail and for their sleeps to finish.
+const THREAD_EXIT_DEADLINE: Duration = Duration::from_secs(10);
 
-/// The steps of [`killed_servers_end`].
+/// Descriptions of the steps of the [`killed_servers_end`] workload.
 pub const KILLED_STEPS: &[&str] = &[
     "1. Start three servers anew, each watched",
     "2. Agree on a command",
@@ -26,10 +26,11 @@ pub const KILLED_STEPS: &[&str] = &[
     "7. Expect all their threads to have ended after 10 s",
 ];
 
-/// Three servers, killed while they work and while they do not lead yet.
+/// Kills three servers and checks that all their threads exit. The servers are killed once during
+/// log replication, and once before they have elected a leader.
 pub fn killed_servers_end(cluster: &Cluster) -> Result {
     cluster.step(1);
-    let threads = start_watched(cluster)?;
+    let threads = start_all_watched(cluster)?;
 
     cluster.step(2);
     cluster.agree(1, 3)?;
@@ -48,45 +49,49 @@ pub fn killed_servers_end(cluster: &Cluster) -> Result {
     all_ended(cluster, &threads)?;
 
     cluster.step(6);
-    let threads = start_watched(cluster)?;
+    let threads = start_all_watched(cluster)?;
     cluster.servers().for_each(|server| cluster.crash(server));
 
     cluster.step(7);
     all_ended(cluster, &threads)
 }
 
-/// Starts all servers anew and connects them; gives the threads of each.
-pub(super) fn start_watched(cluster: &Cluster) -> Result<Vec<Threads>> {
+/// Restarts and connects all servers. Returns a handle to the threads of each server.
+pub(super) fn start_all_watched(cluster: &Cluster) -> Result<Vec<Threads>> {
     let threads: Result<Vec<Threads>> =
         cluster.servers().map(|server| cluster.start_watched(server)).collect();
     cluster.connect_all(cluster.servers());
     threads
 }
 
-/// Expects that none of these threads, some of each server, lives 10 s from now. All servers have
-/// just been killed.
+/// Waits for 10 s, and then checks that all threads in `threads` have exited. `threads` has one
+/// element per server. Call this function right after all servers have been killed.
 pub fn all_ended(cluster: &Cluster, threads: &[Threads]) -> Result {
-    thread::sleep(ENDED);
+    thread::sleep(THREAD_EXIT_DEADLINE);
     for (server, threads) in cluster.servers().zip(threads) {
-        let living = threads.living();
+        let live_threads = threads.living();
         let not_observed =
-            living.is_none().then(|| "the servers do not report their threads".to_owned());
+            live_threads.is_none().then(|| "the servers do not report their threads".to_owned());
         cluster.ctx().record_check(PropertyCheck::new(PROPERTY, 1, not_observed));
-        let living = living.unwrap_or_default();
-        if !living.is_empty() {
-            return Err(still_there(cluster, server, living));
+        let live_threads = live_threads.unwrap_or_default();
+        if !live_threads.is_empty() {
+            return Err(leaked_threads_failure(cluster, server, live_threads));
         }
     }
     Ok(())
 }
 
-fn still_there(cluster: &Cluster, server: ServerId, living: Vec<Thread>) -> Failure {
+fn leaked_threads_failure(
+    cluster: &Cluster,
+    server: ServerId,
+    live_threads: Vec<Thread>,
+) -> Failure {
     let message = format!(
         "expected all threads of server {server} to have ended {} s after it was killed; still \
          alive: {}",
-        ENDED.as_secs(),
-        living.len()
+        THREAD_EXIT_DEADLINE.as_secs(),
+        live_threads.len()
     );
-    let details = told(&[living], world::elapsed());
+    let details = told(&[live_threads], world::elapsed());
     Failure { property: Some(PROPERTY.into()), details, ..cluster.ctx().failure(message) }
 }

@@ -1,4 +1,4 @@
-//! The search for the leader.
+//! Finds the leader of a cluster, and checks the terms of its servers.
 
 use std::fmt::Write as _;
 use std::ops::RangeInclusive;
@@ -10,142 +10,153 @@ use raft_api::{ServerId, Term};
 use rand::RngExt;
 
 use super::{Cluster, name_servers};
-use crate::limits::LEADER_LOOKS;
+use crate::limits::MAX_LEADER_POLLS;
 
-/// [`Cluster::one_leader`] sleeps this long before each look, in milliseconds.
-const PAUSE_MS: std::ops::Range<u64> = 450..550;
+/// Range of the random delay before each check in [`Cluster::one_leader`], in milliseconds.
+const POLL_DELAY_MS: std::ops::Range<u64> = 450..550;
 
-/// A connected server as it described itself.
-struct View {
+/// The term and leadership status that a connected server reported.
+struct ServerStatus {
     server: ServerId,
     term: Term,
-    leads: bool,
+    is_leader: bool,
 }
 
 impl Cluster {
-    /// Waits for a leader among the connected servers: the one of the highest term that has one.
-    /// Two leaders in a term are a failure, as is none after all tries.
+    /// Waits until a connected server claims leadership, and returns its ID. If several servers
+    /// claim leadership, returns the server with the highest term.
+    ///
+    /// The test fails if two servers lead the same term, or if no leader appears after all retries.
     pub fn one_leader(&self) -> Result<ServerId> {
-        let began = Instant::now();
+        let start_time = Instant::now();
         let since = labrt::world::elapsed();
-        let mut views = Vec::new();
-        let tries = LEADER_LOOKS.count();
+        let mut statuses = Vec::new();
+        let tries = MAX_LEADER_POLLS.count();
         for _ in 0..tries {
-            let pause = labrt::rand::rng().random_range(PAUSE_MS);
+            let pause = labrt::rand::rng().random_range(POLL_DELAY_MS);
             thread::sleep(Duration::from_millis(pause));
-            views = self.views();
-            let leaders = views.iter().filter(|view| view.leads);
-            if let Some(leader) = leaders.max_by_key(|view| view.term) {
+            statuses = self.connected_statuses();
+            let leaders = statuses.iter().filter(|status| status.is_leader);
+            if let Some(leader) = leaders.max_by_key(|status| status.term) {
                 return Ok(leader.server);
             }
         }
         let expected = match self.connected().as_slice() {
-            [one] => format!("server {one} to lead"),
-            several => format!("one leader among {}", name_servers(several)),
+            [server] => format!("server {server} to lead"),
+            servers => format!("one leader among {}", name_servers(servers)),
         };
         Err(self.ctx().overdue(format!(
             "expected {expected}; after {tries} tries ({:.1} s) none claimed leadership ({}){}",
-            began.elapsed().as_secs_f64(),
-            terms(&views),
-            self.why_nobody_leads(since),
+            start_time.elapsed().as_secs_f64(),
+            format_terms(&statuses),
+            self.no_leader_reason(since),
         )))
     }
 
-    /// Looks for a connected leader of a term after `term` at each `look`; none if there is none
-    /// `within` this time.
-    pub(super) fn successor(
+    /// Checks every `poll_interval` for a connected server that leads a term after `term`. Returns
+    /// that server, or `None` if `timeout` expires first.
+    pub(super) fn wait_for_new_leader(
         &self,
         term: Term,
-        within: Duration,
-        look: Duration,
+        timeout: Duration,
+        poll_interval: Duration,
     ) -> Option<ServerId> {
-        let began = Instant::now();
-        let leads =
-            |server: &ServerId| self.state(*server).is_some_and(|(now, leads)| leads && now > term);
-        while began.elapsed() < within {
-            if let Some(leader) = self.connected().into_iter().find(leads) {
+        let start_time = Instant::now();
+        let is_new_leader = |server: &ServerId| {
+            self.state(*server)
+                .is_some_and(|(current_term, is_leader)| is_leader && current_term > term)
+        };
+        while start_time.elapsed() < timeout {
+            if let Some(leader) = self.connected().into_iter().find(is_new_leader) {
                 return Some(leader);
             }
-            thread::sleep(look);
+            thread::sleep(poll_interval);
         }
         None
     }
 
-    /// The end of a failure: why the connected servers have had no leader `since` that time of the
-    /// run, as far as that is known.
-    pub(super) fn why_nobody_leads(&self, since: Duration) -> String {
+    /// Returns a suffix for a failure message that explains why the connected servers have no
+    /// leader. The suffix is empty if the reason is unknown.
+    ///
+    /// `since` is the elapsed time of the run when the wait for a leader began.
+    pub(super) fn no_leader_reason(&self, since: Duration) -> String {
         let (safety, connected) = (&self.lab().observers.safety, self.connected());
-        also(safety.note(|checkers| checkers.why_nobody_leads(&connected, since)))
+        reason_suffix(safety.with_checkers(|checkers| checkers.why_nobody_leads(&connected, since)))
     }
 
-    /// "; server 1 stood for election when …": how the leader of now came to lead.
-    pub(super) fn why_leader_changed(&self) -> String {
+    /// Returns a suffix for a failure message that explains why the current leader started its
+    /// election, such as "; server 1 stood for election when …". The suffix is empty if the reason
+    /// is unknown.
+    pub(super) fn leader_change_reason(&self) -> String {
         let (leader, _) = self.lab().observers.safety.latest_winner().unzip();
-        also(leader.and_then(|leader| self.lab().observers.safety.why_it_stood(leader)))
+        reason_suffix(
+            leader.and_then(|leader| self.lab().observers.safety.explain_candidacy(leader)),
+        )
     }
 
-    /// Expects `leader` to be the one leader still.
+    /// Checks that `leader` is still the leader.
     pub fn still_leads(&self, leader: ServerId) -> Result {
-        let now = self.one_leader()?;
-        if now == leader {
+        let current = self.one_leader()?;
+        if current == leader {
             return Ok(());
         }
-        let why = self.lab().observers.safety.why_it_stood(now);
+        let reason = self.lab().observers.safety.explain_candidacy(current);
         Err(self.ctx().overdue(format!(
-            "expected server {leader} to remain leader, but server {now} leads ({}){}",
-            terms(&self.views()),
-            also(why),
+            "expected server {leader} to remain leader, but server {current} leads ({}){}",
+            format_terms(&self.connected_statuses()),
+            reason_suffix(reason),
         )))
     }
 
-    /// Expects that all connected servers are in the same term; returns it.
+    /// Checks that all connected servers are in the same term, and returns that term.
     pub fn same_term(&self) -> Result<Term> {
-        let views = self.views();
-        match views.first().map(|view| view.term) {
-            Some(term) if views.iter().all(|view| view.term == term) => Ok(term),
+        let statuses = self.connected_statuses();
+        match statuses.first().map(|status| status.term) {
+            Some(term) if statuses.iter().all(|status| status.term == term) => Ok(term),
             _ => Err(self.ctx().failure(format!(
                 "expected all connected servers in one term, but {}",
-                terms(&views)
+                format_terms(&statuses)
             ))),
         }
     }
 
-    /// Expects that no connected server claims leadership.
+    /// Checks that no connected server claims leadership.
     pub fn no_leader(&self) -> Result {
-        let views = self.views();
-        match views.iter().find(|view| view.leads) {
+        let statuses = self.connected_statuses();
+        match statuses.iter().find(|status| status.is_leader) {
             None => Ok(()),
-            Some(View { server, term, .. }) => Err(self.ctx().overdue(format!(
+            Some(ServerStatus { server, term, .. }) => Err(self.ctx().overdue(format!(
                 "expected no leader, since {} can reach no majority; server {server} claims to \
                  lead term {term}{}",
                 name_servers(&self.connected()),
-                also(self.lab().observers.safety.silence_of_leader(*term)),
+                reason_suffix(self.lab().observers.safety.describe_leader_silence(*term)),
             ))),
         }
     }
 
-    /// In how many of `terms` `server` has asked for votes so far; none where that cannot be known,
-    /// since the traffic is not watched or not understood.
+    /// Returns the number of terms in the range `terms` in which `server` has requested votes.
+    /// Returns `None` if the checkers do not monitor the messages or cannot decode them.
     pub fn stood_in(&self, server: ServerId, terms: RangeInclusive<Term>) -> Option<u64> {
-        self.lab().observers.safety.stood_in(server, terms)
+        self.lab().observers.safety.count_candidacies(server, terms)
     }
 
-    /// Whether any server has asked whether it would be elected, before it stands.
+    /// Returns whether any server has requested a pre-vote. With a pre-vote, a server asks whether
+    /// it could win before it starts an election.
     pub fn pre_votes(&self) -> bool {
-        self.lab().observers.safety.pre_votes()
+        self.lab().observers.safety.uses_pre_votes()
     }
 
-    /// Whether every running server is in `term`.
+    /// Returns whether every running server is in `term`.
     pub fn all_in(&self, term: Term) -> bool {
-        self.running_terms().all(|now| now == term)
+        self.running_terms().all(|current_term| current_term == term)
     }
 
-    /// Whether a running server is in a later term than `term`.
+    /// Returns whether any running server is in a term after `term`.
     pub fn any_beyond(&self, term: Term) -> bool {
-        self.running_terms().any(|now| now > term)
+        self.running_terms().any(|current_term| current_term > term)
     }
 
-    /// The latest term that a running server is in; 0 when none runs.
+    /// Returns the highest term of any running server, or 0 if no server is running.
     pub fn latest_term(&self) -> Term {
         self.running_terms().max().unwrap_or_default()
     }
@@ -154,24 +165,25 @@ impl Cluster {
         self.servers().filter_map(|server| self.state(server).map(|(term, _)| term))
     }
 
-    fn views(&self) -> Vec<View> {
-        let view = |server| {
-            let (term, leads) = self.state(server)?;
-            Some(View { server, term, leads })
+    fn connected_statuses(&self) -> Vec<ServerStatus> {
+        let query_status = |server| {
+            let (term, is_leader) = self.state(server)?;
+            Some(ServerStatus { server, term, is_leader })
         };
-        self.connected().into_iter().filter_map(view).collect()
+        self.connected().into_iter().filter_map(query_status).collect()
     }
 }
 
-/// The end of a failure whose reason is known: "; 3 elections had no winner".
-pub(super) fn also(why: Option<String>) -> String {
-    why.map_or_else(String::new, |why| format!("; {why}"))
+/// Formats `reason` as a suffix for a failure message, such as "; 3 elections had no winner".
+/// Returns an empty string for `None`.
+pub(super) fn reason_suffix(reason: Option<String>) -> String {
+    reason.map_or_else(String::new, |reason| format!("; {reason}"))
 }
 
-/// The term of each server: "server 0 is in term 7, server 2 in term 8".
-fn terms(views: &[View]) -> String {
+/// Formats the term of each server, such as "server 0 is in term 7, server 2 in term 8".
+fn format_terms(statuses: &[ServerStatus]) -> String {
     let mut text = String::new();
-    for View { server, term, .. } in views {
+    for ServerStatus { server, term, .. } in statuses {
         let (separator, verb) = if text.is_empty() { ("", " is") } else { (", ", "") };
         let _ = write!(text, "{separator}server {server}{verb} in term {term}");
     }

@@ -1,7 +1,10 @@
-//! The limits inside the tests, as the courses have published them.
+//! Defines the timeouts and other limits that the tests use. The defaults are the values that the
+//! courses have published.
 
 use labkit::Limit;
 
+/// Defines one `Limit` constant for each `CONSTANT = name, default, description;` line, and the
+/// list `ALL` of these limits.
 macro_rules! limits {
     ($($constant:ident = $name:literal, $default:literal, $about:literal;)*) => {
         $(pub(crate) const $constant: Limit = Limit::new($name, $default, $about);)*
@@ -10,13 +13,15 @@ macro_rules! limits {
 }
 
 limits! {
-    ELECTION = "election-s", 1.0, "seconds in which an election is over; many waits are multiples";
-    AGREE = "agreement-s", 10.0, "seconds for an agreement";
-    APPLY = "apply-s", 2.0, "seconds until an accepted command is applied, or started anew";
-    WAIT_LOOKS = "commit-looks", 30.0, "looks at a started command, the later ones a second apart";
-    LEADER_LOOKS = "leader-looks", 10.0, "looks for a leader, half a second apart";
+    ELECTION_TIME = "election-s", 1.0, "seconds in which an election is over; many waits are \
+                                        multiples";
+    AGREE_TIMEOUT = "agreement-s", 10.0, "seconds for an agreement";
+    APPLY_TIMEOUT = "apply-s", 2.0, "seconds until an accepted command is applied, or started anew";
+    MAX_COMMIT_POLLS = "commit-looks", 30.0, "looks at a started command, the later ones a second \
+                                              apart";
+    MAX_LEADER_POLLS = "leader-looks", 10.0, "looks for a leader, half a second apart";
     TRIES = "tries", 5.0, "tries of a test that an election spoils";
-    AT_ONCE = "call-s", 1.0, "seconds in which `make`, `start` and `kill` return";
+    MAX_CALL_TIME = "call-s", 1.0, "seconds in which `make`, `start` and `kill` return";
     FIRST_LEADER_RPCS = "election-rpcs", 30.0, "RPCs until the first leader, where RPCs count";
     AGREEMENT_RPCS = "agreement-rpcs", 42.0, "RPCs for twelve commands there";
     IDLE_RPCS = "idle-rpcs", 60.0, "RPCs in an idle second there";

@@ -1,13 +1,14 @@
-//! Workload: leaders that are lost, on a network whose messages take their time.
+//! A workload in which leaders crash repeatedly on a network with latency.
 //!
-//! Where a message takes no time, the first candidate has every vote before anybody else stands.
-//! Here two servers may stand before they hear of each other, and neither wins. That happens to
-//! every Raft, and the next election, whose time-outs are drawn anew, ends it (§5.2). Servers whose
-//! time-outs stay as they are meet again and again.
+//! Without latency, the first candidate gets every vote before another server starts an election.
+//! With latency, two servers can become candidates before they hear from each other, and the vote
+//! splits. Split votes happen in every Raft, and new random timeouts resolve them in the next
+//! election (§5.2). Servers that keep the same timeouts split the vote repeatedly.
 //!
-//! So a single late successor proves nothing: election after election may split by chance. A Raft
-//! whose time-outs lie anywhere between 1 and 2 s, which is slow, finds none within `LATE` in one
-//! of ten thousand cases, and others more seldom by far. Two of `LOST` are no chance.
+//! A single late election does not prove a bug, because several votes in a row can split by chance.
+//! A slow Raft with random timeouts between 1 and 2 s misses `NEW_LEADER_DEADLINE` in one of ten
+//! thousand cases. Faster implementations miss it far less often. Two late elections in
+//! `LEADER_CRASHES` rounds are too unlikely to be chance.
 
 use labkit::{Failure, FailureKind, Result};
 use labrt::thread;
@@ -16,23 +17,24 @@ use raft_api::ServerId;
 
 use super::Cluster;
 
-/// The times of a message on its way: the least,
+/// Minimum one-way latency of a message in the `lost_leaders` workload.
 pub const LATENCY_LEAST: Duration = Duration::from_millis(10);
-/// and the longest.
+/// Maximum one-way latency of a message in the `lost_leaders` workload.
 pub const LATENCY: Duration = Duration::from_millis(40);
 
-/// How many leaders are lost.
-const LOST: u32 = 40;
-/// By now a new leader is late: a course grants so much on a network without latency.
-const LATE: Duration = Duration::from_secs(5);
-/// So many may be late.
-const MOST_LATE: u32 = 1;
-/// Between two looks for a new leader.
-const LOOK: Duration = Duration::from_millis(25);
-/// Time for who has come back to hear of the new leader.
-const SETTLED: Duration = Duration::from_millis(400);
+/// Number of times that the test crashes the leader.
+const LEADER_CRASHES: u32 = 40;
+/// Time after a leader's crash within which a new leader must be elected. A course allows the same
+/// time on a network without latency.
+const NEW_LEADER_DEADLINE: Duration = Duration::from_secs(5);
+/// Maximum number of elections that may miss `NEW_LEADER_DEADLINE`.
+const MAX_LATE_ELECTIONS: u32 = 1;
+/// Interval between two checks for a new leader.
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// Time that the test gives a restarted server to learn about the new leader.
+const REJOIN_TIME: Duration = Duration::from_millis(400);
 
-/// The steps of [`lost_leaders`].
+/// Descriptions of the steps of the [`lost_leaders`] workload.
 pub const LOST_LEADERS_STEPS: &[&str] = &[
     "1. Wait for a leader",
     "2. Crash it, and wait for another, for 5 s at the most",
@@ -40,67 +42,72 @@ pub const LOST_LEADERS_STEPS: &[&str] = &[
     "4. Expect a new leader in that time after every loss; one exception is allowed",
 ];
 
-/// The leader crashes again and again, on a network whose messages take 10 to 40 ms.
+/// Repeatedly crashes the leader on a network whose messages take 10 to 40 ms, and checks that a
+/// new leader is elected in time.
 pub fn lost_leaders(cluster: &Cluster) -> Result {
     cluster.step(1);
     let mut leader = cluster.one_leader()?;
 
-    let mut late = 0;
-    for round in 1..=LOST {
-        cluster.ctx().round(round, LOST);
+    let mut late_elections = 0;
+    for round in 1..=LEADER_CRASHES {
+        cluster.ctx().round(round, LEADER_CRASHES);
         cluster.step(2);
-        let (term, has_stayed) = cluster.state(leader).unwrap_or((0, true));
+        let (term, was_leader) = cluster.state(leader).unwrap_or((0, true));
         cluster.crash(leader);
-        let lost_at = labrt::world::elapsed();
-        let successor = cluster.successor(term, LATE, LOOK);
-        let seen = successor.is_none().then(|| what_was_seen(cluster, leader, lost_at, has_stayed));
+        let crash_time = labrt::world::elapsed();
+        let successor = cluster.wait_for_new_leader(term, NEW_LEADER_DEADLINE, POLL_INTERVAL);
+        let cause = successor
+            .is_none()
+            .then(|| explain_missing_leader(cluster, leader, crash_time, was_leader));
 
         cluster.step(3);
         cluster.restart(leader)?;
 
         cluster.step(4);
-        late += u32::from(successor.is_none());
-        if let Some(seen) = seen.filter(|_| late > MOST_LATE) {
-            return Err(too_late(cluster, round, late, &seen));
+        late_elections += u32::from(successor.is_none());
+        if let Some(cause) = cause.filter(|_| late_elections > MAX_LATE_ELECTIONS) {
+            return Err(late_elections_failure(cluster, round, late_elections, &cause));
         }
         leader = match successor {
             Some(successor) => successor,
             None => cluster.one_leader()?,
         };
-        thread::sleep(SETTLED);
+        thread::sleep(REJOIN_TIME);
     }
     cluster.ctx().rounds_over();
     Ok(())
 }
 
-/// Describes why `leader`, which crashed at the time `lost_at`, got no successor.
-fn what_was_seen(
+/// Explains why no new leader was found after `leader` crashed at `crash_time`. `was_leader`
+/// specifies whether the server was still the leader just before the crash.
+fn explain_missing_leader(
     cluster: &Cluster,
     leader: ServerId,
-    lost_at: Duration,
-    has_stayed: bool,
+    crash_time: Duration,
+    was_leader: bool,
 ) -> String {
-    if has_stayed {
-        return format!("nobody was seen to lead in time{}", cluster.why_nobody_leads(lost_at));
+    if was_leader {
+        return format!("nobody was seen to lead in time{}", cluster.no_leader_reason(crash_time));
     }
-    // Whoever has unseated it leads on, so its crash has called for no election.
+    // Another server had already replaced the crashed leader and is still leading, so the crash did
+    // not cause an election.
     format!(
         "server {leader} was elected, but no longer led {} s later, although no server and no \
          message had been lost since{}",
-        SETTLED.as_secs_f64(),
-        cluster.why_leader_changed()
+        REJOIN_TIME.as_secs_f64(),
+        cluster.leader_change_reason()
     )
 }
 
-fn too_late(cluster: &Cluster, lost: u32, late: u32, seen: &str) -> Failure {
-    let why = cluster.lab().observers.safety.refused_leader().unwrap_or_else(|| {
-        let (least, most) = (LATENCY_LEAST.as_millis(), LATENCY.as_millis());
-        format!("Messages take {least} to {most} ms here. The last time, {seen}")
+fn late_elections_failure(cluster: &Cluster, lost: u32, late: u32, cause: &str) -> Failure {
+    let reason = cluster.lab().observers.safety.describe_refused_leader().unwrap_or_else(|| {
+        let (min, max) = (LATENCY_LEAST.as_millis(), LATENCY.as_millis());
+        format!("Messages take {min} to {max} ms here. The last time, {cause}")
     });
     let message = format!(
         "expected a new leader within {} s after one was lost, and that it stays; in {late} of \
-         {lost} rounds that was not so. {why}",
-        LATE.as_secs(),
+         {lost} rounds that was not so. {reason}",
+        NEW_LEADER_DEADLINE.as_secs(),
     );
     Failure { kind: FailureKind::Liveness, ..cluster.ctx().overdue(message) }
 }

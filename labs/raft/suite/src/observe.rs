@@ -1,7 +1,8 @@
-//! Everything that can be seen of a cluster, told to those who watch the whole run.
+//! Forwards every observable event of a cluster to the observers that monitor the run, such as the
+//! safety checkers.
 //!
-//! Observers run on the thread on which something happens, and never wait: they are no point of
-//! choice. What they find wrong ends the test at once.
+//! Observers run on the thread that causes the event. They never block, so they add no scheduling
+//! points. A violation that an observer detects ends the test immediately.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,230 +16,262 @@ use raft_api::{Command, INSTALL_SNAPSHOT, LogIndex, ServerId, Started, Term};
 use raft_checkers::{PendingRequest, Position, Unread, Violation, opaque};
 use scenario::Trigger;
 
-use super::demands::Watcher;
+use super::demands::DemandChecker;
 use super::hashes::command_hash;
-use super::held_ballots::Ballot;
+use super::held_vote_requests::VoteRequests;
 use super::safety::{Inspector, Safety};
-use super::situations::Situations;
-use super::traffic::{Reply, Request, encoded};
+use super::situations::SituationTracker;
+use super::traffic::{Reply, Request, as_encoded};
 
-/// The most InstallSnapshot requests that are kept for a test to repeat.
-const KEPT: usize = 32;
+/// Maximum number of InstallSnapshot requests that are stored, so that a test can deliver them
+/// again.
+const MAX_STORED_SNAPSHOTS: usize = 32;
 
-/// Those who watch.
+/// The components that monitor a cluster during a run. They check safety and the course's
+/// requirements, and track coverage.
 #[derive(Debug)]
 pub(super) struct Observers {
-    /// Also knows why there is no leader, and what keeps a command from being applied.
+    /// The Raft safety checkers. They can also explain why the cluster has no leader, or why a
+    /// command is not applied.
     pub(super) safety: Arc<Safety>,
-    /// Whether they see the traffic, too.
-    tapped: bool,
-    /// Whether they write the messages into the trace; under another lab, its cluster does.
-    pub(super) writes_remarks: bool,
-    demands: Option<Watcher>,
-    /// Where somebody looks for new ones.
-    situations: Option<Situations>,
-    /// The senders of requests that are under way and have unread parts, by call.
-    senders: Lock<BTreeMap<u32, ServerId>>,
-    /// InstallSnapshot requests that have left.
-    pub(super) snapshots: Lock<Vec<Sent>>,
-    /// The latest ballot of each candidate.
-    pub(super) ballots: Lock<BTreeMap<ServerId, Ballot>>,
+    /// Whether the checkers also inspect the messages between the servers.
+    checks_traffic: bool,
+    /// Whether the observers write the messages to the trace. This is `false` in a lab that builds
+    /// on Raft, because the cluster of that lab writes the messages.
+    pub(super) traces_messages: bool,
+    demands: Option<DemandChecker>,
+    /// Tracks the event sequences (situations) that occur at the servers, as a measure of coverage.
+    /// `None` if tracking is disabled.
+    situations: Option<SituationTracker>,
+    /// The sender of each in-flight request that the checkers could not fully decode, by call ID.
+    undecoded_senders: Lock<BTreeMap<u32, ServerId>>,
+    /// The InstallSnapshot requests that the servers have sent.
+    pub(super) snapshot_requests: Lock<Vec<Sent>>,
+    /// The most recent vote requests of each candidate.
+    pub(super) vote_requests: Lock<BTreeMap<ServerId, VoteRequests>>,
 }
 
 impl Observers {
-    /// `demands` and `situations` need the traffic.
+    /// Creates the observers. `demands` and `situations` only work if `checks_traffic` is set,
+    /// because they need to see the messages.
     pub(super) fn new(
         safety: Arc<Safety>,
-        tapped: bool,
-        demands: Option<Watcher>,
-        situations: Option<Situations>,
+        checks_traffic: bool,
+        demands: Option<DemandChecker>,
+        situations: Option<SituationTracker>,
     ) -> Self {
         Self {
             safety,
-            tapped,
-            writes_remarks: true,
+            checks_traffic,
+            traces_messages: true,
             demands,
             situations,
-            senders: Lock::default(),
-            snapshots: Lock::default(),
-            ballots: Lock::default(),
+            undecoded_senders: Lock::default(),
+            snapshot_requests: Lock::default(),
+            vote_requests: Lock::default(),
         }
     }
 
-    /// Only the checkers, for the Raft under another lab.
-    pub(super) fn under_another_lab(safety: Arc<Safety>, tapped: bool) -> Self {
-        Self { writes_remarks: false, ..Self::new(safety, tapped, None, None) }
+    /// Creates the observers for a Raft that runs inside another lab. Only the safety checkers are
+    /// enabled.
+    pub(super) fn for_embedded_raft(safety: Arc<Safety>, checks_traffic: bool) -> Self {
+        Self { traces_messages: false, ..Self::new(safety, checks_traffic, None, None) }
     }
 
-    /// Whether a server has sent the request of `call`, which has an unread part.
-    pub(super) fn is_of_a_server(&self, call: u32) -> bool {
-        self.senders.lock().contains_key(&call)
+    /// Returns whether `call` is the ID of an in-flight request that a server has sent and that the
+    /// checkers could not fully decode.
+    pub(super) fn is_undecoded_server_call(&self, call: u32) -> bool {
+        self.undecoded_senders.lock().contains_key(&call)
     }
 
-    /// Reads a request. Where nobody takes snapshots, InstallSnapshot is a submission's own method.
-    pub(super) fn read<'a>(&self, method: &'a str, message: &[u8]) -> (Request<'a>, Unread) {
+    /// Decodes a request, and also returns which part of it could not be decoded. If the cluster
+    /// takes no snapshots, InstallSnapshot is treated as a custom method of the submission.
+    pub(super) fn decode_request<'a>(
+        &self,
+        method: &'a str,
+        message: &[u8],
+    ) -> (Request<'a>, Unread) {
         if method == INSTALL_SNAPSHOT && !self.safety.compacts() {
-            return (Request::Other(method), opaque(encoded(message)));
+            return (Request::Other(method), opaque(as_encoded(message)));
         }
-        Request::read(method, encoded(message))
+        Request::read(method, as_encoded(message))
     }
 
-    /// Keeps an InstallSnapshot that leaves.
-    pub(super) fn keep(&self, sent: Sent) {
-        let mut snapshots = self.snapshots.lock();
-        if snapshots.len() < KEPT {
-            snapshots.push(sent);
+    /// Stores an outgoing InstallSnapshot request, unless `MAX_STORED_SNAPSHOTS` requests are
+    /// already stored.
+    pub(super) fn store_snapshot_request(&self, request: Sent) {
+        let mut snapshots = self.snapshot_requests.lock();
+        if snapshots.len() < MAX_STORED_SNAPSHOTS {
+            snapshots.push(request);
         }
     }
 
-    /// Keeps a request for a vote in `term` that leaves.
-    pub(super) fn keep_ballot(&self, term: Term, sent: Sent) {
-        let mut ballots = self.ballots.lock();
-        let fresh = || Ballot { term, requests: Vec::new() };
-        let ballot = ballots.entry(sent.from.server).or_insert_with(fresh);
-        if ballot.term != term {
-            *ballot = fresh();
+    /// Stores an outgoing vote request for `term`. Discards the candidate's stored requests from
+    /// other terms, and any earlier request to the same server.
+    pub(super) fn store_vote_request(&self, term: Term, request: Sent) {
+        let mut by_candidate = self.vote_requests.lock();
+        let new_entry = || VoteRequests { term, requests: Vec::new() };
+        let stored = by_candidate.entry(request.from.server).or_insert_with(new_entry);
+        if stored.term != term {
+            *stored = new_entry();
         }
-        ballot.requests.retain(|earlier| earlier.to != sent.to);
-        ballot.requests.push(sent);
+        stored.requests.retain(|earlier| earlier.to != request.to);
+        stored.requests.push(request);
     }
 
-    /// Whether the traffic is wanted: by those who watch it, or to write it down.
-    pub(super) fn tapped(&self) -> bool {
-        self.tapped || labrt::trace::is_full()
+    /// Returns whether the messages must be intercepted, either for the checkers or for the full
+    /// trace.
+    pub(super) fn needs_traffic(&self) -> bool {
+        self.checks_traffic || labrt::trace::is_full()
     }
 
-    /// How closely the run was watched so far.
-    pub(super) fn watched(&self) -> Vec<PropertyCheck> {
-        let mut watched = self.safety.watched();
-        watched.extend(self.demands.iter().flat_map(Watcher::watched));
-        watched
+    /// Returns, for each property, how often it has been checked so far, or why it could not be
+    /// observed.
+    pub(super) fn property_checks(&self) -> Vec<PropertyCheck> {
+        let mut checks = self.safety.watched();
+        checks.extend(self.demands.iter().flat_map(DemandChecker::property_checks));
+        checks
     }
 
-    /// The situations that servers got into; none where nobody looks for new ones.
-    pub(super) fn situations(&self) -> Vec<u32> {
+    /// Returns the IDs of the event sequences (situations) that have occurred at the servers. The
+    /// list is empty if situation tracking is disabled.
+    pub(super) fn situation_ids(&self) -> Vec<u32> {
         self.situations
             .as_ref()
-            .map(|situations| situations.known.lock().seen())
+            .map(|situations| situations.coverage.lock().seen())
             .unwrap_or_default()
     }
 
-    /// A place for the next server that does this; none where nobody looks for situations.
-    pub(super) fn next(&self, trigger: Trigger) -> Option<Slot<ServerId>> {
-        self.situations.as_ref().map(|situations| situations.next(trigger))
+    /// Returns a slot that will receive the ID of the next server that performs the action
+    /// `trigger`. Returns `None` if situation tracking is disabled.
+    pub(super) fn register_trigger(&self, trigger: Trigger) -> Option<Slot<ServerId>> {
+        self.situations.as_ref().map(|situations| situations.register_trigger(trigger))
     }
 
-    /// A server was connected, or disconnected.
-    pub(super) fn connects(&self, server: ServerId, connected: bool) {
+    /// Records that `server` was connected or disconnected.
+    pub(super) fn on_connection_change(&self, server: ServerId, connected: bool) {
         if let Some(demands) = &self.demands {
-            demands.connects(server, connected);
+            demands.on_connection_change(server, connected);
         }
     }
 
-    /// The network was made reliable, or unreliable.
-    pub(super) fn reliable(&self, reliable: bool) {
+    /// Records that the network became reliable or unreliable.
+    pub(super) fn on_reliability_change(&self, reliable: bool) {
         if let Some(demands) = &self.demands {
-            demands.reliable(reliable);
+            demands.on_reliability_change(reliable);
         }
     }
 
-    /// The network began, or ceased, to make replies late.
-    pub(super) fn reordering(&self, reordering: bool) {
+    /// Records that the network started or stopped delaying and reordering replies.
+    pub(super) fn on_reordering_change(&self, reordering: bool) {
         if let Some(demands) = &self.demands {
-            demands.reordering(reordering);
+            demands.on_reordering_change(reordering);
         }
     }
 
-    /// The current thread is about to make a call into an instance, which must return at once.
-    pub(super) fn calls(&self, server: ServerId, call: &'static str) {
+    /// Records that the current thread is about to call a method of `server` that must return
+    /// immediately.
+    pub(super) fn on_call_start(&self, server: ServerId, method_name: &'static str) {
         if let Some(demands) = &self.demands {
-            demands.calls(server, call);
+            demands.on_call_start(server, method_name);
         }
     }
 
-    /// The call has returned. Answers whether somebody was told that it takes too long.
-    pub(super) fn returned(&self) -> bool {
-        self.demands.as_ref().is_some_and(Watcher::returned)
+    /// Records that the current thread's call into the submission has returned. Returns whether the
+    /// call was already reported as too slow.
+    pub(super) fn on_call_return(&self) -> bool {
+        self.demands.as_ref().is_some_and(DemandChecker::on_call_return)
     }
 
-    /// An instance is about to be made.
-    pub(super) fn starts(&self, life: Incarnation) {
-        self.safety.note(|it| it.starts(life));
+    /// Records that a new incarnation of a server is about to start.
+    pub(super) fn on_start(&self, incarnation: Incarnation) {
+        self.safety.with_checkers(|checkers| checkers.starts(incarnation));
         if let Some(demands) = &self.demands {
-            demands.starts(life);
+            demands.on_start(incarnation);
         }
         if let Some(situations) = &self.situations {
-            situations.known.lock().starts(life.server);
+            situations.coverage.lock().starts(incarnation.server);
         }
     }
 
-    /// The instance that is about to be made gets this `storage`.
-    pub(super) fn restores(&self, life: Incarnation, storage: &Persister) {
-        if life.number > 1
+    /// Checks the `storage` that a new incarnation is about to receive. Adds a hint for the
+    /// diagnosis if a restarted server should have saved state, but its storage is empty.
+    pub(super) fn on_restore(&self, incarnation: Incarnation, storage: &Persister) {
+        if incarnation.number > 1
             && !storage.began_with_state()
-            && let Some(clue) = self.safety.note(|checkers| checkers.restores_nothing(life.server))
+            && let Some(clue) =
+                self.safety.with_checkers(|checkers| checkers.restores_nothing(incarnation.server))
         {
             labrt::diagnosis::add_clue(clue);
         }
     }
 
-    /// The instance lets us look inside.
-    pub(super) fn opens(&self, life: Incarnation) {
-        self.safety.note(|it| it.set_open(life, true));
+    /// Records that the checkers can inspect the internal state of `incarnation`.
+    pub(super) fn mark_inspectable(&self, incarnation: Incarnation) {
+        self.safety.with_checkers(|checkers| checkers.set_open(incarnation, true));
     }
 
-    /// The instance has applied `index`, which is a violation: ends the test.
-    pub(super) fn applied_wrongly(
+    /// Ends the test, because `server` caused `violation` when it applied `index`.
+    pub(super) fn fail_on_invalid_apply(
         &self,
         server: ServerId,
         index: LogIndex,
         violation: &Violation,
     ) -> ! {
-        self.safety.note(|it| it.applied_wrongly(server, index));
+        self.safety.with_checkers(|checkers| checkers.applied_wrongly(server, index));
         self.safety.fail(violation)
     }
 
-    /// A life is over. Comes before its storage is copied: what was seen of it before is in the
-    /// copy.
-    pub(super) fn crashes(&self, life: Incarnation) {
-        self.safety.note(|it| it.crashes(life));
+    /// Records that `incarnation` has crashed. This is called before the storage is copied for the
+    /// next incarnation, so the copy is at least as recent as everything that the observers have
+    /// seen.
+    pub(super) fn on_crash(&self, incarnation: Incarnation) {
+        self.safety.with_checkers(|checkers| checkers.crashes(incarnation));
         if let Some(demands) = &self.demands {
-            demands.crashes(life);
+            demands.on_crash(incarnation);
         }
     }
 
-    /// A request leaves; it may reach nobody.
-    pub(super) fn sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
-        if self.tapped {
-            self.safety.with(|it| it.sent(from, to, request));
+    /// Records that a server has sent a request. The request may never arrive.
+    pub(super) fn on_request_sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
+        if self.checks_traffic {
+            self.safety.check_event(|checkers| checkers.sent(from, to, request));
         }
         if let Some(demands) = &self.demands {
-            demands.sent(from, to, request);
+            demands.on_request_sent(from, to, request);
         }
         if let Some(situations) = &self.situations {
-            situations.happens(from.server, |known| known.sent(from.server, request));
+            situations.record_event(from.server, |coverage| coverage.sent(from.server, request));
         }
     }
 
-    /// The request of the current thread is over, with a reply or without.
-    pub(super) fn request_ends(&self, has_reply: bool) {
+    /// Records that the RPC of the current thread has finished, with or without a reply.
+    pub(super) fn on_request_end(&self, has_reply: bool) {
         if let Some(demands) = &self.demands {
-            demands.request_ends(has_reply);
+            demands.on_request_end(has_reply);
         }
     }
 
-    /// Notes the part of a leaving request that could not be read.
-    pub(super) fn unread_leaves(&self, from: ServerId, call: u32, method: &str, unread: &Unread) {
-        if let Unread::Unreadable(why) = unread {
-            self.safety.note(|it| it.unreadable(method, "request of", why));
+    /// Records the part of an outgoing request that the checkers could not decode, if there is such
+    /// a part.
+    pub(super) fn on_undecoded_sent(
+        &self,
+        from: ServerId,
+        call: u32,
+        method: &str,
+        unread: &Unread,
+    ) {
+        if let Unread::Unreadable(reason) = unread {
+            self.safety.with_checkers(|checkers| checkers.unreadable(method, "request of", reason));
         }
         if *unread != Unread::Nothing {
-            self.senders.lock().insert(call, from);
+            self.undecoded_senders.lock().insert(call, from);
         }
     }
 
-    /// Notes the unread part of a request whose handler is about to run.
-    pub(super) fn unread_request_comes(
+    /// Records the part of an incoming request that the checkers could not decode. This is called
+    /// just before the request handler runs.
+    pub(super) fn on_undecoded_received(
         &self,
         to: ServerId,
         call: u32,
@@ -246,103 +279,122 @@ impl Observers {
         unread: &Unread,
     ) {
         if *unread != Unread::Nothing
-            && let Some(from) = self.senders.lock().remove(&call)
+            && let Some(from) = self.undecoded_senders.lock().remove(&call)
         {
-            self.safety.note(|it| it.unread_comes(from, to, method, unread));
+            self.safety.with_checkers(|checkers| checkers.unread_comes(from, to, method, unread));
         }
     }
 
-    /// The `reply` of the server `from` is about to be given to the life that `asked` for it.
-    pub(super) fn returned_to(
+    /// Records that the incarnation `to` is about to receive `reply` from the server `from`, in
+    /// response to `request`.
+    pub(super) fn on_reply_received(
         &self,
         to: Incarnation,
         from: ServerId,
-        asked: &PendingRequest,
+        request: &PendingRequest,
         reply: &Reply,
         unread: &Unread,
     ) {
-        self.safety.note(|checkers| {
-            checkers.unread_comes(from, to.server, asked.method(), unread);
-            if self.tapped {
-                checkers.returned(to, from, asked, reply);
+        self.safety.with_checkers(|checkers| {
+            checkers.unread_comes(from, to.server, request.method(), unread);
+            if self.checks_traffic {
+                checkers.returned(to, from, request, reply);
             }
         });
-        if let PendingRequest::Append(term, last) | PendingRequest::Install(term, last) = *asked
+        if let PendingRequest::Append(term, last) | PendingRequest::Install(term, last) = *request
             && let (Reply::Append(reply), Some(demands)) = (reply, &self.demands)
         {
-            demands.answer_comes(to, from, term, reply.success.then_some(last.index));
+            demands.on_append_reply(to, from, term, reply.success.then_some(last.index));
         }
         if let Some(situations) = &self.situations {
-            situations.known.lock().returned(to.server, from, asked, reply);
+            situations.coverage.lock().returned(to.server, from, request, reply);
         }
     }
 
-    /// A handler is about to run. What is returned comes back when it has ended.
-    pub(super) fn begins(&self, at: Incarnation, request: &Request<'_>) -> u64 {
-        if self.tapped { self.safety.note(|it| it.begins(at, request)) } else { 0 }
+    /// Records that `receiver` is about to handle `request`. Returns a ticket that the caller must
+    /// pass to `on_handler_end`.
+    pub(super) fn on_handler_start(&self, receiver: Incarnation, request: &Request<'_>) -> u64 {
+        if self.checks_traffic {
+            self.safety.with_checkers(|checkers| checkers.begins(receiver, request))
+        } else {
+            0
+        }
     }
 
-    /// A handler has ended, and nobody has seen its answer yet.
-    pub(super) fn handled(
+    /// Records that `receiver` has handled `request`. This is called before the reply is delivered.
+    pub(super) fn on_handler_end(
         &self,
-        at: Incarnation,
+        receiver: Incarnation,
         ticket: u64,
         request: &Request<'_>,
         reply: &Reply,
     ) {
-        if self.tapped {
-            self.safety.with(|it| it.handled(at, ticket, request, reply));
+        if self.checks_traffic {
+            self.safety.check_event(|checkers| checkers.handled(receiver, ticket, request, reply));
         }
         if let Some(demands) = &self.demands {
-            demands.handled(at, request, reply);
+            demands.on_handler_end(receiver, request, reply);
         }
         if let Some(situations) = &self.situations {
-            situations.happens(at.server, |known| known.handled(at.server, request, reply));
+            situations.record_event(receiver.server, |coverage| {
+                coverage.handled(receiver.server, request, reply)
+            });
         }
     }
 
-    /// A handler of an open instance has ended: a moment to look inside.
-    pub(super) fn look(&self, at: Incarnation, inspector: &Inspector) {
-        if self.tapped {
-            self.safety.look(at, inspector);
+    /// Lets the checkers inspect the internal state of `receiver`. This is called after a request
+    /// handler of that server has returned.
+    pub(super) fn inspect_state(&self, receiver: Incarnation, inspector: &Inspector) {
+        if self.checks_traffic {
+            self.safety.inspect_if_due(receiver, inspector);
         }
     }
 
-    /// A call into the instance is about to be made, whose answer will show a term. What is
-    /// returned goes into [`state`](Self::state) or [`accepted`](Self::accepted).
-    pub(super) fn asks(&self, life: Incarnation) -> Term {
-        self.safety.note(|it| it.term_of(life.server))
+    /// Returns the highest term observed so far for the server of `incarnation`. Read this term
+    /// before a call into the server, and pass it to [`on_state`](Self::on_state) or
+    /// [`on_accepted`](Self::on_accepted) afterwards.
+    pub(super) fn term_before_call(&self, incarnation: Incarnation) -> Term {
+        self.safety.with_checkers(|checkers| checkers.term_of(incarnation.server))
     }
 
-    /// The instance has said its term and whether it leads it.
-    pub(super) fn state(&self, life: Incarnation, asked: Term, term: Term, leads: bool) {
-        self.safety.with(|it| it.state(life, asked, term, leads));
-        if let Some(demands) = &self.demands {
-            demands.state(life, term, leads);
-        }
-    }
-
-    /// The instance has accepted a command as leader.
-    pub(super) fn accepted(
+    /// Records the term and the leadership status that `incarnation` has reported.
+    pub(super) fn on_state(
         &self,
-        life: Incarnation,
-        asked: Term,
+        incarnation: Incarnation,
+        term_before: Term,
+        term: Term,
+        is_leader: bool,
+    ) {
+        self.safety
+            .check_event(|checkers| checkers.state(incarnation, term_before, term, is_leader));
+        if let Some(demands) = &self.demands {
+            demands.on_state(incarnation, term, is_leader);
+        }
+    }
+
+    /// Records that `incarnation` has accepted `command` as the leader.
+    pub(super) fn on_accepted(
+        &self,
+        incarnation: Incarnation,
+        term_before: Term,
         command: &Command,
         started: Started,
     ) {
-        let place = Position { index: started.index, term: started.term };
-        self.safety.with(|it| it.accepted(life, asked, place, command_hash(command)));
+        let position = Position { index: started.index, term: started.term };
+        self.safety.check_event(|checkers| {
+            checkers.accepted(incarnation, term_before, position, command_hash(command))
+        });
         if let Some(demands) = &self.demands {
-            demands.accepted(life, started);
+            demands.on_accepted(incarnation, started);
         }
     }
 
-    /// The instance has applied a command.
-    pub(super) fn applied(&self, life: Incarnation, index: LogIndex, command: &Command) {
+    /// Records that `incarnation` has applied `command` at `index`.
+    pub(super) fn on_applied(&self, incarnation: Incarnation, index: LogIndex, command: &Command) {
         let command = raft_checkers::Command { hash: command_hash(command), shown: command };
-        self.safety.with(|it| it.applied(life, index, command));
+        self.safety.check_event(|checkers| checkers.applied(incarnation, index, command));
         if let Some(demands) = &self.demands {
-            demands.applied();
+            demands.on_applied();
         }
     }
 }

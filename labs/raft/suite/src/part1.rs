@@ -1,11 +1,11 @@
-//! COMP385 Lab 3, Part 1: leader election.
+//! The test suite for COMP385 Lab 3, Part 1, which covers leader election.
 
 use labkit::{Suite, Test};
 
 use crate::elections::{self, LeaderStability};
 use crate::{Setup, on_cluster};
 
-/// The suite.
+/// The leader election test suite of COMP385 (`part1`).
 pub const SUITE: Suite = Suite {
     id: "part1",
     title: "Lab 3, Part 1: leader election",

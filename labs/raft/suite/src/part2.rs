@@ -1,4 +1,4 @@
-//! COMP385 Lab 3, Part 2: log replication.
+//! The test suite for COMP385 Lab 3, Part 2, which covers log replication.
 
 use labkit::{Suite, Test};
 
@@ -7,7 +7,7 @@ use crate::efficiency::{RPC_EFFICIENCY_STEPS, rpc_efficiency};
 use crate::replication::{self, Recheck};
 use crate::{Setup, on_cluster};
 
-/// The suite.
+/// The log replication test suite of COMP385 (`part2`).
 pub const SUITE: Suite = Suite {
     id: "part2",
     title: "Lab 3, Part 2: log replication",

@@ -1,4 +1,4 @@
-//! COMP385 Lab 3, Part 3: persistence.
+//! The test suite for COMP385 Lab 3, Part 3, which covers persistence.
 
 use labkit::{Suite, Test};
 
@@ -9,7 +9,7 @@ use crate::persistence::{
 };
 use crate::{Setup, on_cluster};
 
-/// The suite.
+/// The persistence test suite of COMP385 (`part3`).
 pub const SUITE: Suite = Suite {
     id: "part3",
     title: "Lab 3, Part 3: persistence",
@@ -45,7 +45,7 @@ pub const SUITE: Suite = Suite {
             description: "A leader commits no entry of an earlier term by counting its replicas \
                           (Figure 8 of the paper)",
             steps: FIGURE8_STEPS,
-            run: |ctx| on_cluster(ctx, Setup::comp385(5), |c| Figure8::COMP385.run(c)),
+            run: |ctx| on_cluster(ctx, Setup::comp385(5), |cluster| Figure8::COMP385.run(cluster)),
             ..Test::DEFAULT
         },
     ],

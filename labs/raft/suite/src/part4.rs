@@ -1,4 +1,4 @@
-//! COMP385 Lab 3, Part 4: faulty networks.
+//! The test suite for COMP385 Lab 3, Part 4, which covers faulty networks.
 
 use labkit::{Suite, Test};
 
@@ -6,10 +6,10 @@ use crate::figure8::{FIGURE8_STEPS, Figure8};
 use crate::unreliable::{CONCURRENT_AGREEMENTS_STEPS, Heal, concurrent_agreements};
 use crate::{Setup, on_cluster};
 
-/// A cluster whose network loses and delays messages.
-const UNRELIABLE: Setup = Setup::comp385(5).unreliable();
+/// Settings for five servers on a network that loses and delays messages.
+const UNRELIABLE_SETUP: Setup = Setup::comp385(5).unreliable();
 
-/// The suite.
+/// The COMP385 test suite for faulty networks (`part4`).
 pub const SUITE: Suite = Suite {
     id: "part4",
     title: "Lab 3, Part 4: faulty networks",
@@ -24,7 +24,7 @@ pub const SUITE: Suite = Suite {
             description: "Consensus proceeds while messages are lost and delayed",
             steps: CONCURRENT_AGREEMENTS_STEPS,
             run: |ctx| {
-                on_cluster(ctx, UNRELIABLE, |cluster| {
+                on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {
                     concurrent_agreements(cluster, Heal::AfterJoin)
                 })
             },
@@ -36,7 +36,11 @@ pub const SUITE: Suite = Suite {
             description: "Figure 8 of the paper while messages are lost, delayed and reordered. \
                           The last agreement must succeed on that network, too",
             steps: FIGURE8_STEPS,
-            run: |ctx| on_cluster(ctx, UNRELIABLE, |c| Figure8::COMP385_UNRELIABLE.run(c)),
+            run: |ctx| {
+                on_cluster(ctx, UNRELIABLE_SETUP, |cluster| {
+                    Figure8::COMP385_UNRELIABLE.run(cluster)
+                })
+            },
             ..Test::DEFAULT
         },
     ],

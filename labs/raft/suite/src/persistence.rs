@@ -1,18 +1,18 @@
-//! Workload: servers that crash and come back with what they had persisted.
+//! Workloads in which servers crash and restart from their persisted state.
 
 use labkit::Result;
 use labrt::thread;
 
 use super::{Cluster, election_time};
-pub use crate::dropped::{DROPPED_STEPS, dropped_entries};
-pub use crate::rivals::{ELECTIONS_STEPS, restarts_in_elections};
+pub use crate::dropped_entries::{DROPPED_STEPS, dropped_entries};
+pub use crate::rival_candidates::{ELECTIONS_STEPS, restarts_in_elections};
 
-/// How all servers are restarted.
+/// The order in which a test restarts and reconnects all servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RestartAll {
-    /// Each is connected again before the next one crashes (COMP385).
+    /// Each server is restarted and reconnected before the next server crashes (COMP385).
     InTurn,
-    /// None is connected before all have started (CS350).
+    /// All servers are restarted before any server is reconnected (CS350).
     Together,
 }
 
@@ -32,7 +32,7 @@ impl RestartAll {
     }
 }
 
-/// The steps of [`basic_persistence`].
+/// Descriptions of the steps of the [`basic_persistence`] workload.
 pub const BASIC_PERSISTENCE_STEPS: &[&str] = &[
     "1. Agree on three servers",
     "2. Restart all servers",
@@ -48,7 +48,8 @@ pub const BASIC_PERSISTENCE_STEPS: &[&str] = &[
     "12. Agree on three servers",
 ];
 
-/// Three servers, all of which are restarted, the leader more than once.
+/// Checks that three servers still reach agreement after restarts. The test restarts all servers,
+/// then the leader twice, and then a follower.
 pub fn basic_persistence(cluster: &Cluster, restart: RestartAll) -> Result {
     cluster.step(1);
     cluster.agree(11, 3)?;
@@ -91,7 +92,7 @@ pub fn basic_persistence(cluster: &Cluster, restart: RestartAll) -> Result {
     Ok(())
 }
 
-/// The steps of [`recovery_with_lagging_followers`].
+/// Descriptions of the steps of the [`recovery_with_lagging_followers`] workload.
 pub const LAGGING_FOLLOWERS_STEPS: &[&str] = &[
     "1. Agree on five servers; call the leader A, and the others B to E",
     "2. Disconnect B and C",
@@ -105,45 +106,46 @@ pub const LAGGING_FOLLOWERS_STEPS: &[&str] = &[
     "10. Agree on five servers",
 ];
 
-/// Five servers: those that were away for longest come back first.
+/// Checks that five servers recover when the followers that were disconnected longest restart
+/// first.
 pub fn recovery_with_lagging_followers(cluster: &Cluster) -> Result {
     const ROUNDS: u32 = 5;
     let mut commands = 11..;
-    let mut agree = |n| cluster.agree(commands.next().unwrap_or_default(), n);
+    let mut agree = |min_servers| cluster.agree(commands.next().unwrap_or_default(), min_servers);
 
     for round in 1..=ROUNDS {
         cluster.ctx().round(round, ROUNDS);
         cluster.step(1);
         agree(5)?;
         let leader = cluster.one_leader()?;
-        let [one, two, three, four] = [1, 2, 3, 4].map(|k| cluster.after(leader, k));
+        let [b, c, d, e] = [1, 2, 3, 4].map(|offset| cluster.after(leader, offset));
 
         cluster.step(2);
-        cluster.disconnect_all([one, two]);
+        cluster.disconnect_all([b, c]);
 
         cluster.step(3);
         agree(3)?;
 
         cluster.step(4);
-        cluster.disconnect_all([leader, three, four]);
+        cluster.disconnect_all([leader, d, e]);
 
         cluster.step(5);
-        cluster.start(one)?;
-        cluster.start(two)?;
-        cluster.connect_all([one, two]);
+        cluster.start(b)?;
+        cluster.start(c)?;
+        cluster.connect_all([b, c]);
 
         cluster.step(6);
         thread::sleep(election_time());
 
         cluster.step(7);
-        cluster.start(three)?;
-        cluster.connect(three);
+        cluster.start(d)?;
+        cluster.connect(d);
 
         cluster.step(8);
         agree(3)?;
 
         cluster.step(9);
-        cluster.connect_all([four, leader]);
+        cluster.connect_all([e, leader]);
     }
     cluster.ctx().rounds_over();
 
@@ -152,7 +154,7 @@ pub fn recovery_with_lagging_followers(cluster: &Cluster) -> Result {
     Ok(())
 }
 
-/// The steps of [`partitioned_leader_restarts`].
+/// Descriptions of the steps of the [`partitioned_leader_restarts`] workload.
 pub const PARTITIONED_LEADER_STEPS: &[&str] = &[
     "1. Agree on three servers; call the leader A, and the others B and C",
     "2. Disconnect C",
@@ -164,12 +166,13 @@ pub const PARTITIONED_LEADER_STEPS: &[&str] = &[
     "8. Agree on three servers",
 ];
 
-/// Three servers: a committed entry survives on the one that crashed, not on the one that was away.
+/// Checks on three servers that a committed entry survives a crash. The restarted leader must form
+/// a majority with a follower that was disconnected and lacks the entry.
 pub fn partitioned_leader_restarts(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(101, 3)?;
     let a = cluster.one_leader()?;
-    let [b, c] = [1, 2].map(|k| cluster.after(a, k));
+    let [b, c] = [1, 2].map(|offset| cluster.after(a, offset));
 
     cluster.step(2);
     cluster.disconnect(c);

@@ -1,5 +1,5 @@
-//! Requests of tests to the process that hosts a server. Where it cannot answer, nothing is
-//! observed.
+//! Lets tests query and control the process that hosts a server. If the process does not support a
+//! request, the related property is reported as not observed.
 
 use std::sync::Arc;
 
@@ -13,21 +13,22 @@ use raft_api::{Process, ServerId};
 
 use super::Cluster;
 
-/// Observed where state machines take their time; its name in reports.
-const NOBODY_WAITS: &str = "nobody waits for the state machine";
+/// The name that reports use for the property that is checked with slow state machines.
+const SLOW_APPLY_PROPERTY: &str = "nobody waits for the state machine";
 
-/// The threads that one life of a server has started, and those that they have started.
+/// A handle to the threads that one incarnation of a server has spawned, directly or indirectly.
 #[derive(Clone)]
 pub enum Threads {
-    /// In this process.
+    /// The threads run in the same process as the test.
     Here(Group),
-    /// In that of the server, which lives at least as long as this.
+    /// The threads run in a separate server process. That process lives at least as long as this
+    /// handle.
     There(Arc<dyn Process>),
 }
 
 impl Threads {
-    /// The threads that still live, each with what it is doing; none where the servers do not
-    /// report them.
+    /// Returns the threads that are still alive, each with its current activity. Returns `None` if
+    /// the server does not report its threads.
     pub fn living(&self) -> Option<Vec<Thread>> {
         match self {
             Self::Here(group) => Some(group.threads()),
@@ -37,34 +38,39 @@ impl Threads {
 }
 
 impl Cluster {
-    /// Like `start`, with a look at the threads that the instance will have started.
+    /// Starts `server` like `start`, and returns a handle to the threads that the new instance
+    /// spawns.
     pub fn start_watched(&self, server: ServerId) -> Result<Threads> {
         let group = Group::new();
         let make = |config| {
             let cluster = self.clone();
-            let made = thread::Builder::new().name("make").group(&group);
-            join(made.spawn(move || cluster.make(config)))
+            let builder = thread::Builder::new().name("make").group(&group);
+            join(builder.spawn(move || cluster.make_instance(config)))
         };
-        self.start_with(server, |birth| self.begin(birth, make))?;
+        self.start_with(server, |start| self.start_incarnation(start, make))?;
         let process = self.process(server);
         Ok(process.map_or(Threads::Here(group), Threads::There))
     }
 
-    /// From now on the state machine of each responsive server takes `pace` for a command before it
-    /// reads the next. Where one will not, it is not observed that nobody waits for it.
-    pub fn slow_down(&self, pace: Duration) {
+    /// Makes the state machine of each running, unpaused server wait for `delay` after each
+    /// command, before it reads the next command.
+    ///
+    /// If a server process does not support this delay, the property "nobody waits for the state
+    /// machine" is reported as not observed.
+    pub fn slow_down(&self, delay: Duration) {
         let processes: Vec<_> =
             self.responsive().into_iter().map(|server| self.process(server)).collect();
         if processes.iter().any(Option::is_none) {
-            self.applied().slow_down(pace);
+            self.applied().slow_down(delay);
         }
-        let declined = processes.iter().flatten().any(|process| !process.slow_down(pace));
-        let why = "the servers' state machines cannot be slowed down";
-        let not_observed = declined.then(|| why.to_owned());
-        self.ctx().record_check(PropertyCheck::new(NOBODY_WAITS, 1, not_observed));
+        let is_unsupported = processes.iter().flatten().any(|process| !process.slow_down(delay));
+        let reason = "the servers' state machines cannot be slowed down";
+        let not_observed = is_unsupported.then(|| reason.to_owned());
+        self.ctx().record_check(PropertyCheck::new(SLOW_APPLY_PROPERTY, 1, not_observed));
     }
 
-    /// The threads of each server; none unless all run, in processes of their own.
+    /// Returns a handle to the threads of each server. Returns `None` unless every server is
+    /// running in a separate process.
     pub fn threads(&self) -> Option<Vec<Threads>> {
         self.servers().map(|server| self.process(server).map(Threads::There)).collect()
     }

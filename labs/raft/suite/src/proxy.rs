@@ -1,4 +1,5 @@
-//! A server in a node, behind the traits of a Raft.
+//! Implements the Raft traits for a server that runs in a separate node process, by forwarding each
+//! call to that process.
 
 use std::sync::Arc;
 
@@ -15,27 +16,29 @@ use raft_api::{
     RaftInternals, RequestVoteArgs, RequestVoteReply, ServerId, Started, State, Term,
 };
 
-use crate::limits::AT_ONCE;
+use crate::limits::MAX_CALL_TIME;
 use crate::safety::Inspector;
 
-/// Makes a server of `submission`, wherever that lives.
-pub(crate) fn make(submission: &Submission, config: Config) -> Option<RaftInstance> {
+/// Creates a Raft server from `submission`, either in this process or in a node process. Returns
+/// `None` if the submission has no Raft.
+pub(crate) fn create_server(submission: &Submission, config: Config) -> Option<RaftInstance> {
     if let Some(make) = submission.get::<Make>(Server::KIND) {
         return Some(make(config));
     }
     let Config { peers, me, persister, apply } = config;
-    // Who reads them may have lost interest.
+    // Ignore send errors, because the receiver of the apply channel may have been dropped.
     let events = Events::new(move |message| _ = apply.send(message));
     let env = Env { peers, storage: persister, events };
     let server = submission.start::<Server>(&ServerName(me).to_string(), &me, env)?;
-    // Who only looks keeps no node alive.
+    // Use a borrowed handle for inspection, so that it does not keep the node process alive.
     let internals = server.has_feature(OPEN).then(|| Arc::new(Proxy::new(server.borrowed())) as _);
     let server = Arc::new(Proxy::new(server));
     Some(RaftInstance { raft: server.clone(), internals, process: Some(server) })
 }
 
-/// Makes a server of `submission` with a state machine that takes snapshots.
-pub(crate) fn make_compacting(
+/// Creates a Raft server from `submission`, with a state machine that takes snapshots. Returns
+/// `None` if the submission does not support snapshots.
+pub(crate) fn create_compacting_server(
     submission: &Submission,
     init: (ServerId, Compaction),
     env: Env<Event>,
@@ -51,8 +54,12 @@ pub(crate) fn make_compacting(
     Some((instance, Box::new(inspector)))
 }
 
-/// Builds a server of `submission` in this state, wherever that lives.
-pub(crate) fn build(submission: &Submission, state: State) -> Option<Box<dyn RaftInternals>> {
+/// Builds a Raft server from `submission` with the given initial `state`, either in this process or
+/// in a node process. Returns `None` if the submission does not support this.
+pub(crate) fn build_with_state(
+    submission: &Submission,
+    state: State,
+) -> Option<Box<dyn RaftInternals>> {
     if let Some(build) = submission.get::<Build>(Internals::KIND) {
         return Some(build(state));
     }
@@ -60,19 +67,22 @@ pub(crate) fn build(submission: &Submission, state: State) -> Option<Box<dyn Raf
     Some(Box::new(Proxy::new(submission.start::<Internals>(&name, &state, Env::default())?)))
 }
 
+/// Forwards the methods of the Raft traits to a hosted server object.
 struct Proxy<C> {
     server: Instance<C>,
-    /// The latest version of the log that the server has told.
-    log: Lock<(u64, Arc<[Entry]>)>,
+    /// The newest log that the server has reported, with its version number. The log is cached so
+    /// that the server only has to send the entries that have changed.
+    cached_log: Lock<(u64, Arc<[Entry]>)>,
 }
 
 impl<C> Proxy<C> {
     fn new(server: Instance<C>) -> Self {
-        Self { server, log: Lock::default() }
+        Self { server, cached_log: Lock::default() }
     }
 }
 
-/// Result of a call, if its answer is of the kind that belongs to the call; any other ends the run.
+/// Sends `$call` to the server, and evaluates `$result` if the response matches `$answer`. Any
+/// other response ends the run.
 macro_rules! call {
     ($proxy:expr, $call:expr, $answer:pat => $result:expr) => {
         match $proxy.server.call(&$call) {
@@ -92,12 +102,13 @@ impl<C: Contract<Call = Call, Answer = Answer>> Raft for Proxy<C> {
     }
 
     fn state(&self) -> (Term, bool) {
-        call!(self, Call::Leads, Answer::Leads(term, leads) => (term, leads))
+        call!(self, Call::Leads, Answer::Leads(term, is_leader) => (term, is_leader))
     }
 
     fn kill(&self) {
-        // By then the driver has said that it is late, and the process ends in any case.
-        match self.server.call_timeout(&Call::Kill, AT_ONCE.time() + Duration::from_secs(1)) {
+        // Ignore a timeout, because the test reports a slow `kill` call separately, and the process
+        // exits in any case.
+        match self.server.call_timeout(&Call::Kill, MAX_CALL_TIME.time() + Duration::from_secs(1)) {
             Some(Answer::Done) | None => {}
             Some(other) => self.server.unexpected(&other),
         }
@@ -117,8 +128,8 @@ impl<C: Contract<Call = Call, Answer = Answer>> Process for Proxy<C> {
         self.server.threads()
     }
 
-    fn slow_down(&self, pace: Duration) -> bool {
-        matches!(self.server.call(&Call::Pace(pace)), Answer::Done)
+    fn slow_down(&self, delay: Duration) -> bool {
+        matches!(self.server.call(&Call::Pace(delay)), Answer::Done)
     }
 }
 
@@ -128,27 +139,27 @@ impl<C: Contract<Call = Call, Answer = Answer>> RaftInternals for Proxy<C> {
     }
 
     fn state(&self) -> State {
-        let (known, log) = self.log.lock().clone();
-        let (version, kept, state) = match self.server.call(&Call::State(known)) {
+        let (cached_version, log) = self.cached_log.lock().clone();
+        let (version, kept, state) = match self.server.call(&Call::State(cached_version)) {
             Answer::State { version, kept, state } => (version, kept, state),
             other => self.server.unexpected(&other),
         };
-        let Some(kept) = log.get(..kept) else {
+        let Some(unchanged) = log.get(..kept) else {
             let sent = log.len();
             self.server.contract_violated(&format!(
                 "it refers to {kept} log entries, but has sent only {sent}"
             ));
         };
-        let log = [kept, &state.log].concat();
-        let mut latest = self.log.lock();
-        if version > latest.0 {
-            *latest = (version, log.as_slice().into());
+        let log = [unchanged, &state.log].concat();
+        let mut cache = self.cached_log.lock();
+        if version > cache.0 {
+            *cache = (version, log.as_slice().into());
         }
         State { log, ..state }
     }
 
     fn election_timer(&self) -> Duration {
-        call!(self, Call::Timer, Answer::Timer(left) => left)
+        call!(self, Call::Timer, Answer::Timer(remaining) => remaining)
     }
 
     fn request_vote(&self, args: RequestVoteArgs) -> RequestVoteReply {

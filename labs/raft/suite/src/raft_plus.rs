@@ -1,6 +1,8 @@
-//! Tests for what the published suites do not ask: that servers know what they know from messages,
-//! that they vote once however often they restart, that their threads wait, and end, when they
-//! should, and, as warnings, what they waste.
+//! A suite of extra tests for behaviour that the published course suites do not cover.
+//!
+//! The tests check that servers share information only through messages, and that they vote once
+//! per term even across restarts. They also check that idle threads sleep, and that the threads of
+//! killed servers exit. Wasted resources cause warnings.
 
 use labkit::{Suite, Test};
 use labrpc::Knobs;
@@ -8,50 +10,52 @@ use labrpc::knobs::Chance;
 
 use crate::{
     Setup, ballots, between_saves, elections, idle, isolation, killed, lost_leaders, on_cluster,
-    overtaken, persistence, remembered, slow, small, steered, waste,
+    persistence, remembered, slow, small, stale_state, steered, waste,
 };
 
-/// An unreliable network of this suite loses every answer, and nothing else.
-const ANSWERS_ARE_LOST: Knobs = Knobs {
+/// Network settings for this suite. While the network is unreliable, it drops every reply and no
+/// request.
+const REPLY_LOSS_NETWORK: Knobs = Knobs {
     request_loss: Chance { num: 0, den: 1 },
     reply_loss: Chance { num: 1, den: 1 },
     ..Knobs::comp385()
 };
 
-/// A network whose messages take a while, each way.
-const UNHURRIED: Knobs = Knobs { latency: waste::LATENCY, ..Knobs::comp385() };
+/// Settings for a network with a small latency in each direction.
+const LOW_LATENCY_NETWORK: Knobs = Knobs { latency: waste::LATENCY, ..Knobs::comp385() };
 
-/// A network between distant places.
-const DISTANT: Knobs = Knobs {
+/// Settings for a network with the latency of a wide-area network.
+const WIDE_AREA_NETWORK: Knobs = Knobs {
     latency: lost_leaders::LATENCY,
     latency_least: lost_leaders::LATENCY_LEAST,
     ..Knobs::comp385()
 };
 
-/// A network on which calls to servers that cannot be reached hang for minutes.
-const HANGING: Knobs = Knobs { unreachable_long: waste::HANGS, ..Knobs::comp385() };
+/// Settings for a network on which calls to unreachable servers hang for minutes.
+const HANGING_NETWORK: Knobs = Knobs { unreachable_long: waste::HANGS, ..Knobs::comp385() };
 
-/// A cluster in which a call to an unreachable server fails within 0.1 s. All tests of this suite
-/// have such calls, except `absent-follower`, `waiting-calls` and `drawn-scenarios`.
-const fn cluster(servers: usize) -> Setup {
+/// Returns the settings for a cluster in which a call to an unreachable server fails within 0.1 s.
+/// All tests of this suite use this short delay, except `absent-follower`, `waiting-calls` and
+/// `drawn-scenarios`.
+const fn setup(servers: usize) -> Setup {
     Setup { long_delays: false, ..Setup::comp385(servers) }
 }
 
-/// The suite.
+/// The `raft-plus` test suite, which covers behaviour that the course suites do not test.
 pub const SUITE: Suite = Suite {
     id: "raft-plus",
     title: "Beyond the published suites: isolation, restarts during elections, threads that wait \
             and end, waste",
     course: "the toolkit",
     budget_s: 1000.0,
-    knobs: ANSWERS_ARE_LOST,
+    knobs: REPLY_LOSS_NETWORK,
     tests: &[
         Test {
             id: "missed-entries",
             course_name: "TestMissedEntriesPlus",
             description: "Servers that are cut off apply nothing, and get what they missed later",
             steps: isolation::MISSED_ENTRIES_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(5), isolation::missed_entries),
+            run: |ctx| on_cluster(ctx, setup(5), isolation::missed_entries),
             ..Test::DEFAULT
         },
         Test {
@@ -60,7 +64,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that holds entries does not apply them before it is told that \
                           they are committed",
             steps: isolation::UNTOLD_COMMITS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(5), isolation::untold_commits),
+            run: |ctx| on_cluster(ctx, setup(5), isolation::untold_commits),
             ..Test::DEFAULT
         },
         Test {
@@ -69,7 +73,7 @@ pub const SUITE: Suite = Suite {
             description: "Servers that no message reaches enter new terms only to stand for \
                           election, one at a time",
             steps: isolation::LONELY_TERMS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(7), isolation::lonely_terms),
+            run: |ctx| on_cluster(ctx, setup(7), isolation::lonely_terms),
             ..Test::DEFAULT
         },
         Test {
@@ -78,7 +82,7 @@ pub const SUITE: Suite = Suite {
             description: "A leader without a majority commits nothing, and learns nothing of what \
                           the majority does",
             steps: isolation::MINORITY_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(5), isolation::minority),
+            run: |ctx| on_cluster(ctx, setup(5), isolation::minority),
             ..Test::DEFAULT
         },
         Test {
@@ -87,7 +91,7 @@ pub const SUITE: Suite = Suite {
             description: "Three parts of a cluster, none of them a majority, elect nobody and \
                           commit nothing",
             steps: isolation::NO_MAJORITY_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(5), isolation::no_majority),
+            run: |ctx| on_cluster(ctx, setup(5), isolation::no_majority),
             ..Test::DEFAULT
         },
         Test {
@@ -95,7 +99,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestHalvesPlus",
             description: "Half of an even number of servers is no majority",
             steps: isolation::NO_MAJORITY_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(4), isolation::no_majority),
+            run: |ctx| on_cluster(ctx, setup(4), isolation::no_majority),
             ..Test::DEFAULT
         },
         Test {
@@ -103,7 +107,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestOneServerPlus",
             description: "A single server leads, commits, and keeps its log when it restarts",
             steps: small::ONE_SERVER_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(1), small::one_server),
+            run: |ctx| on_cluster(ctx, setup(1), small::one_server),
             ..Test::DEFAULT
         },
         Test {
@@ -111,7 +115,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestTwoServersPlus",
             description: "Neither of two servers leads or commits without the other",
             steps: small::TWO_SERVERS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(2), small::two_servers),
+            run: |ctx| on_cluster(ctx, setup(2), small::two_servers),
             ..Test::DEFAULT
         },
         Test {
@@ -120,7 +124,7 @@ pub const SUITE: Suite = Suite {
             description: "While every reply is lost, nothing is committed and nobody is elected, \
                           although all requests arrive",
             steps: isolation::LOST_ANSWERS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(5), isolation::lost_answers),
+            run: |ctx| on_cluster(ctx, setup(5), isolation::lost_answers),
             ..Test::DEFAULT
         },
         Test {
@@ -128,7 +132,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestTwoClustersPlus",
             description: "A second cluster in the same process knows nothing of the first",
             steps: isolation::TWO_CLUSTERS_STEPS,
-            run: |ctx| isolation::two_clusters(ctx, cluster(3)),
+            run: |ctx| isolation::two_clusters(ctx, setup(3)),
             ..Test::DEFAULT
         },
         Test {
@@ -137,7 +141,7 @@ pub const SUITE: Suite = Suite {
             description: "Leaders are cut off again and again, so that former leaders must lead \
                           again",
             steps: elections::IN_TURN_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), elections::in_turn),
+            run: |ctx| on_cluster(ctx, setup(3), elections::in_turn),
             ..Test::DEFAULT
         },
         Test {
@@ -146,8 +150,8 @@ pub const SUITE: Suite = Suite {
             description: "Three servers soon elect a new leader, although slow messages make votes \
                           split",
             steps: lost_leaders::LOST_LEADERS_STEPS,
-            knobs: Some(DISTANT),
-            run: |ctx| on_cluster(ctx, cluster(3), lost_leaders::lost_leaders),
+            knobs: Some(WIDE_AREA_NETWORK),
+            run: |ctx| on_cluster(ctx, setup(3), lost_leaders::lost_leaders),
             ..Test::DEFAULT
         },
         Test {
@@ -156,8 +160,8 @@ pub const SUITE: Suite = Suite {
             description: "Seven servers soon elect a new leader, although slow messages make votes \
                           split",
             steps: lost_leaders::LOST_LEADERS_STEPS,
-            knobs: Some(DISTANT),
-            run: |ctx| on_cluster(ctx, cluster(7), lost_leaders::lost_leaders),
+            knobs: Some(WIDE_AREA_NETWORK),
+            run: |ctx| on_cluster(ctx, setup(7), lost_leaders::lost_leaders),
             ..Test::DEFAULT
         },
         Test {
@@ -166,7 +170,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that has voted restarts, and meets a candidate of the same term",
             steps: persistence::ELECTIONS_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), persistence::restarts_in_elections),
+            run: |ctx| on_cluster(ctx, setup(3), persistence::restarts_in_elections),
             ..Test::DEFAULT
         },
         Test {
@@ -175,7 +179,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that has just heard of a later term restarts, and is still in \
                           that term",
             steps: remembered::NEW_TERMS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), remembered::new_terms),
+            run: |ctx| on_cluster(ctx, setup(3), remembered::new_terms),
             ..Test::DEFAULT
         },
         Test {
@@ -185,7 +189,7 @@ pub const SUITE: Suite = Suite {
                           term and its vote",
             steps: remembered::MANY_CANDIDATES_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(5), remembered::many_candidates),
+            run: |ctx| on_cluster(ctx, setup(5), remembered::many_candidates),
             ..Test::DEFAULT
         },
         Test {
@@ -195,7 +199,7 @@ pub const SUITE: Suite = Suite {
                           save before",
             steps: remembered::RIGHT_AFTER_STEPS,
             run: |ctx| {
-                on_cluster(ctx, Setup { situations: true, ..cluster(5) }, remembered::right_after)
+                on_cluster(ctx, Setup { situations: true, ..setup(5) }, remembered::right_after)
             },
             ..Test::DEFAULT
         },
@@ -205,7 +209,7 @@ pub const SUITE: Suite = Suite {
             description: "A former leader drops conflicting entries for good, and keeps the others",
             steps: persistence::DROPPED_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), persistence::dropped_entries),
+            run: |ctx| on_cluster(ctx, setup(3), persistence::dropped_entries),
             ..Test::DEFAULT
         },
         Test {
@@ -214,7 +218,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that crashes between two saves has its vote, or a later term",
             steps: between_saves::VOTES_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(5), between_saves::votes),
+            run: |ctx| on_cluster(ctx, setup(5), between_saves::votes),
             ..Test::DEFAULT
         },
         Test {
@@ -223,7 +227,7 @@ pub const SUITE: Suite = Suite {
             description: "A server that crashes between two saves has every committed entry",
             steps: between_saves::ENTRIES_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), between_saves::entries),
+            run: |ctx| on_cluster(ctx, setup(3), between_saves::entries),
             ..Test::DEFAULT
         },
         Test {
@@ -233,7 +237,7 @@ pub const SUITE: Suite = Suite {
                           the next leader may replace it",
             steps: steered::FIGURE8_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), steered::figure8),
+            run: |ctx| on_cluster(ctx, setup(3), steered::figure8),
             ..Test::DEFAULT
         },
         Test {
@@ -242,7 +246,7 @@ pub const SUITE: Suite = Suite {
             description: "A deposed leader commits nothing with a follower of its successor",
             steps: steered::DEPOSED_LEADER_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), steered::deposed_leader),
+            run: |ctx| on_cluster(ctx, setup(3), steered::deposed_leader),
             ..Test::DEFAULT
         },
         Test {
@@ -251,24 +255,24 @@ pub const SUITE: Suite = Suite {
             description: "A candidate that comes late to an election does not win it a second time",
             steps: steered::SECOND_CANDIDATE_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(3), steered::second_candidate),
+            run: |ctx| on_cluster(ctx, setup(3), steered::second_candidate),
             ..Test::DEFAULT
         },
         Test {
             id: "late-entries",
             course_name: "TestLateEntriesPlus",
             description: "An AppendEntries that arrives after later ones cuts nothing from the log",
-            steps: overtaken::LATE_ENTRIES_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), overtaken::late_entries),
+            steps: stale_state::LATE_ENTRIES_STEPS,
+            run: |ctx| on_cluster(ctx, setup(3), stale_state::late_entries),
             ..Test::DEFAULT
         },
         Test {
             id: "returning-leader",
             course_name: "TestReturningLeaderPlus",
             description: "A leader that is elected again forgets what its followers held before",
-            steps: overtaken::RETURNING_LEADER_STEPS,
+            steps: stale_state::RETURNING_LEADER_STEPS,
             time_limit_s: 300.0,
-            run: |ctx| on_cluster(ctx, cluster(5), overtaken::returning_leader),
+            run: |ctx| on_cluster(ctx, setup(5), stale_state::returning_leader),
             ..Test::DEFAULT
         },
         Test {
@@ -276,7 +280,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestSlowStateMachinePlus",
             description: "Slow state machines hold up nothing else",
             steps: slow::SLOW_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), slow::slow_state_machine),
+            run: |ctx| on_cluster(ctx, setup(3), slow::slow_state_machine),
             ..Test::DEFAULT
         },
         Test {
@@ -284,7 +288,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestKilledServersEndPlus",
             description: "All threads of a killed server end",
             steps: killed::KILLED_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), killed::killed_servers_end),
+            run: |ctx| on_cluster(ctx, setup(3), killed::killed_servers_end),
             ..Test::DEFAULT
         },
         Test {
@@ -292,7 +296,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestIdleServersWaitPlus",
             description: "Threads that have nothing to do sleep",
             steps: idle::IDLE_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), idle::idle_servers_wait),
+            run: |ctx| on_cluster(ctx, setup(3), idle::idle_servers_wait),
             ..Test::DEFAULT
         },
         Test {
@@ -301,7 +305,7 @@ pub const SUITE: Suite = Suite {
             description: "Warns if candidates do not repeat unanswered vote requests, or repeat \
                           them without a pause",
             steps: ballots::LOST_BALLOTS_STEPS,
-            run: |ctx| on_cluster(ctx, cluster(3), ballots::lost_ballots),
+            run: |ctx| on_cluster(ctx, setup(3), ballots::lost_ballots),
             ..Test::DEFAULT
         },
         Test {
@@ -309,8 +313,8 @@ pub const SUITE: Suite = Suite {
             course_name: "TestPromptEntriesPlus",
             description: "Warns if entries wait for the next heartbeat",
             steps: waste::PROMPT_STEPS,
-            knobs: Some(UNHURRIED),
-            run: |ctx| on_cluster(ctx, cluster(3), waste::prompt_entries),
+            knobs: Some(LOW_LATENCY_NETWORK),
+            run: |ctx| on_cluster(ctx, setup(3), waste::prompt_entries),
             ..Test::DEFAULT
         },
         Test {
@@ -318,8 +322,8 @@ pub const SUITE: Suite = Suite {
             course_name: "TestEntriesTravelOncePlus",
             description: "Warns if entries that are still on their way are sent again",
             steps: waste::ONCE_STEPS,
-            knobs: Some(UNHURRIED),
-            run: |ctx| on_cluster(ctx, cluster(3), waste::entries_travel_once),
+            knobs: Some(LOW_LATENCY_NETWORK),
+            run: |ctx| on_cluster(ctx, setup(3), waste::entries_travel_once),
             ..Test::DEFAULT
         },
         Test {
@@ -336,11 +340,11 @@ pub const SUITE: Suite = Suite {
             course_name: "TestWaitingCallsPlus",
             description: "Warns if calls to a server that does not answer pile up without limit",
             steps: waste::WAITING_STEPS,
-            knobs: Some(HANGING),
+            knobs: Some(HANGING_NETWORK),
             run: |ctx| on_cluster(ctx, Setup::comp385(3), waste::waiting_calls),
             ..Test::DEFAULT
         },
-        crate::explore::DRAWN,
+        crate::explore::RANDOM_SCENARIOS,
     ],
     ..crate::DEFAULT
 };

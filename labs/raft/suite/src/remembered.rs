@@ -1,12 +1,16 @@
-//! Workload: servers that crash right after their term or their vote has changed.
+//! Workloads in which a server crashes right after its term or its vote has changed.
 //!
-//! Both are on stable storage before a server answers (Figure 2, §5.1). What a server does not save
-//! is missed only when the very next thing is a crash: whatever it saves later hides it. So each of
-//! the ways in which term and vote change comes last before a crash here: a message of a leader
-//! that is accepted and one that is refused, a vote that is given and one that is refused, and an
-//! answer of somebody who knows better. In one more test, a server crashes at the very moment at
-//! which it does something that the others count on. Whoever watches the run compares what a server
-//! says then with what it has said before ([`safety`](super::safety)).
+//! A server must persist its term and its vote before it replies (Figure 2, §5.1). A missing save
+//! is only visible if the server crashes next, because any later save hides the bug. These
+//! workloads therefore crash a server right after each event that can change its term or vote:
+//!
+//! - The server accepts or rejects a message from a leader.
+//! - The server grants or refuses a vote.
+//! - The server receives a reply with a later term.
+//!
+//! Another test crashes a server at the moment when it does something that other servers rely on.
+//! The checkers in [`safety`](super::safety) compare the state that a server reports after a
+//! restart with the state that it reported before.
 
 use labkit::Result;
 use labrt::thread;
@@ -17,31 +21,32 @@ use scenario::Trigger;
 
 use super::{Cluster, election_time, filters, late_votes};
 
-/// Between two looks at a term that is about to change.
-const LOOK: Duration = Duration::from_millis(1);
-/// By now a server has answered the message with which it has entered a term. Before that it need
-/// not have stored it.
-const ANSWERED: Duration = Duration::from_millis(30);
-/// By now its leader has called it, and it has answered.
-const CALLED: Duration = Duration::from_millis(250);
+/// Interval between two checks of whether a server has entered a new term.
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
+/// Time for a server to reply to the message that moved it to a new term. The server does not have
+/// to persist the term before it replies.
+const REPLY_TIME: Duration = Duration::from_millis(30);
+/// Time for a server to receive a request from the leader and to reply to it.
+const HEARTBEAT_WAIT: Duration = Duration::from_millis(250);
 
 impl Cluster {
-    /// Waits until `server` is in `term` or a later one and has said so, for an election's time at
-    /// the most. Returns whether it is.
-    fn enters(&self, server: ServerId, term: Term) -> bool {
-        let began = Instant::now();
-        while self.state(server).is_some_and(|(now, _)| now < term)
-            && began.elapsed() < election_time()
+    /// Waits for at most `election_time()` until `server` reports `term` or a later term, and then
+    /// gives the server time to send its reply. Returns `false` if the wait timed out.
+    fn wait_for_term(&self, server: ServerId, term: Term) -> bool {
+        let start_time = Instant::now();
+        while self.state(server).is_some_and(|(current_term, _)| current_term < term)
+            && start_time.elapsed() < election_time()
         {
-            thread::sleep(LOOK);
+            thread::sleep(POLL_INTERVAL);
         }
-        let has_entered = began.elapsed() < election_time();
-        thread::sleep(ANSWERED);
+        let has_entered = start_time.elapsed() < election_time();
+        thread::sleep(REPLY_TIME);
         has_entered
     }
 
-    /// Restarts `server`, and has it say its term before anybody can tell it a later one.
-    pub(crate) fn restart_and_ask(&self, server: ServerId) -> Result {
+    /// Restarts `server` and queries its term before reconnecting it. The checkers then see the
+    /// restored term, before a message from another server can change it.
+    pub(crate) fn restart_and_check_term(&self, server: ServerId) -> Result {
         self.start(server)?;
         self.state(server);
         self.connect(server);
@@ -49,10 +54,10 @@ impl Cluster {
     }
 }
 
-/// How often [`new_terms`] does what it does; every other time a follower lacks an entry.
+/// Number of rounds in [`new_terms`]. In every second round, one follower lacks an entry.
 const ROUNDS: u32 = 6;
 
-/// The steps of [`new_terms`].
+/// Descriptions of the steps of the [`new_terms`] workload.
 pub const NEW_TERMS_STEPS: &[&str] = &[
     "1. Agree on three servers",
     "2. Crash a follower; every other time, agree without it",
@@ -66,20 +71,20 @@ pub const NEW_TERMS_STEPS: &[&str] = &[
     "10. Restart it: it is still in that term",
 ];
 
-/// Three servers. One hears of a new term, from its leader's message or from the answer to its own,
-/// and crashes.
+/// Checks on three servers that a new term survives a restart. A server learns of the term from a
+/// leader's request or from the reply to its own request, and then crashes.
 pub fn new_terms(cluster: &Cluster) -> Result {
     let mut commands = 1..;
-    let mut agree = |n| cluster.agree(commands.next().unwrap_or_default(), n);
+    let mut agree = |min_servers| cluster.agree(commands.next().unwrap_or_default(), min_servers);
 
-    cluster.steer("a new term survives a restart", ROUNDS, |round| {
+    cluster.run_until_reached("a new term survives a restart", ROUNDS, |round| {
         cluster.step(1);
         agree(3)?;
 
         cluster.step(2);
         let leader = cluster.one_leader()?;
-        let away = cluster.after(leader, 1);
-        cluster.crash(away);
+        let follower = cluster.after(leader, 1);
+        cluster.crash(follower);
         if round % 2 == 0 {
             agree(2)?;
         }
@@ -91,49 +96,50 @@ pub fn new_terms(cluster: &Cluster) -> Result {
 
         cluster.step(4);
         cluster.reliable(false);
-        cluster.restart(away)?;
-        let is_told = cluster.enters(away, term);
+        cluster.restart(follower)?;
+        let learned_from_request = cluster.wait_for_term(follower, term);
 
         cluster.step(5);
-        cluster.restart_and_ask(away)?;
+        cluster.restart_and_check_term(follower)?;
 
         cluster.step(6);
         cluster.reliable(true);
         agree(3)?;
 
         cluster.step(7);
-        let old = cluster.one_leader()?;
-        cluster.disconnect(old);
+        let old_leader = cluster.one_leader()?;
+        cluster.disconnect(old_leader);
         cluster.one_leader()?;
         let term = cluster.latest_term();
 
         cluster.step(8);
-        for other in [1, 2].map(|k| cluster.after(old, k)) {
-            cluster.cut(other, old);
+        for other in [1, 2].map(|offset| cluster.after(old_leader, offset)) {
+            cluster.cut(other, old_leader);
         }
-        cluster.connect(old);
-        let is_answered = cluster.enters(old, term);
+        cluster.connect(old_leader);
+        let learned_from_reply = cluster.wait_for_term(old_leader, term);
 
         cluster.step(9);
         cluster.heal_links();
-        thread::sleep(CALLED);
+        thread::sleep(HEARTBEAT_WAIT);
 
         cluster.step(10);
-        cluster.restart_and_ask(old)?;
-        Ok(is_told && is_answered)
+        cluster.restart_and_check_term(old_leader)?;
+        Ok(learned_from_request && learned_from_reply)
     })?;
     agree(3)?;
     Ok(())
 }
 
-/// How often [`many_candidates`] restarts a server.
+/// Number of times that [`many_candidates`] restarts a server.
 const RESTARTS: u32 = 150;
-/// One of so many restarts is not the voter's.
-const OTHERS: u32 = 4;
-/// Between two restarts, in milliseconds: as long as it takes until one of four candidates asks.
-const PAUSE_MS: std::ops::RangeInclusive<u64> = 10..=130;
+/// Most restarts apply to the voter, but one in this many restarts applies to a candidate.
+const CANDIDATE_RESTART_PERIOD: u32 = 4;
+/// Range of the random delay between two restarts, in milliseconds. It is about the time until one
+/// of the four candidates requests a vote.
+const RESTART_DELAY_MS: std::ops::RangeInclusive<u64> = 10..=130;
 
-/// The steps of [`many_candidates`].
+/// Descriptions of the steps of the [`many_candidates`] workload.
 pub const MANY_CANDIDATES_STEPS: &[&str] = &[
     "1. Agree on five servers",
     "2. Crash one, and agree on the other four",
@@ -143,43 +149,48 @@ pub const MANY_CANDIDATES_STEPS: &[&str] = &[
     "6. Restart a voter, and let a candidate ask it whose log is shorter, or longer but older",
 ];
 
-/// Five servers. Four stand for election, none of which can win, and ask one voter, who crashes
-/// between any two of them.
+/// Checks on five servers that a voter keeps its term and its vote across restarts. Four candidates
+/// that cannot win request votes from the fifth server, which restarts between their requests.
 pub fn many_candidates(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(1, 5)?;
 
     cluster.step(2);
     let leader = cluster.one_leader()?;
-    let [behind, voter] = [1, 2].map(|k| cluster.after(leader, k));
-    cluster.crash(behind);
+    let [lagging, voter] = [1, 2].map(|offset| cluster.after(leader, offset));
+    cluster.crash(lagging);
     cluster.agree(2, 4)?;
 
     cluster.step(3);
     let term = cluster.term_of(voter);
     let candidates = || cluster.servers().filter(|server| *server != voter);
-    let ballots = cluster.hold(filters::ballots().sent_to_any(candidates()));
+    let held_requests = cluster.hold(filters::vote_requests().sent_to_any(candidates()));
     if cluster.pre_votes() {
-        // The candidates need each other's pre-votes.
+        // Leave the links between the candidates intact, because they need pre-votes from each
+        // other.
         cluster.restart(leader)?;
     } else {
         for from in cluster.servers() {
             candidates().filter(|to| *to != from).for_each(|to| cluster.cut(from, to));
         }
     }
-    cluster.restart(behind)?;
+    cluster.restart(lagging)?;
 
     cluster.step(4);
     for restart in 1..=RESTARTS {
-        let pause = labrt::rand::rng().random_range(PAUSE_MS);
+        let pause = labrt::rand::rng().random_range(RESTART_DELAY_MS);
         thread::sleep(Duration::from_millis(pause));
-        let other = cluster.after(voter, 1 + (restart / OTHERS) as usize % 4);
-        cluster.restart_and_ask(if restart % OTHERS == 0 { other } else { voter })?;
+        let other = cluster.after(voter, 1 + (restart / CANDIDATE_RESTART_PERIOD) as usize % 4);
+        cluster.restart_and_check_term(if restart % CANDIDATE_RESTART_PERIOD == 0 {
+            other
+        } else {
+            voter
+        })?;
     }
 
     cluster.step(5);
-    cluster.steered_into("a voter is safe among many candidates", cluster.term_of(voter) > term);
-    ballots.discard();
+    cluster.record_reached("a voter is safe among many candidates", cluster.term_of(voter) > term);
+    held_requests.discard();
     cluster.heal_links();
     cluster.agree(3, 5)?;
 
@@ -187,10 +198,10 @@ pub fn many_candidates(cluster: &Cluster) -> Result {
     late_votes::outdated_candidates(cluster)
 }
 
-/// How often [`right_after`] restarts a server.
-const MOMENTS: u32 = 40;
+/// Number of rounds in [`right_after`]. Each round restarts a server right after an action.
+const RIGHT_AFTER_ROUNDS: u32 = 40;
 
-/// The steps of [`right_after`].
+/// Descriptions of the steps of the [`right_after`] workload.
 pub const RIGHT_AFTER_STEPS: &[&str] = &[
     "1. Agree on five servers",
     "2. Restart the leader, or start a command",
@@ -198,24 +209,26 @@ pub const RIGHT_AFTER_STEPS: &[&str] = &[
     "4. Agree on five servers",
 ];
 
-/// Five servers. Each crashes right after others have seen what it must have saved before.
+/// Checks on five servers that a server persists its state before other servers can observe that
+/// state. Each round restarts a server right after an action, such as granting a vote or accepting
+/// entries.
 pub fn right_after(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(0, 5)?;
 
-    cluster.steer("a server saves before it answers", MOMENTS, |moment| {
-        let trigger = Trigger::ALL[(moment - 1) as usize % Trigger::ALL.len()];
+    cluster.run_until_reached("a server saves before it answers", RIGHT_AFTER_ROUNDS, |round| {
+        let trigger = Trigger::ALL[(round - 1) as usize % Trigger::ALL.len()];
         cluster.step(2);
         let leader = cluster.one_leader()?;
         if trigger == Trigger::Follows {
-            cluster.submit(leader, &i64::from(moment).into());
+            cluster.submit(leader, &i64::from(round).into());
         } else {
             cluster.restart(leader)?;
         }
 
         cluster.step(3);
         let Some(server) = cluster.next(trigger, election_time()) else { return Ok(false) };
-        cluster.restart_and_ask(server)?;
+        cluster.restart_and_check_term(server)?;
         Ok(matches!(trigger, Trigger::Votes | Trigger::Follows))
     })?;
 

@@ -1,39 +1,50 @@
-//! The situations of a cluster, and the trigger for which its scenario waits.
+//! Tracks the situations that the servers reach, as a measure of coverage. A situation is a
+//! sequence of three events at one server.
+//!
+//! Also notifies a scenario when a server performs the action that the scenario waits for.
 
 use labkit::bookkeeping::Lock;
 use labrt::sync::Slot;
 use raft_api::ServerId;
 use scenario::Trigger;
 
-/// The checkers' situations, shared between threads.
+/// A thread-safe wrapper around `raft_checkers::Situations`, which tracks the coverage of a run.
 #[derive(Debug)]
-pub(super) struct Situations {
-    pub(super) known: Lock<raft_checkers::Situations>,
-    /// The trigger for which a scenario waits, and a place for the server that does it.
-    awaited: Lock<Option<(Trigger, Slot<ServerId>)>>,
+pub(super) struct SituationTracker {
+    pub(super) coverage: Lock<raft_checkers::Situations>,
+    /// The action that a scenario is waiting for, and the slot that receives the ID of the server
+    /// that performs the action.
+    pending_trigger: Lock<Option<(Trigger, Slot<ServerId>)>>,
 }
 
-impl Situations {
+impl SituationTracker {
     pub(super) fn new(servers: usize) -> Self {
-        Self { known: Lock::new(raft_checkers::Situations::new(servers)), awaited: Lock::new(None) }
+        Self {
+            coverage: Lock::new(raft_checkers::Situations::new(servers)),
+            pending_trigger: Lock::new(None),
+        }
     }
 
-    /// A place for the next server that does this. Only one trigger is awaited at a time.
-    pub(super) fn next(&self, trigger: Trigger) -> Slot<ServerId> {
-        let place = Slot::new();
-        *self.awaited.lock() = Some((trigger, place.clone()));
-        place
+    /// Returns a slot that will receive the ID of the next server that performs the action
+    /// `trigger`. Replaces any trigger that was registered earlier.
+    pub(super) fn register_trigger(&self, trigger: Trigger) -> Slot<ServerId> {
+        let slot = Slot::new();
+        *self.pending_trigger.lock() = Some((trigger, slot.clone()));
+        slot
     }
 
-    /// Takes in an `event` at `server`, which returns its trigger.
-    pub(super) fn happens(
+    /// Calls `event` to record an event at `server`. If `event` returns the trigger that a scenario
+    /// is waiting for, sends the ID of `server` to that scenario.
+    pub(super) fn record_event(
         &self,
         server: ServerId,
         event: impl FnOnce(&mut raft_checkers::Situations) -> Option<Trigger>,
     ) {
-        let Some(trigger) = event(&mut self.known.lock()) else { return };
-        if let Some((_, place)) = self.awaited.lock().take_if(|(wanted, _)| *wanted == trigger) {
-            place.set(server);
+        let Some(trigger) = event(&mut self.coverage.lock()) else { return };
+        if let Some((_, slot)) =
+            self.pending_trigger.lock().take_if(|(wanted, _)| *wanted == trigger)
+        {
+            slot.set(server);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Workload: a state machine that takes its time.
+//! A workload in which the state machines apply commands slowly.
 
 use labkit::Result;
 use labrt::thread;
@@ -7,13 +7,13 @@ use raft_api::Command;
 
 use super::Cluster;
 
-/// The time that a state machine takes for a command: longer than a follower hears nothing without
-/// standing for election.
-const SLOW: Duration = Duration::from_millis(1500);
-/// The number of commands that are started at once.
-const COMMANDS: i64 = 4;
+/// Time that a state machine needs for each command. It is longer than the election timeout of a
+/// follower.
+const APPLY_DELAY: Duration = Duration::from_millis(1500);
+/// Number of commands that the test submits without a pause.
+const COMMAND_COUNT: i64 = 4;
 
-/// The steps of [`slow_state_machine`].
+/// Descriptions of the steps of the [`slow_state_machine`] workload.
 pub const SLOW_STEPS: &[&str] = &[
     "1. Agree on a command on three servers",
     "2. Let every state machine take 1.5 s for a command",
@@ -22,8 +22,8 @@ pub const SLOW_STEPS: &[&str] = &[
     "5. Expect all of them applied",
 ];
 
-/// Three servers, whose state machines read the apply channel slowly: nobody but them may have to
-/// wait.
+/// Checks on three servers that a state machine that reads the apply channel slowly does not block
+/// the rest of Raft. The leader and the term must stay the same.
 pub fn slow_state_machine(cluster: &Cluster) -> Result {
     cluster.step(1);
     let first = cluster.agree(1, 3)?;
@@ -31,10 +31,10 @@ pub fn slow_state_machine(cluster: &Cluster) -> Result {
     let term = cluster.same_term()?;
 
     cluster.step(2);
-    cluster.slow_down(SLOW);
+    cluster.slow_down(APPLY_DELAY);
 
     cluster.step(3);
-    let commands = 2..2 + COMMANDS;
+    let commands = 2..2 + COMMAND_COUNT;
     for command in commands.clone() {
         if cluster.submit(leader, &Command::from(command)).is_none() {
             return Err(cluster.ctx().failure(format!(
@@ -45,18 +45,18 @@ pub fn slow_state_machine(cluster: &Cluster) -> Result {
 
     cluster.step(4);
     for _ in commands {
-        thread::sleep(SLOW);
+        thread::sleep(APPLY_DELAY);
         cluster.still_leads(leader)?;
-        let now = cluster.same_term()?;
-        if now != term {
+        let new_term = cluster.same_term()?;
+        if new_term != term {
             return Err(cluster.ctx().failure(format!(
                 "expected term {term} to last while commands are applied slowly, since nothing \
-                 else happens; it is term {now}"
+                 else happens; it is term {new_term}"
             )));
         }
     }
 
     cluster.step(5);
-    cluster.wait(first + COMMANDS as u64, 3, None)?;
+    cluster.wait(first + COMMAND_COUNT as u64, 3, None)?;
     Ok(())
 }

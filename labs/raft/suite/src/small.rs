@@ -1,7 +1,8 @@
-//! Workload: clusters of one and of two servers.
+//! Workloads for clusters of one or two servers.
 //!
-//! No course starts them, and each is the end of a rule: one server is a majority by itself, whom
-//! nobody answers; of two servers neither can do without the other.
+//! The course suites do not test these sizes, which are the edge cases of the majority rule. A
+//! single server is a majority by itself and never receives a reply. In a cluster of two servers,
+//! neither server can make progress alone.
 
 use labkit::Result;
 use labrt::thread;
@@ -9,10 +10,10 @@ use raft_api::{Command, LogIndex};
 
 use super::{Cluster, election_time};
 
-/// How often [`one_server`] restarts it.
+/// Number of times that [`one_server`] restarts the server.
 const RESTARTS: u32 = 3;
 
-/// The steps of [`one_server`].
+/// Descriptions of the steps of the [`one_server`] workload.
 pub const ONE_SERVER_STEPS: &[&str] = &[
     "1. Wait for the only server to lead, by its own vote",
     "2. Agree on a command, which nobody else has to store",
@@ -20,34 +21,35 @@ pub const ONE_SERVER_STEPS: &[&str] = &[
     "4. Agree on another command, behind those before",
 ];
 
-/// One server: it is elected, commits, and keeps what it has, without any answer.
+/// Checks that a single server elects itself, commits commands, and keeps its log across restarts.
 pub fn one_server(cluster: &Cluster) -> Result {
     cluster.step(1);
-    let only = cluster.one_leader()?;
+    let server = cluster.one_leader()?;
 
     cluster.step(2);
-    agree_at(cluster, 1)?;
+    commit_nth_command(cluster, 1)?;
 
     for round in 1..=RESTARTS {
         cluster.ctx().round(round, RESTARTS);
         cluster.step(3);
-        cluster.restart(only)?;
+        cluster.restart(server)?;
 
         cluster.step(4);
-        agree_at(cluster, LogIndex::from(round) + 1)?;
+        commit_nth_command(cluster, LogIndex::from(round) + 1)?;
     }
     cluster.ctx().rounds_over();
     Ok(())
 }
 
-/// Agrees on a fresh command, which must be the `nth` in the log: one server loses nothing.
-fn agree_at(cluster: &Cluster, nth: LogIndex) -> Result {
+/// Commits a new command, and checks that it is the `nth` command in the log. The position is
+/// predictable, because a single server never loses an entry.
+fn commit_nth_command(cluster: &Cluster, nth: LogIndex) -> Result {
     let command = Command::Int(nth.cast_signed());
-    let at = cluster.agree_at_once(command.clone(), 1)?;
-    cluster.is_nth_command(command, at, nth)
+    let index = cluster.agree_at_once(command.clone(), 1)?;
+    cluster.expect_nth_command(command, index, nth)
 }
 
-/// The steps of [`two_servers`].
+/// Descriptions of the steps of the [`two_servers`] workload.
 pub const TWO_SERVERS_STEPS: &[&str] = &[
     "1. Agree on a command on two servers",
     "2. Disconnect the follower, and start a command on the leader",
@@ -58,7 +60,8 @@ pub const TWO_SERVERS_STEPS: &[&str] = &[
     "7. Restart it, and agree on two servers",
 ];
 
-/// Two servers: one of them commits nothing, and elects nobody.
+/// Checks that a server in a cluster of two can neither commit a command nor win an election
+/// without the other server.
 pub fn two_servers(cluster: &Cluster) -> Result {
     cluster.step(1);
     let last = cluster.agree(1, 2)?;

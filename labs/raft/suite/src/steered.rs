@@ -1,8 +1,9 @@
-//! Workload: clusters that are steered into the harm that a known mistake does.
+//! Workloads that drive a cluster into situations in which known Raft bugs cause visible damage.
 //!
-//! The checkers see these mistakes in the traffic, if they can read it. Here they show in what is
-//! applied or in who leads, whatever the messages look like. No step expects anything but progress:
-//! two commands at one index and two leaders of one term end any test.
+//! The checkers detect these bugs in the messages, but only if they can decode them. These
+//! workloads make the bugs visible in the applied entries or in the leadership, for any message
+//! format. The steps only check for progress, because two commands at one index or two leaders in
+//! one term fail every test automatically.
 
 use labkit::Result;
 use labrt::thread;
@@ -10,13 +11,14 @@ use raft_api::ServerId;
 
 use super::agree::random_command;
 use super::{Cluster, election_time, filters};
-pub use crate::rivals::{SECOND_CANDIDATE_STEPS, second_candidate};
-use crate::steering::{BACKLOG, DELIVERY, NO_TIMEOUT};
+pub use crate::rival_candidates::{SECOND_CANDIDATE_STEPS, second_candidate};
+use crate::steering::{BACKLOG_ENTRIES, DELIVERY_TIME, SHORT_WAIT};
 
-/// Rounds of each workload: a correct Raft may leave the script, and a faulty one, too.
+/// Number of rounds of each workload. Several rounds are needed, because both correct and faulty
+/// implementations may deviate from the planned sequence of events.
 const ROUNDS: u32 = 3;
 
-/// The steps of [`figure8`].
+/// Descriptions of the steps of the [`figure8`] workload.
 pub const FIGURE8_STEPS: &[&str] = &[
     "1. Agree on three servers; call the leader A",
     "2. Disconnect A, and start a command there",
@@ -26,21 +28,22 @@ pub const FIGURE8_STEPS: &[&str] = &[
     "6. Reconnect A, and agree on three servers",
 ];
 
-/// Three servers go through Figure 8 of the paper. A leader that commits an entry of an earlier
-/// term by counting its replicas applies a command that the next leader replaces (§5.4.2).
+/// Drives three servers through Figure 8 of the Raft paper. A faulty leader commits an entry of an
+/// earlier term by counting its replicas. It then applies a command that the next leader overwrites
+/// (§5.4.2).
 pub fn figure8(cluster: &Cluster) -> Result {
-    cluster.steer("replicas of an earlier term's entry do not count", ROUNDS, |round| {
+    cluster.run_until_reached("replicas of an earlier term's entry do not count", ROUNDS, |round| {
         cluster.step(1);
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
         if round > ROUNDS {
             cluster.ctx().at("Restart A with a long log that no other server has");
-            return backlog(cluster, a);
+            return figure8_with_long_log(cluster, a);
         }
 
         cluster.step(2);
         cluster.disconnect(a);
-        let old = cluster.submit(a, &random_command());
+        let old_entry = cluster.submit(a, &random_command());
 
         cluster.step(3);
         let b = cluster.one_leader()?;
@@ -52,37 +55,41 @@ pub fn figure8(cluster: &Cluster) -> Result {
         cluster.connect(a);
         let is_elected = cluster.leader_after(term)? == a;
         thread::sleep(election_time());
-        let is_open = old.is_some_and(|old| cluster.committed(old.index).command.is_none());
+        let is_uncommitted =
+            old_entry.is_some_and(|entry| cluster.committed(entry.index).command.is_none());
 
         cluster.step(5);
         cluster.disconnect(a);
         cluster.connect(b);
-        cluster.agree_patiently()?;
+        cluster.agree_on_connected()?;
 
         cluster.step(6);
         cluster.connect(a);
         cluster.agree_on_any(3)?;
-        Ok(is_elected && is_open)
+        Ok(is_elected && is_uncommitted)
     })
 }
 
-/// Blank entries prevent Figure 8 with short logs, so `leader` wins again with many old entries.
-/// Returns whether it sends some of them ahead of its blank entry.
-fn backlog(cluster: &Cluster, leader: ServerId) -> Result<bool> {
+/// Lets `leader` win another election while it has many unreplicated entries of an earlier term.
+/// Returns whether the leader sends some of these entries before its blank entry.
+///
+/// The long log is needed, because blank entries prevent the Figure 8 situation when logs are
+/// short.
+fn figure8_with_long_log(cluster: &Cluster, leader: ServerId) -> Result<bool> {
     cluster.disconnect_all([leader, cluster.after(leader, 1)]);
-    cluster.submit_any(leader, BACKLOG);
-    thread::sleep(DELIVERY);
-    let old_entries = cluster.hold(filters::appends(|append| {
+    cluster.submit_any(leader, BACKLOG_ENTRIES);
+    thread::sleep(DELIVERY_TIME);
+    let old_entries = cluster.hold(filters::append_requests(|append| {
         !append.entries.is_empty() && append.last().term < append.term
     }));
     cluster.restart(leader)?;
     let is_reached = old_entries.wait_for(1, 4 * election_time());
     old_entries.discard();
-    cluster.agree_patiently()?;
-    cluster.reunite().map(|()| is_reached)
+    cluster.agree_on_connected()?;
+    cluster.recover_cluster().map(|()| is_reached)
 }
 
-/// The steps of [`deposed_leader`].
+/// Descriptions of the steps of the [`deposed_leader`] workload.
 pub const DEPOSED_LEADER_STEPS: &[&str] = &[
     "1. Let a deposed leader with a longer log accept a heartbeat, and hold back its reply",
     "2. Start a command that reaches nobody, and deliver the reply: nothing may be committed",
@@ -92,35 +99,40 @@ pub const DEPOSED_LEADER_STEPS: &[&str] = &[
     "6. Reconnect B, and agree on three servers",
 ];
 
-/// Three servers, of which a deposed leader meets a follower of its successor. If the follower
-/// accepts its entries, or the leader counts a refusal, it commits a second command at an index
-/// (§5.1).
+/// Checks on three servers that a deposed leader cannot commit with a follower of the new leader
+/// (§5.1). If the follower accepts the stale entries, or the deposed leader counts a rejection as a
+/// success, two different commands are committed at one index.
 pub fn deposed_leader(cluster: &Cluster) -> Result {
-    // In the first round, the new leader's log is empty.
-    cluster.steer("a reply counts only for its request", 2, |_| stale_tail(cluster))?;
-    cluster.steer("a deposed leader's entries are refused", ROUNDS, |round| {
+    // Run two rounds, because the new leader's log is empty only in the first round.
+    cluster.run_until_reached("a reply counts only for its request", 2, |_| {
+        delay_heartbeat_reply(cluster)
+    })?;
+    cluster.run_until_reached("a deposed leader's entries are refused", ROUNDS, |round| {
         cluster.step(3);
         cluster.agree_on_any(3)?;
         let a = cluster.one_leader()?;
 
         cluster.step(4);
         let term = cluster.term_of(a);
-        // A leader that hears nobody may step down before it can meet a follower.
-        let late = cluster.hold(filters::entries().from(a));
+        // Hold back entries of leader A for later delivery, because a disconnected leader may step
+        // down before it reaches a follower again.
+        let held_entries = cluster.hold(filters::nonempty_appends().from(a));
         if round > 1 {
             cluster.submit(a, &random_command());
-            late.wait_for(2, election_time() / 4);
+            held_entries.wait_for(2, election_time() / 4);
         }
         cluster.disconnect(a);
-        // Without a pause: a leader may stop sending entries to servers that have long been silent.
+        // Wait for the new leader with a short poll interval, because a leader may stop sending
+        // entries to servers that have not replied for a long time.
         let b = cluster.leader_after(term)?;
         cluster.agree_on_any(2)?;
 
         cluster.step(5);
         cluster.disconnect(b);
-        // First, so that A's first message that arrives has the entry.
-        let is_reached = cluster.submit(a, &random_command()).is_some() || late.count() > 0;
-        late.release();
+        // Submit the command before reconnecting leader A, so that the first message that arrives
+        // from A contains the entry.
+        let is_reached = cluster.submit(a, &random_command()).is_some() || held_entries.count() > 0;
+        held_entries.release();
         cluster.connect(a);
         thread::sleep(election_time());
 
@@ -130,21 +142,22 @@ pub fn deposed_leader(cluster: &Cluster) -> Result {
     })
 }
 
-/// When the reply to a heartbeat arrives, both logs are longer than the part that it vouches for.
-fn stale_tail(cluster: &Cluster) -> Result<bool> {
+/// Delays the reply to a heartbeat until the logs of both the leader and the follower are longer
+/// than the prefix that the reply acknowledges. Returns whether the cluster reached this situation.
+fn delay_heartbeat_reply(cluster: &Cluster) -> Result<bool> {
     cluster.step(1);
-    let old = cluster.one_leader()?;
-    cluster.disconnect(old);
-    cluster.submit_any(old, 3);
-    let leader = cluster.leader_after(cluster.term_of(old))?;
-    let late = cluster.hold(filters::acknowledgements(0).from(old).to(leader));
-    cluster.connect(old);
-    let is_held = late.wait_for(1, election_time());
+    let old_leader = cluster.one_leader()?;
+    cluster.disconnect(old_leader);
+    cluster.submit_any(old_leader, 3);
+    let leader = cluster.leader_after(cluster.term_of(old_leader))?;
+    let held_reply = cluster.hold(filters::acknowledgements(0).from(old_leader).to(leader));
+    cluster.connect(old_leader);
+    let is_held = held_reply.wait_for(1, election_time());
 
     cluster.step(2);
     cluster.disconnect(leader);
     let started = cluster.submit(leader, &random_command());
-    late.release();
-    thread::sleep(NO_TIMEOUT);
-    cluster.reunite().map(|()| is_held && started.is_some())
+    held_reply.release();
+    thread::sleep(SHORT_WAIT);
+    cluster.recover_cluster().map(|()| is_held && started.is_some())
 }

@@ -1,4 +1,5 @@
-//! Steers a cluster into the situation that a test is about, and records whether it got there.
+//! Helpers that drive a cluster into the situation that a test needs, and record whether the
+//! cluster reached that situation.
 
 use labkit::{PropertyCheck, Result};
 use labrt::thread;
@@ -8,22 +9,26 @@ use raft_api::{ServerId, Term};
 use super::agree::random_command;
 use super::{Cluster, election_time, name_servers};
 
-/// Long enough for a message to arrive and be handled.
-pub(crate) const DELIVERY: Duration = Duration::from_millis(20);
-/// Shorter than any election timeout that tolerates ten heartbeats a second.
-pub(crate) const NO_TIMEOUT: Duration = Duration::from_millis(100);
-/// More entries than most Rafts that limit their requests put into one.
-pub(crate) const BACKLOG: usize = 70;
-/// Time for the election of a certain server, while others stand in vain.
-const ELECTED: Duration = Duration::from_secs(20);
-/// A test plays up to so many more rounds if none has reached its situation.
-const EXTRA_ROUNDS: u32 = 3;
+/// A wait that is long enough for a message to arrive and be handled.
+pub(crate) const DELIVERY_TIME: Duration = Duration::from_millis(20);
+/// A wait that is too short to trigger an election. Any election timeout that works with ten
+/// heartbeats per second is longer.
+pub(crate) const SHORT_WAIT: Duration = Duration::from_millis(100);
+/// A number of entries that exceeds the batch size of most Raft implementations that limit the size
+/// of a request.
+pub(crate) const BACKLOG_ENTRIES: usize = 70;
+/// Time allowed for an election that only one server can win, while other servers start elections
+/// that fail.
+const SLOW_ELECTION_DEADLINE: Duration = Duration::from_secs(20);
+/// Maximum number of additional rounds that a test runs if no round has reached the intended
+/// situation.
+const MAX_EXTRA_ROUNDS: u32 = 3;
 
-/// Polls `condition`. Returns whether it held within `timeout`.
+/// Polls `condition` until it is true. Returns `false` if `timeout` expires first.
 pub(crate) fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
-    let began = Instant::now();
+    let start_time = Instant::now();
     while !condition() {
-        if began.elapsed() >= timeout {
+        if start_time.elapsed() >= timeout {
             return false;
         }
         thread::sleep(Duration::from_millis(10));
@@ -32,16 +37,20 @@ pub(crate) fn wait_until(timeout: Duration, mut condition: impl FnMut() -> bool)
 }
 
 impl Cluster {
-    /// Plays so many `rounds`, and a few more until one reaches the situation that `property` is
-    /// about. `round` gets its number, from 1, and returns whether it reached the situation.
-    pub(crate) fn steer(
+    /// Calls `round` `rounds` times to drive the cluster into the situation that tests `property`.
+    /// If no round reaches the situation, runs up to `MAX_EXTRA_ROUNDS` more rounds. Records the
+    /// result for the report.
+    ///
+    /// `round` receives the round number, starting at 1, and returns whether it reached the
+    /// situation.
+    pub(crate) fn run_until_reached(
         &self,
         property: &'static str,
         rounds: u32,
         mut round: impl FnMut(u32) -> Result<bool>,
     ) -> Result {
         let mut is_reached = false;
-        for number in 1..=rounds + EXTRA_ROUNDS {
+        for number in 1..=rounds + MAX_EXTRA_ROUNDS {
             if number > rounds && is_reached {
                 break;
             }
@@ -51,45 +60,50 @@ impl Cluster {
             is_reached |= round(number)?;
         }
         self.ctx().rounds_over();
-        self.steered_into(property, is_reached);
+        self.record_reached(property, is_reached);
         Ok(())
     }
 
-    /// Records whether the cluster got into the situation that `property` is about.
-    pub(crate) fn steered_into(&self, property: &'static str, is_reached: bool) {
+    /// Records whether the cluster reached the situation that tests `property`. If it did not, the
+    /// property is reported as not observed.
+    pub(crate) fn record_reached(&self, property: &'static str, is_reached: bool) {
         let reason = (!is_reached).then(|| protocol::NOT_REACHED.to_owned());
         self.ctx().record_check(PropertyCheck::new(property, is_reached.into(), reason));
     }
 
-    /// Waits for a connected server that leads a term after `term`.
+    /// Waits until a connected server leads a term after `term`, and returns its ID.
     pub(crate) fn leader_after(&self, term: Term) -> Result<ServerId> {
         let since = labrt::world::elapsed();
-        self.successor(term, ELECTED, NO_TIMEOUT).ok_or_else(|| {
+        self.wait_for_new_leader(term, SLOW_ELECTION_DEADLINE, SHORT_WAIT).ok_or_else(|| {
             self.ctx().overdue(format!(
                 "expected {} to elect a leader after term {term} within {} s{}",
                 name_servers(&self.connected()),
-                ELECTED.as_secs(),
-                self.why_nobody_leads(since),
+                SLOW_ELECTION_DEADLINE.as_secs(),
+                self.no_leader_reason(since),
             ))
         })
     }
 
-    /// Agrees on the connected servers, of which perhaps only one can be elected.
-    pub(crate) fn agree_patiently(&self) -> Result {
-        self.agree_within(random_command(), self.connected().len(), ELECTED).map(drop)
+    /// Gets all connected servers to apply a random command. Uses a long timeout, because possibly
+    /// only one of the servers can win an election.
+    pub(crate) fn agree_on_connected(&self) -> Result {
+        self.agree_within(random_command(), self.connected().len(), SLOW_ELECTION_DEADLINE)
+            .map(drop)
     }
 
-    /// Mends all links, brings all servers back, and agrees on them.
-    pub(crate) fn reunite(&self) -> Result {
+    /// Heals all links, starts and connects all servers, and gets all servers to apply a random
+    /// command.
+    pub(crate) fn recover_cluster(&self) -> Result {
         self.heal_links();
         for server in self.servers().filter(|server| !self.is_running(*server)) {
             self.start(server)?;
         }
         self.connect_all(self.servers());
-        self.agree_patiently()
+        self.agree_on_connected()
     }
 
-    /// Cuts the calls of all servers but `caller`, in place of earlier cuts. They still answer.
+    /// Blocks the outgoing calls of all servers except `caller`, and removes all earlier link cuts.
+    /// The blocked servers still reply to requests.
     pub(crate) fn silence_all_but(&self, caller: ServerId) {
         self.heal_links();
         for from in self.servers().filter(|from| *from != caller) {
@@ -97,28 +111,29 @@ impl Cluster {
         }
     }
 
-    /// Waits until `server` takes part in an election after `term`, where its request or its vote
-    /// shows its log. Returns whether it did.
+    /// Waits until `server` takes part in an election in a term after `term`. Its vote request or
+    /// its vote then reveals the state of its log. Returns `false` if the wait timed out.
     pub(crate) fn await_election(&self, server: ServerId, term: Term) -> bool {
         let takes_part = wait_until(2 * election_time(), || self.term_of(server) > term);
-        thread::sleep(DELIVERY);
+        thread::sleep(DELIVERY_TIME);
         takes_part
     }
 
-    /// Lets only `server`, whose log must be up to date, ask for votes. Returns whether it wins.
-    pub(crate) fn elect(&self, server: ServerId) -> bool {
+    /// Tries to make `server` the leader by blocking the vote requests of all other servers. The
+    /// log of `server` must be up to date. Returns whether the server won the election.
+    pub(crate) fn try_elect(&self, server: ServerId) -> bool {
         self.silence_all_but(server);
-        let wins = wait_until(10 * election_time(), || self.leads(server));
+        let wins = wait_until(10 * election_time(), || self.claims_leadership(server));
         self.heal_links();
         wins
     }
 
-    pub(crate) fn leads(&self, server: ServerId) -> bool {
-        self.state(server).is_some_and(|(_, leads)| leads)
+    pub(crate) fn claims_leadership(&self, server: ServerId) -> bool {
+        self.state(server).is_some_and(|(_, is_leader)| is_leader)
     }
 
-    /// The third of three servers.
-    pub(crate) fn third(&self, one: ServerId, other: ServerId) -> ServerId {
-        self.servers().sum::<ServerId>() - one - other
+    /// Returns the server that is neither `first` nor `second` in a cluster of three servers.
+    pub(crate) fn third_server(&self, first: ServerId, second: ServerId) -> ServerId {
+        self.servers().sum::<ServerId>() - first - second
     }
 }

@@ -1,7 +1,8 @@
-//! The cluster's traffic in the contract's types, as it really travels.
+//! Intercepts the messages of a cluster and decodes them into the types of the Raft contract.
 //!
-//! A tap at each client end sees what its server sends and what comes back; a tap at each server
-//! sees what it is asked and what it answers. The checkers' crate reads them.
+//! A tap (a listener) on each client end sees the requests that a server sends and the replies that
+//! it receives. A tap on each server sees the requests that the server receives and the replies
+//! that it sends. The `raft_checkers` crate decodes the messages.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,76 +18,83 @@ pub use raft_checkers::{
 };
 use raft_checkers::{Encoded, PendingRequest, Unread};
 
+use super::message_trace;
 use super::observe::Observers;
-use super::remarks;
 use super::safety::Inspector;
 
-/// The contract's methods. A message of any other may be the answer to one of these.
-pub(super) const REQUESTS: &[&str] = &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
+/// The names of the RPC methods that the Raft contract defines. A message with any other method
+/// name may be the reply to one of these methods.
+pub(super) const RAFT_METHODS: &[&str] =
+    &[REQUEST_VOTE, PRE_VOTE, APPEND_ENTRIES, INSTALL_SNAPSHOT];
 
-/// A message of labrpc's, for the checkers to read.
-pub(super) fn encoded(message: &[u8]) -> Encoded<'_> {
+/// Wraps the bytes of a `labrpc` message in the type that the checkers decode.
+pub(super) fn as_encoded(message: &[u8]) -> Encoded<'_> {
     Encoded { bytes: message, json: describe::split(message).1 }
 }
 
-/// Listens to what one instance sends to one server, and to what comes back.
-pub(super) struct Outgoing {
+/// Observes the requests that one incarnation sends to one server, and the replies to those
+/// requests.
+pub(super) struct OutgoingTap {
     observers: Arc<Observers>,
     from: Incarnation,
     to: ServerId,
-    /// The requests of the calls that are under way, by the calls' numbers.
-    asked: Lock<BTreeMap<u32, PendingRequest>>,
+    /// The requests that are waiting for a reply, by call ID.
+    pending_requests: Lock<BTreeMap<u32, PendingRequest>>,
 }
 
-impl Outgoing {
+impl OutgoingTap {
     pub(super) fn new(observers: Arc<Observers>, from: Incarnation, to: ServerId) -> Self {
-        Self { observers, from, to, asked: Lock::default() }
+        Self { observers, from, to, pending_requests: Lock::default() }
     }
 }
 
-impl SendTap for Outgoing {
+impl SendTap for OutgoingTap {
     fn sent(&self, call: u32, method: &str, message: &[u8]) {
-        let (request, unread) = self.observers.read(method, message);
+        let (request, unread) = self.observers.decode_request(method, message);
         let Self { from, to, .. } = *self;
-        let sent = || Sent { from, to, method: method.into(), request: message.into() };
+        let copy_request = || Sent { from, to, method: method.into(), request: message.into() };
         match &request {
-            Request::Install(_) => self.observers.keep(sent()),
-            // A crashed server's threads may run on, but their requests never existed.
-            Request::Vote(args) if self.observers.safety.note(|checkers| checkers.lives(from)) => {
-                self.observers.keep_ballot(args.term, sent());
+            Request::Install(_) => self.observers.store_snapshot_request(copy_request()),
+            // Ignore the vote requests of a crashed server. Its threads may keep running, but their
+            // requests are never delivered.
+            Request::Vote(args)
+                if self.observers.safety.with_checkers(|checkers| checkers.lives(from)) =>
+            {
+                self.observers.store_vote_request(args.term, copy_request());
             }
             _ => {}
         }
-        self.asked.lock().insert(call, (&request).into());
-        self.observers.unread_leaves(self.from.server, call, method, &unread);
-        if self.observers.writes_remarks {
-            remarks::sent(from.server, to, call, &request, message);
+        self.pending_requests.lock().insert(call, (&request).into());
+        self.observers.on_undecoded_sent(self.from.server, call, method, &unread);
+        if self.observers.traces_messages {
+            message_trace::trace_request(from.server, to, call, &request, message);
         }
-        self.observers.sent(from, to, &request);
+        self.observers.on_request_sent(from, to, &request);
     }
 
     fn copied(&self, call: u32, method: &str, message: &[u8]) {
-        let (_, unread) = self.observers.read(method, message);
-        self.observers.unread_leaves(self.from.server, call, method, &unread);
+        let (_, unread) = self.observers.decode_request(method, message);
+        self.observers.on_undecoded_sent(self.from.server, call, method, &unread);
     }
 
     fn returned(&self, call: u32, answer: Result<&[u8], &RpcError>) {
-        let Some(asked) = self.asked.lock().remove(&call) else { return };
-        self.observers.request_ends(answer.is_ok());
-        let (reply, unread) = Reply::read(&asked, answer.ok().map(encoded));
-        self.observers.returned_to(self.from, self.to, &asked, &reply, &unread);
+        let Some(request) = self.pending_requests.lock().remove(&call) else { return };
+        self.observers.on_request_end(answer.is_ok());
+        let (reply, unread) = Reply::read(&request, answer.ok().map(as_encoded));
+        self.observers.on_reply_received(self.from, self.to, &request, &reply, &unread);
     }
 }
 
-/// Listens to what one instance is asked and answers.
-pub(super) struct Incoming {
+/// Observes the requests that one incarnation receives, and its replies.
+pub(super) struct IncomingTap {
     pub(super) observers: Arc<Observers>,
-    pub(super) at: Incarnation,
-    /// The same instance from inside, when it is open.
+    pub(super) receiver: Incarnation,
+    /// A callback that reads the internal state of the server, or `None` if the server does not
+    /// expose its state.
     pub(super) inspector: Option<Inspector>,
 }
 
-impl HandleTap for Incoming {
+impl HandleTap for IncomingTap {
     fn around(
         &self,
         call: u32,
@@ -94,27 +102,31 @@ impl HandleTap for Incoming {
         message: &[u8],
         handle: &dyn Fn() -> Answer,
     ) -> Answer {
-        let (request, unread) = self.observers.read(method, message);
-        self.observers.unread_request_comes(self.at.server, call, method, &unread);
-        let ticket = self.observers.begins(self.at, &request);
+        let (request, unread) = self.observers.decode_request(method, message);
+        self.observers.on_undecoded_received(self.receiver.server, call, method, &unread);
+        let ticket = self.observers.on_handler_start(self.receiver, &request);
         let answer = handle();
-        if matches!(answer, Err(RpcError::NoMethod { .. })) && REQUESTS.contains(&method) {
+        if matches!(answer, Err(RpcError::NoMethod { .. })) && RAFT_METHODS.contains(&method) {
             self.observers.safety.warn(format!("servers call {method}, but do not serve it"));
         }
         let (reply, unread_reply) =
-            Reply::read(&(&request).into(), answer.as_deref().ok().map(encoded));
+            Reply::read(&(&request).into(), answer.as_deref().ok().map(as_encoded));
         if matches!(unread, Unread::Opaque(_)) {
-            self.observers.safety.note(|it| it.opaque_request_ends(self.at.server));
+            self.observers
+                .safety
+                .with_checkers(|checkers| checkers.opaque_request_ends(self.receiver.server));
         }
-        if let Unread::Unreadable(why) = &unread_reply {
-            self.observers.safety.note(|it| it.unreadable(method, "reply to", why));
+        if let Unread::Unreadable(reason) = &unread_reply {
+            self.observers
+                .safety
+                .with_checkers(|checkers| checkers.unreadable(method, "reply to", reason));
         }
-        if let Some(message) = answer.as_ref().ok().filter(|_| self.observers.writes_remarks) {
-            remarks::answered(self.at.server, call, &reply, message);
+        if let Some(message) = answer.as_ref().ok().filter(|_| self.observers.traces_messages) {
+            message_trace::trace_reply(self.receiver.server, call, &reply, message);
         }
-        self.observers.handled(self.at, ticket, &request, &reply);
+        self.observers.on_handler_end(self.receiver, ticket, &request, &reply);
         if let Some(inspector) = &self.inspector {
-            self.observers.look(self.at, inspector);
+            self.observers.inspect_state(self.receiver, inspector);
         }
         answer
     }

@@ -1,38 +1,39 @@
-//! Workload: concurrent agreements on an unreliable network.
+//! A workload in which many clients submit commands concurrently on an unreliable network.
 
 use labkit::Result;
 use labkit::threads::join;
 
 use super::Cluster;
 
-/// Rounds, numbered from 1.
+/// The round numbers of the workload, starting at 1.
 const ROUNDS: std::ops::Range<u32> = 1..50;
-/// Clients that each agree on one command a round, beside the test's own.
-const CLIENTS: u32 = 4;
+/// Number of client threads that are spawned in each round. Each client commits one command, and
+/// the test thread commits one more.
+const CLIENTS_PER_ROUND: u32 = 4;
 
-/// The steps of [`concurrent_agreements`].
+/// Descriptions of the steps of the [`concurrent_agreements`] workload.
 pub const CONCURRENT_AGREEMENTS_STEPS: &[&str] = &[
     "1. Agree on 245 commands, with many clients at once",
     "2. Wait for all clients",
     "3. Agree once more, on all servers and a reliable network",
 ];
 
-/// When the network becomes reliable again.
+/// Specifies when the test makes the network reliable again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Heal {
-    /// Before the clients are waited for (CS350).
+    /// The network becomes reliable before the test waits for the clients (CS350).
     BeforeJoin,
-    /// When all clients are done (COMP385).
+    /// The network becomes reliable after all clients have finished (COMP385).
     AfterJoin,
 }
 
-/// 49 rounds of five concurrent agreements each, then one agreement on a reliable network.
+/// Runs 49 rounds of five concurrent agreements each, and then one agreement on a reliable network.
 pub fn concurrent_agreements(cluster: &Cluster, heal: Heal) -> Result {
     cluster.step(1);
     let mut clients = Vec::new();
     for round in ROUNDS {
         cluster.ctx().round(round, ROUNDS.end - 1);
-        for client in 0..CLIENTS {
+        for client in 0..CLIENTS_PER_ROUND {
             let command = i64::from(100 * round + client);
             clients.push(cluster.client(format!("client {round}.{client}"), move |cluster| {
                 cluster.agree(command, 1)

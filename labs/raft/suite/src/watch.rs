@@ -1,6 +1,6 @@
-//! Reads what servers apply, and checks State Machine Safety (Figure 3 of the paper): a server
-//! applies every index once and in order, and no two servers ever apply different commands at one
-//! index.
+//! Records the entries that servers apply, and checks State Machine Safety (Figure 3 of the paper).
+//! A server must apply every index once and in order. No two servers may apply different commands
+//! at the same index.
 
 use std::sync::Arc;
 
@@ -16,162 +16,182 @@ use raft_api::compacting::{Digest, Event};
 use raft_api::{ApplyMsg, Command, LogIndex, ServerId, Update};
 use raft_checkers::{AppliedLog, CourseRule, Property, SafetyResult, Violation};
 
-use super::blank;
+use super::blank_entries;
 use super::observe::Observers;
 use crate::hashes;
 
-/// Which servers have applied an index, and what.
+/// The command applied at one log index, and the servers that have applied it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committed {
-    /// Servers that have applied the index since their last start.
+    /// The servers that have applied the log index since their last start.
     pub servers: Vec<ServerId>,
-    /// The command they applied; none when there is no such server.
+    /// The command applied at the log index, or `None` if `servers` is empty.
     pub command: Option<Command>,
 }
 
-/// Everything that any server has applied.
+/// A record of all entries that the servers of a cluster have applied.
 #[derive(Debug)]
 pub struct Applied {
     ctx: Context,
     observers: Arc<Observers>,
-    state: Lock<State>,
-    /// The time that a state machine takes for a command.
-    pace: Lock<Duration>,
+    state: Lock<AppliedState>,
+    /// Time that a state machine waits after each command, before it reads the next command.
+    apply_delay: Lock<Duration>,
 }
 
 #[derive(Debug)]
-struct State {
+struct AppliedState {
     log: AppliedLog<Command>,
-    /// The instance of each server that counts; what an older one still applies is discarded.
-    instances: Vec<u64>,
+    /// The number of the current Raft instance of each server. Entries that an older instance
+    /// applies are discarded.
+    current_instances: Vec<u64>,
 }
 
 impl Applied {
-    /// Nothing applied yet, by `servers` servers.
+    /// Creates an empty record for a cluster of `servers` servers.
     pub(super) fn new(ctx: &Context, servers: usize, observers: Arc<Observers>) -> Self {
         Self {
             ctx: ctx.clone(),
             observers,
-            state: Lock::new(State { log: AppliedLog::new(servers), instances: vec![0; servers] }),
-            pace: Lock::new(Duration::ZERO),
+            state: Lock::new(AppliedState {
+                log: AppliedLog::new(servers),
+                current_instances: vec![0; servers],
+            }),
+            apply_delay: Lock::new(Duration::ZERO),
         }
     }
 
-    /// From now on nothing that the server's instance applies counts. What it applied so far counts
-    /// until the server's next start.
+    /// Ignores all further entries that the current instance of `server` applies. The entries that
+    /// it has already applied stay recorded for the server until its next start.
     pub fn retire(&self, server: ServerId) {
-        self.state.lock().instances[server] += 1;
+        self.state.lock().current_instances[server] += 1;
     }
 
-    /// Starts to read what a new instance of `server` applies; it begins again at index 1. The
-    /// thread reads until the channel is closed, past the instance's end, so that a retired
-    /// instance never hangs in a send.
-    pub(super) fn watch(self: &Arc<Self>, life: Incarnation, messages: Receiver<ApplyMsg>) {
-        let (server, instance) = (life.server, self.begin(life));
+    /// Spawns a thread that records the entries that a new incarnation applies, starting again at
+    /// index 1.
+    ///
+    /// The thread reads until the channel is closed, even after the incarnation has crashed. A
+    /// crashed instance therefore never blocks on a send.
+    pub(super) fn spawn_apply_reader(
+        self: &Arc<Self>,
+        incarnation: Incarnation,
+        messages: Receiver<ApplyMsg>,
+    ) {
+        let (server, instance) = (incarnation.server, self.register_instance(incarnation));
         let applied = Arc::clone(self);
         thread::Builder::new().name(format!("watcher of server {server}")).spawn(move || {
             while let Ok(message) = messages.recv() {
-                applied.record(life, instance, message);
-                applied.take_time();
+                applied.record(incarnation, instance, message);
+                applied.sleep_after_apply();
             }
         });
     }
 
-    /// Watches the events of an instance whose state machine takes snapshots.
-    pub(super) fn listen(self: &Arc<Self>, life: Incarnation) -> Events<Event> {
-        let (applied, instance) = (Arc::clone(self), self.begin(life));
+    /// Returns an event sink that records the commands and snapshots of an incarnation whose state
+    /// machine takes snapshots.
+    pub(super) fn snapshot_event_sink(self: &Arc<Self>, incarnation: Incarnation) -> Events<Event> {
+        let (applied, instance) = (Arc::clone(self), self.register_instance(incarnation));
         Events::new(move |event| match event {
-            Event::Got(Update::Command(message)) => applied.record(life, instance, message),
-            _ if applied.state.lock().instances[life.server] != instance => {}
+            Event::Got(Update::Command(message)) => applied.record(incarnation, instance, message),
+            _ if applied.state.lock().current_instances[incarnation.server] != instance => {}
             Event::Got(Update::Snapshot(snapshot)) => {
-                applied.restore(life, snapshot.index, Some(&snapshot.data));
+                applied.record_snapshot(incarnation, snapshot.index, Some(&snapshot.data));
             }
-            Event::Takes(index) => applied.trace_snapshot(life.server, "taken", index),
+            Event::Takes(index) => applied.trace_snapshot(incarnation.server, "taken", index),
         })
     }
 
-    /// Takes in an update that a living server has given to a state machine of another lab, whose
-    /// snapshots cannot be checked.
-    pub(super) fn reported(&self, life: Incarnation, update: &Update) {
-        let instance = self.state.lock().instances[life.server];
+    /// Records an update that a running server has passed to the state machine of a lab that builds
+    /// on Raft. The snapshot data of such a state machine cannot be checked.
+    pub(super) fn record_update(&self, incarnation: Incarnation, update: &Update) {
+        let instance = self.state.lock().current_instances[incarnation.server];
         match update {
-            Update::Command(message) => self.record(life, instance, message.clone()),
-            Update::Snapshot(snapshot) => self.restore(life, snapshot.index, None),
+            Update::Command(message) => self.record(incarnation, instance, message.clone()),
+            Update::Snapshot(snapshot) => self.record_snapshot(incarnation, snapshot.index, None),
         }
     }
 
-    /// Returns the number of a new instance.
-    pub(super) fn begin(&self, life: Incarnation) -> u64 {
+    /// Registers a new Raft instance for a server, and resets the server's last applied index to 0.
+    /// Returns the number of the new instance.
+    pub(super) fn register_instance(&self, incarnation: Incarnation) -> u64 {
         let mut state = self.state.lock();
-        state.log.skip_to(life.server, 0);
-        state.instances[life.server] += 1;
-        state.instances[life.server]
+        state.log.skip_to(incarnation.server, 0);
+        state.current_instances[incarnation.server] += 1;
+        state.current_instances[incarnation.server]
     }
 
-    fn restore(&self, life: Incarnation, index: LogIndex, data: Option<&[u8]>) {
-        let server = life.server;
+    fn record_snapshot(&self, incarnation: Incarnation, index: LogIndex, data: Option<&[u8]>) {
+        let server = incarnation.server;
         self.trace_snapshot(server, "restored", index);
         let restored = self.state.lock().restore(server, index, data);
         if let Err(violation) = restored {
-            self.observers.applied_wrongly(
+            self.observers.fail_on_invalid_apply(
                 server,
                 index,
                 &violation.servers([server]).index(index),
             );
         }
-        self.observers.safety.with(|it| it.restored(life, index));
+        self.observers.safety.check_event(|checkers| checkers.restored(incarnation, index));
     }
 
-    /// From now on a state machine takes `pace` for each command before it reads the next.
-    pub fn slow_down(&self, pace: Duration) {
-        *self.pace.lock() = pace;
+    /// Makes each state machine wait for `delay` after every command, before it reads the next
+    /// command.
+    pub fn slow_down(&self, delay: Duration) {
+        *self.apply_delay.lock() = delay;
     }
 
     fn trace_snapshot(&self, server: ServerId, verb: &str, index: LogIndex) {
         let text = format_args!("{verb} at {index}");
-        labrt::trace::emit(TraceEvent::Snapshot, self.observers.safety.lane(server), index, text);
+        labrt::trace::emit(
+            TraceEvent::Snapshot,
+            self.observers.safety.trace_id(server),
+            index,
+            text,
+        );
     }
 
-    fn take_time(&self) {
-        let pace = *self.pace.lock();
-        if !pace.is_zero() {
-            thread::sleep(pace);
+    fn sleep_after_apply(&self) {
+        let delay = *self.apply_delay.lock();
+        if !delay.is_zero() {
+            thread::sleep(delay);
         }
     }
 
-    /// Which servers have applied `index`, and what.
+    /// Returns the command applied at `index`, and the servers that have applied it since their
+    /// last start.
     pub fn at(&self, index: LogIndex) -> Committed {
         let state = self.state.lock();
-        let there = state.log.at(index);
-        let has_applied = |(_, last): &(ServerId, &LogIndex)| there.is_some() && **last >= index;
+        let logged_command = state.log.at(index);
+        let has_applied =
+            |(_, last): &(ServerId, &LogIndex)| logged_command.is_some() && **last >= index;
         let progress = state.log.progress().iter().enumerate();
         let servers: Vec<ServerId> = progress.filter(has_applied).map(|(id, _)| id).collect();
-        let command = there.filter(|_| !servers.is_empty()).cloned();
+        let command = logged_command.filter(|_| !servers.is_empty()).cloned();
         Committed { servers, command }
     }
 
-    /// Every command that any server has applied since the test began, in order of its index.
+    /// Returns every command that any server has applied since the test began, in log order.
     pub fn commands(&self) -> Vec<Command> {
         self.state.lock().log.commands().cloned().collect()
     }
 
-    /// The last index that each server has applied since its last start.
+    /// Returns, for each server, the last index that it has applied since its last start.
     pub fn progress(&self) -> Vec<LogIndex> {
         self.state.lock().log.progress().to_vec()
     }
 
-    fn record(&self, life: Incarnation, instance: u64, message: ApplyMsg) {
-        let server = life.server;
+    fn record(&self, incarnation: Incarnation, instance: u64, message: ApplyMsg) {
+        let server = incarnation.server;
         let recorded = {
             let mut state = self.state.lock();
-            if state.instances[server] != instance {
+            if state.current_instances[server] != instance {
                 return;
             }
             let applied =
                 protocol::trace::Applied { index: message.index, command: &message.command };
             labrt::trace::emit(
                 TraceEvent::Apply,
-                self.observers.safety.lane(server),
+                self.observers.safety.trace_id(server),
                 hashes::entry_hash(message.index, &message.command),
                 format_args!("{applied}"),
             );
@@ -184,48 +204,57 @@ impl Applied {
             Err(mut violation) => {
                 let skipped = violation.applied_before.map(|before| before + 1);
                 let skipped = skipped.filter(|skipped| *skipped < message.index);
-                let is_blank = |at| self.observers.safety.note(|it| it.may_be_blank_at(at));
+                let is_blank = |index| {
+                    self.observers.safety.with_checkers(|checkers| checkers.may_be_blank_at(index))
+                };
                 if let Some(blank) = skipped.filter(|first| (*first..message.index).all(is_blank)) {
-                    violation = blank::was_skipped(violation, blank);
+                    violation = blank_entries::explain_skipped_blank(violation, blank);
                 } else if skipped.is_some() && self.observers.safety.compacts() {
                     violation.message += "; to skip entries, it must first send its snapshot (§7)";
                 }
-                self.observers.applied_wrongly(server, message.index, &violation)
+                self.observers.fail_on_invalid_apply(server, message.index, &violation)
             }
         }
-        self.observers.applied(life, message.index, &message.command);
+        self.observers.on_applied(incarnation, message.index, &message.command);
     }
 }
 
-impl State {
-    /// Takes in a snapshot, with its `data` if that should be a [`Digest`]'s. The error says what
-    /// is wrong with it.
+impl AppliedState {
+    /// Checks and records that `server` has restored a snapshot at `index`. If `data` is given, it
+    /// must encode the [`Digest`] of the commands up to `index`. The error describes what is wrong
+    /// with the snapshot.
     fn restore(&mut self, server: ServerId, index: LogIndex, data: Option<&[u8]>) -> SafetyResult {
         let last = self.log.progress()[server];
-        let wrong = |property, why: String| {
-            let message = format!("server {server} restores a snapshot of index {index}{why} (§7)");
+        let violation = |property, detail: String| {
+            let message =
+                format!("server {server} restores a snapshot of index {index}{detail} (§7)");
             Err(Violation::new(property, message))
         };
         if index < last {
-            let why = format!(" after it has applied index {last}: the snapshot is stale");
-            // It would apply the same commands again, and so come to the same states.
-            let stale = wrong(Property::NoGaps, why);
-            return stale.map_err(|it: Violation| it.of_rule(CourseRule::IndicesOnlyRise));
+            let detail = format!(" after it has applied index {last}: the snapshot is stale");
+            // Report a stale snapshot as a violation of a course rule. It is not unsafe, because
+            // the server would apply the same commands again and reach the same states.
+            let stale = violation(Property::NoGaps, detail);
+            return stale.map_err(|error: Violation| error.of_rule(CourseRule::IndicesOnlyRise));
         }
-        // Another lab's state machine may apply and save, unseen, while its server is crashed.
+        // Skip this check if there is no `data`. The state machine of another lab may apply and
+        // save entries after its server has crashed, and the checkers do not see those entries.
         if data.is_some() && index > 0 && self.log.at(index).is_none() {
-            return wrong(Property::CommitRule, ", which no state machine has reached".to_owned());
+            return violation(
+                Property::CommitRule,
+                ", which no state machine has reached".to_owned(),
+            );
         }
         let commands = || self.log.commands().take(index as usize);
         if let Some(data) = data.filter(|_| index > 0)
             && *commands().fold(Digest::default(), Digest::after).snapshot().data != *data
         {
-            let why = match Digest::read(data).map(Digest::index) {
+            let detail = match Digest::read(data).map(Digest::index) {
                 Some(other) if other != index => format!(" with the data of index {other}"),
                 _ if data.is_empty() => " without its data".to_owned(),
                 _ => " with data that no state machine has had there".to_owned(),
             };
-            return wrong(Property::StateMachineSafety, why);
+            return violation(Property::StateMachineSafety, detail);
         }
         self.log.skip_to(server, index);
         Ok(())

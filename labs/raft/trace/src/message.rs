@@ -1,4 +1,4 @@
-//! Requests and replies between servers of a Raft, as fields.
+//! Formats and parses the requests and replies of Raft servers as `key=value` fields for the trace.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,12 +6,12 @@ use std::str::FromStr;
 use protocol::trace::Text;
 use protocol::trace::fields::value;
 
-/// A place in a log, and the term of what stands there. Written `index@term`.
+/// The index and term of a log entry, formatted as `index@term`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Position {
-    /// The index, from 1; 0 for before the first.
+    /// Index of the entry, starting at 1. Index 0 is the position before the first entry.
     pub index: u64,
-    /// The term; 0 for before the first.
+    /// Term of the entry, or 0 for the position before the first entry.
     pub term: u64,
 }
 
@@ -30,50 +30,51 @@ impl FromStr for Position {
     }
 }
 
-/// A part of a snapshot (Figure 13).
+/// The part of a snapshot that one InstallSnapshot request carries (Figure 13).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Chunk {
-    /// Where its bytes stand in the snapshot.
+    /// Byte offset of the chunk within the snapshot.
     pub offset: u64,
-    /// Whether it is the last.
+    /// Whether this chunk is the last chunk of the snapshot.
     pub done: bool,
 }
 
-/// A server's request to another one.
+/// The contents of a request from one server to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// For its vote.
+    /// A RequestVote request.
     Vote {
         /// The candidate's term.
         term: u64,
-        /// The last entry of its log.
+        /// Position of the last entry in the candidate's log.
         last: Position,
     },
-    /// To append entries, or none as a heartbeat.
+    /// An AppendEntries request. A request without entries is a heartbeat.
     Append {
         /// The leader's term.
         term: u64,
-        /// The entry before the new ones.
+        /// Position of the entry that precedes the new entries.
         prev: Position,
-        /// How many entries.
+        /// Number of entries in the request.
         entries: u64,
-        /// The last of them; [`prev`](Self::Append::prev) when there is none.
+        /// Position of the last entry in the request. Equals [`prev`](Self::Append::prev) if the
+        /// request has no entries.
         last: Position,
         /// The leader's commit index.
         commit: u64,
     },
-    /// To install a snapshot. It is answered as a request to append is.
+    /// An InstallSnapshot request. Its reply is recorded as a `Reply::Append`.
     Snapshot {
         /// The leader's term.
         term: u64,
-        /// The last entry that it includes.
+        /// Position of the last entry that the snapshot includes.
         last: Position,
-        /// The part of it that travels; none for all of it.
+        /// The chunk that the request carries, or `None` if the request carries the whole snapshot.
         chunk: Option<Chunk>,
     },
-    /// Something of the submission's own, or of another lab.
+    /// A request of a method that the submission or another lab defines.
     Other {
-        /// The method, and what its lab says of the arguments.
+        /// Name of the method, with the lab's description of the arguments.
         method: String,
     },
 }
@@ -100,7 +101,7 @@ impl FromStr for Message {
     type Err = ();
 
     fn from_str(text: &str) -> Result<Self, ()> {
-        let read = || {
+        let parse = || {
             Some(match value::<String>(text, "rpc")?.as_str() {
                 "vote" => Self::Vote { term: value(text, "term")?, last: value(text, "last")? },
                 "append" => Self::Append {
@@ -120,35 +121,35 @@ impl FromStr for Message {
                 _ => Self::Other { method: Text::read(text)?.0.to_owned() },
             })
         };
-        read().ok_or(())
+        parse().ok_or(())
     }
 }
 
-/// A request: `to=2 rpc=vote term=3 last=4@2`.
+/// A request together with its recipient, formatted like `to=2 rpc=vote term=3 last=4@2`.
 pub type Request = protocol::trace::Request<Message>;
 
-/// A server's reply: `rpc=vote term=3 granted=true`.
+/// A server's reply to a request, formatted like `rpc=vote term=3 granted=true`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// To a request for its vote.
+    /// A reply to RequestVote.
     Vote {
         /// The voter's term.
         term: u64,
         /// Whether the vote is granted.
         granted: bool,
     },
-    /// To a request to append.
+    /// A reply to AppendEntries or InstallSnapshot.
     Append {
         /// The follower's term.
         term: u64,
-        /// Whether the logs match.
+        /// Whether the follower's log matches the leader's log.
         success: bool,
-        /// Where the leader should go on.
+        /// Index from which the leader should continue sending entries.
         next: u64,
     },
-    /// To a request of another lab, in its words.
+    /// A reply to a request of another lab, as that lab describes it.
     Text(String),
-    /// To something else, or an error.
+    /// A reply to any other request, or an error.
     Other,
 }
 
@@ -166,7 +167,8 @@ impl fmt::Display for Reply {
 }
 
 impl Reply {
-    /// Reads the text of an event; none when a field is missing.
+    /// Parses a reply from the text of a trace event. Returns `None` if a field is missing or
+    /// invalid.
     pub fn read(text: &str) -> Option<Self> {
         Some(match value::<String>(text, "rpc")?.as_str() {
             "vote" => Self::Vote { term: value(text, "term")?, granted: value(text, "granted")? },
@@ -175,7 +177,9 @@ impl Reply {
                 success: value(text, "success")?,
                 next: value(text, "next")?,
             },
-            "other" => Text::read(text).map_or(Self::Other, |Text(it)| Self::Text(it.to_owned())),
+            "other" => {
+                Text::read(text).map_or(Self::Other, |Text(reply)| Self::Text(reply.to_owned()))
+            }
             _ => return None,
         })
     }

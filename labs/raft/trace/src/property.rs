@@ -1,56 +1,61 @@
-//! What must hold at every moment of every run of a Raft.
+//! Defines the safety properties that must hold at every moment of every Raft run.
 
 use std::fmt;
 
-/// A property that must hold at every moment of every run.
+/// A safety property that must hold at every moment of every run.
 ///
-/// The first five are Figure 3 of the paper. The others are what these rest on; breaking one of
-/// them is a mistake that a history can be found for, and they show long before a state machine
-/// goes wrong.
+/// The first five properties are from Figure 3 of the Raft paper, and they depend on the remaining
+/// properties. A violation of a remaining property is a real mistake, because some sequence of
+/// events can turn it into a failure. Such a violation is visible long before a state machine goes
+/// wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Property {
-    /// At most one leader can be elected in a given term, and by a majority (§5.2).
+    /// At most one leader can be elected in a given term, and that leader needs the votes of a
+    /// majority (§5.2).
     ElectionSafety,
-    /// A leader never overwrites or deletes entries in its log; it only appends (§5.3).
+    /// A leader only appends to its log, and never overwrites or deletes entries (§5.3).
     LeaderAppendOnly,
-    /// If two logs contain an entry with the same index and term, they are identical up to it. A
-    /// server accepts entries only after one that it holds (§5.3).
+    /// If two logs contain an entry with the same index and term, the logs are identical up to that
+    /// entry. A server accepts new entries only if it has the preceding entry (§5.3).
     LogMatching,
-    /// An entry that was committed in a term is in the logs of the leaders of all later terms
-    /// (§5.4).
+    /// An entry that was committed in a term is in the log of every leader of a later term (§5.4).
     LeaderCompleteness,
-    /// No two servers ever apply different commands at one index (§5.4.3).
+    /// No two servers ever apply different commands at the same index (§5.4.3).
     StateMachineSafety,
-    /// A server votes for at most one candidate in a term, also over a restart (§5.2, Figure 2).
+    /// A server votes for at most one candidate per term, even if the server restarts (§5.2, Figure
+    /// 2).
     OneVoteATerm,
-    /// A server's term never goes back, also over a restart (§5.1, Figure 2).
+    /// A server's term never decreases, even if the server restarts (§5.1, Figure 2).
     TermsNeverGoBack,
-    /// A request of an older term is refused (§5.1).
+    /// A server refuses requests from an older term (§5.1).
     StaleTermsAreRefused,
-    /// A voter refuses a candidate whose log is less up to date than its own (§5.4.1).
+    /// A voter refuses a candidate whose log is less up to date than the voter's log (§5.4.1).
     ElectionRestriction,
-    /// Entries that a server has acknowledged stay in its log, also over a restart, until a
-    /// leader's entries conflict with them (§5.3, Figure 2).
+    /// A server keeps the entries that it has acknowledged, even across a restart, until a leader
+    /// sends conflicting entries (§5.3, Figure 2).
     AcknowledgedEntriesStay,
-    /// An entry is committed, and hence applied, only when a majority holds the log through it up
-    /// to an entry of the leader's own term (§5.3, §5.4.2).
+    /// An entry is committed and applied only after a majority has stored the leader's log up to an
+    /// entry of the leader's current term. That entry must be at the same or a later index (§5.3,
+    /// §5.4.2).
     CommitRule,
-    /// A server applies every index once and in order (§5.3).
+    /// A server applies every index exactly once and in order (§5.3).
     NoGaps,
-    /// Entries that a server applies or passes on came to it in messages or from its own clients:
-    /// servers share nothing else (§5).
+    /// Servers share data only through messages. Every entry that a server applies or forwards came
+    /// from a message or from the server's own clients (§5).
     NothingButMessages,
-    /// A leader takes for replicated what a follower has acknowledged to it, no more, and for the
-    /// rest of its term (Figure 2, matchIndex). Seen where an open server happens to be looked into
-    /// while it leads; so it is told when it is violated, and never as holding.
+    /// A leader's `matchIndex` for a follower is what the follower has acknowledged. It is never
+    /// higher, and does not decrease during the leader's term (Figure 2).
+    ///
+    /// This property is checked only when a server that exposes its state is inspected while it is
+    /// leader. Reports therefore list violations of it, but never claim that it holds.
     MatchIndex,
-    /// A server follows the leader of its own term, whomever it has voted for (§5.2). It is told
-    /// when it is violated, and never as holding.
+    /// A server follows the leader of its current term, even if it voted for another candidate
+    /// (§5.2). Reports list violations of this property, but never claim that it holds.
     LeadersAreFollowed,
 }
 
 impl Property {
-    /// All of them.
+    /// All properties, in order of declaration.
     pub const ALL: [Self; 15] = [
         Self::ElectionSafety,
         Self::LeaderAppendOnly,
@@ -69,7 +74,7 @@ impl Property {
         Self::LeadersAreFollowed,
     ];
 
-    /// The property's usual name.
+    /// Returns the conventional name of the property, such as "election safety".
     pub const fn name(self) -> &'static str {
         match self {
             Self::ElectionSafety => "election safety",
@@ -90,12 +95,13 @@ impl Property {
         }
     }
 
-    /// The property of this name.
+    /// Returns the property called `name`, or `None` if there is no such property.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|property| property.name() == name)
     }
 
-    /// The parts of a Raft that keep this property, as a place to start looking for the mistake.
+    /// Describes the parts of a Raft implementation that maintain this property. The text tells a
+    /// student where to start looking for the mistake.
     pub const fn kept_by(self) -> &'static str {
         match self {
             Self::ElectionSafety => {
@@ -126,8 +132,8 @@ impl Property {
         }
     }
 
-    /// Where the Raft paper has it: a section of the extended version, or a figure.
-    const fn source(self) -> &'static str {
+    /// Returns the section or figure of the extended Raft paper that states this property.
+    const fn paper_reference(self) -> &'static str {
         match self {
             Self::StateMachineSafety => "Figure 3",
             Self::NothingButMessages => "§5",
@@ -144,16 +150,18 @@ impl Property {
         }
     }
 
-    /// `message` with the place in the paper to read again, unless it names one.
+    /// Returns `message` followed by this property's section or figure in the Raft paper. Adds
+    /// nothing if `message` already cites a section.
     pub fn with_source(self, message: &str) -> String {
         if message.contains('§') {
             message.to_owned()
         } else {
-            format!("{message} ({})", self.source())
+            format!("{message} ({})", self.paper_reference())
         }
     }
 
-    /// Whether it can only be judged when all votes travel in RequestVote.
+    /// Returns whether this property can be checked only if all votes are requested with the
+    /// RequestVote RPC.
     pub const fn needs_votes(self) -> bool {
         matches!(
             self,
@@ -164,7 +172,8 @@ impl Property {
         )
     }
 
-    /// Whether it can only be judged when all entries travel in AppendEntries.
+    /// Returns whether this property can be checked only if all entries are sent with the
+    /// AppendEntries RPC.
     pub const fn needs_entries(self) -> bool {
         !matches!(
             self,

@@ -1,5 +1,5 @@
-//! An aggregator at work: the stations that it asks, the channels that it talks through, and what
-//! is demanded of it at all times.
+//! Runs an aggregator against simulated stations. Checks its reports, their timing, and its
+//! shutdown.
 
 use std::sync::Arc;
 
@@ -11,238 +11,264 @@ use labrt::waits::told;
 use labrt::world;
 use weather_api::{AggregatorHost, Solution, WeatherReport};
 
-use super::expected::Expected;
+use super::expected::ExpectedAverage;
 use super::latency_probe::LatencyProbe;
-use super::moment::{Moment, TOLERANCE, seconds};
+use super::moment::{Moment, TOLERANCE, format_duration};
 use super::proxy;
-use super::stations::{Behaviour, Stations};
+use super::stations::{StationBehaviour, Stations};
 
-/// How long threads may take to end once nothing holds them any more, beside the rest of a period
-/// that one of them may sleep through.
-pub(super) const TO_END: Limit = Limit::new("end-s", 2.0, "seconds in which threads end");
-/// How often that is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// Time limit for the aggregator's threads to exit once nothing blocks them. One extra period is
+/// allowed, because a thread may be sleeping until the end of a batch.
+pub(super) const THREAD_EXIT_LIMIT: Limit =
+    Limit::new("end-s", 2.0, "seconds in which threads end");
+/// Interval between two checks of whether the aggregator's threads have exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The property that no thread stays behind.
-const NO_LEAK: &str = "the aggregator's threads end";
+/// Name of the property that the aggregator leaks no threads.
+const NO_LEAK_PROPERTY: &str = "the aggregator's threads end";
 
 /// The settings of an aggregator and its stations.
 #[derive(Clone)]
 pub(super) struct Setup {
-    /// Number of stations.
-    pub(super) k: usize,
-    /// Length of a batch.
+    /// Number of weather stations.
+    pub(super) station_count: usize,
+    /// Duration of one batch. The aggregator sends one report per batch.
     pub(super) period: Duration,
-    /// How the stations answer.
-    pub(super) behaviour: Behaviour,
+    /// The function that decides when each station answers.
+    pub(super) behaviour: StationBehaviour,
 }
 
-/// A running aggregator.
+/// A running aggregator, with the state that the test needs to check its reports.
 pub(super) struct Aggregation<'a> {
     ctx: &'a Context,
     period: Duration,
     pub(super) stations: Arc<Stations>,
-    /// Ends the calls that hang when it is dropped.
-    hang_up: Sender<()>,
-    /// The host of the aggregator, in this process or in another.
+    /// Dropping this sender unblocks all station calls that are still waiting.
+    release_calls: Sender<()>,
+    /// The handle that controls the aggregator, which may run in this process or in another
+    /// process.
     pub(super) host: Arc<dyn AggregatorHost>,
-    returned: Receiver<Moment>,
+    /// Receives the time at which the aggregator function returned.
+    return_receiver: Receiver<Moment>,
     latency_probe: LatencyProbe,
-    started: Moment,
-    /// Reports taken so far.
-    taken: usize,
-    /// When the last of them was taken; at first when the aggregator was started.
-    last: Moment,
+    started_at: Moment,
+    /// Number of reports received so far.
+    report_count: usize,
+    /// Time at which `observe_until` received the latest report. Initially, this is the start time
+    /// of the aggregator.
+    last_report_at: Moment,
 }
 
 impl<'a> Aggregation<'a> {
-    /// Starts the aggregator.
-    pub(super) fn start(ctx: &'a Context, which: Solution, setup: &Setup) -> Self {
-        Self::start_with(ctx, which, setup, |_| {})
+    /// Starts the aggregator of `solution` on a new thread.
+    pub(super) fn start(ctx: &'a Context, solution: Solution, setup: &Setup) -> Self {
+        Self::start_with(ctx, solution, setup, |_| {})
     }
 
-    /// As [`start`](Self::start); `before` is done with its host first.
+    /// Starts the aggregator like [`start`](Self::start), but first calls `before_run` with the
+    /// aggregator's host.
     pub(super) fn start_with(
         ctx: &'a Context,
-        which: Solution,
+        solution: Solution,
         setup: &Setup,
-        before: impl FnOnce(&dyn AggregatorHost),
+        before_run: impl FnOnce(&dyn AggregatorHost),
     ) -> Self {
-        let Setup { k, period, behaviour } = setup.clone();
-        let (stations, hang_up) = Stations::new(k, behaviour);
-        let (return_at, returned) = channel::bounded(1);
-        let host = proxy::start(ctx, which, k, period, stations.get_weather_data(ctx));
-        before(&*host);
-        let (started, runs) = (Moment::now(), Arc::clone(&host));
+        let Setup { station_count, period, behaviour } = setup.clone();
+        let (stations, release_calls) = Stations::new(station_count, behaviour);
+        let (return_sender, return_receiver) = channel::bounded(1);
+        let host = proxy::create_aggregator(
+            ctx,
+            solution,
+            station_count,
+            period,
+            stations.get_weather_data(ctx),
+        );
+        before_run(&*host);
+        let (started_at, thread_host) = (Moment::now(), Arc::clone(&host));
         Builder::new().server("aggregator").name("host").spawn(move || {
-            runs.run();
-            let _ = return_at.send(Moment::now());
+            thread_host.run();
+            let _ = return_sender.send(Moment::now());
         });
         Self {
             ctx,
             period,
             stations,
-            hang_up,
+            release_calls,
             host,
-            returned,
+            return_receiver,
             latency_probe: LatencyProbe::start(),
-            started,
-            taken: 0,
-            last: started,
+            started_at,
+            report_count: 0,
+            last_report_at: started_at,
         }
     }
 
-    /// Time since the start.
+    /// Returns the time since the aggregator was started.
     pub(super) fn elapsed(&self) -> Duration {
-        Moment::now().at.saturating_sub(self.started.at)
+        Moment::now().elapsed.saturating_sub(self.started_at.elapsed)
     }
 
-    /// Waits until this long after the start.
+    /// Sleeps until `since_start` has passed since the aggregator was started.
     pub(super) fn sleep_until(&self, since_start: Duration) {
         thread::sleep(since_start.saturating_sub(self.elapsed()));
     }
 
-    /// Takes reports, each of which must be right and in time, until this long after the start; how
-    /// many were taken since the start.
+    /// Receives reports until `since_start` has passed since the aggregator was started. Checks the
+    /// value and the timing of each report. Returns the total number of reports received.
     pub(super) fn observe_until(&mut self, since_start: Duration) -> Result<usize, Failure> {
         let end = Instant::now() + since_start.saturating_sub(self.elapsed());
         loop {
-            let left = end.duration_since(Instant::now());
-            let Some(report) = self.host.report(left) else { return Ok(self.taken) };
-            let at = Moment::now();
-            self.check_time(at)?;
-            self.check(
+            let remaining = end.duration_since(Instant::now());
+            let Some(report) = self.host.report(remaining) else { return Ok(self.report_count) };
+            let received_at = Moment::now();
+            self.check_arrival_time(received_at)?;
+            self.check_report(
                 report,
-                &self.stations.expected(report.batch, at, self.latency_probe.slack()),
+                &self.stations.expected_average(
+                    report.batch,
+                    received_at,
+                    self.latency_probe.slack(),
+                ),
             )?;
-            self.last = at;
+            self.last_report_at = received_at;
         }
     }
 
-    /// Takes one report, late: it must be there, and right for a batch that ended at most a period
-    /// after its stations were first asked. A batch that begins late, because the report before it
-    /// had to wait, may be cut short: some keep to the beat, others to the length of a batch.
-    pub(super) fn take_late(&mut self) -> Result<(), Failure> {
+    /// Receives and checks one report that has been waiting for a slow reader. The report must be
+    /// correct for a batch that ended at most one period after its first station call.
+    ///
+    /// A batch may be shorter than a period if it started late because the previous report was
+    /// waiting. Some solutions keep a fixed schedule, and others keep a fixed batch length.
+    pub(super) fn receive_delayed_report(&mut self) -> Result<(), Failure> {
         let Some(report) = self.host.report(TOLERANCE.time()) else {
             return Err(self.ctx.overdue(format!(
                 "expected the report of batch {} to wait for its reader, {} after the start; there \
                  was none",
-                self.taken,
-                seconds(self.elapsed())
+                self.report_count,
+                format_duration(self.elapsed())
             )));
         };
-        let begin = self.stations.first_asked(report.batch).unwrap_or(self.last);
+        let batch_start =
+            self.stations.first_call_time(report.batch).unwrap_or(self.last_report_at);
         let length = self.period + TOLERANCE.time();
-        let end = Moment { at: begin.at + length, idle: begin.idle + length };
-        let mut expected = self.stations.expected(report.batch, end, self.latency_probe.slack());
+        let end = Moment { elapsed: batch_start.elapsed + length, idle: batch_start.idle + length };
+        let mut expected =
+            self.stations.expected_average(report.batch, end, self.latency_probe.slack());
         if report.batch > 0 {
-            expected.may_count.append(&mut expected.counts);
+            expected.optional.append(&mut expected.required);
         }
-        self.check(report, &expected)
+        self.check_report(report, &expected)
     }
 
-    /// Expects so many reports, of one batch after the other, and none later than two periods after
-    /// the one before.
-    pub(super) fn goes_on(mut self, reports: usize) -> Result<(), Failure> {
-        while self.taken < reports {
+    /// Expects `total` reports with consecutive batch numbers. Each report must arrive within two
+    /// periods of the previous report. The values are not checked.
+    pub(super) fn expect_reports(mut self, total: usize) -> Result<(), Failure> {
+        while self.report_count < total {
             let Some(report) = self.host.report(2 * self.period) else {
                 return Err(self.ctx.overdue(format!(
                     "expected the report of batch {}; none came within {}",
-                    self.taken,
-                    seconds(2 * self.period)
+                    self.report_count,
+                    format_duration(2 * self.period)
                 )));
             };
-            if report.batch != self.taken {
+            if report.batch != self.report_count {
                 return Err(self.ctx.failure(format!(
                     "expected the report of batch {}, saw that of {}",
-                    self.taken, report.batch
+                    self.report_count, report.batch
                 )));
             }
-            self.taken += 1;
+            self.report_count += 1;
         }
         Ok(())
     }
 
-    /// Expects a report one period after the one before, and none before its batch is over.
-    fn check_time(&self, at: Moment) -> Result<(), Failure> {
-        let (batch, slack) = (self.taken, self.latency_probe.slack());
-        let since_start = at.at.saturating_sub(self.started.at);
-        let over = self.period * (batch as u32 + 1);
-        let since_last = at.at.saturating_sub(self.last.at);
-        let (due, wrong) = if at.idle_since(self.last) > self.period + slack {
+    /// Checks the arrival time of a report. The report must arrive at most one period after the
+    /// previous report, and not before the end of its batch.
+    fn check_arrival_time(&self, received_at: Moment) -> Result<(), Failure> {
+        let (batch, slack) = (self.report_count, self.latency_probe.slack());
+        let since_start = received_at.elapsed.saturating_sub(self.started_at.elapsed);
+        let batch_end = self.period * (batch as u32 + 1);
+        let since_last = received_at.elapsed.saturating_sub(self.last_report_at.elapsed);
+        let (due, deviation) = if received_at.idle_since(self.last_report_at) > self.period + slack
+        {
             ("a period after the one before", "late")
-        } else if since_start + slack < over {
+        } else if since_start + slack < batch_end {
             ("when its batch is over", "early")
         } else {
             return Ok(());
         };
         Err(self.ctx.failure(format!(
-            "the report of batch {batch} came {wrong}: expected it {due}, with periods of {}; it \
-             came {} after the one before and {} after the start",
-            seconds(self.period),
-            seconds(since_last),
-            seconds(since_start)
+            "the report of batch {batch} came {deviation}: expected it {due}, with periods of {}; \
+             it came {} after the one before and {} after the start",
+            format_duration(self.period),
+            format_duration(since_last),
+            format_duration(since_start)
         )))
     }
 
-    /// Expects `report` to be that of the next batch, every station to have been asked for it, and
-    /// its value to be as expected.
-    fn check(&mut self, report: WeatherReport, expected: &Expected) -> Result<(), Failure> {
-        let batch = self.taken;
+    /// Checks that `report` belongs to the next batch, that every station was called for that
+    /// batch, and that the reported value matches `expected`.
+    fn check_report(
+        &mut self,
+        report: WeatherReport,
+        expected: &ExpectedAverage,
+    ) -> Result<(), Failure> {
+        let batch = self.report_count;
         if report.batch != batch {
-            let seen = report.batch;
+            let actual = report.batch;
             return Err(self
                 .ctx
-                .failure(format!("expected the report of batch {batch}, saw that of {seen}")));
+                .failure(format!("expected the report of batch {batch}, saw that of {actual}")));
         }
-        if let Some(id) = self.stations.not_asked(batch).first() {
+        if let Some(id) = self.stations.uncalled_stations(batch).first() {
             return Err(self.ctx.failure(format!(
                 "expected each station to be asked once for batch {batch}; station {id} was not \
                  asked"
             )));
         }
-        if !expected.admits(report.value) {
+        if !expected.accepts(report.value) {
             let value = report.value;
             return Err(self
                 .ctx
                 .failure(format!("batch {batch} is reported as {value:.3}; expected {expected}")));
         }
-        self.taken += 1;
+        self.report_count += 1;
         Ok(())
     }
 
-    /// Sends quit, and expects the aggregator to return at once, no report to follow, and every
-    /// thread that it started to end when nothing holds it any more.
+    /// Sends the quit signal and checks the shutdown. The aggregator must return immediately and
+    /// send no more reports. All its threads must exit once nothing blocks them.
     pub(super) fn quit(self) -> Result<(), Failure> {
-        let asked = Moment::now();
+        let quit_at = Moment::now();
         self.host.quit();
-        self.expect_return(asked)?;
-        self.expect_silence()?;
+        self.expect_return(quit_at)?;
+        self.expect_no_report()?;
         self.expect_no_leak()
     }
 
-    /// Expects the aggregator to return at the moment `asked`, at which it was told to.
-    pub(super) fn expect_return(&self, asked: Moment) -> Result<(), Failure> {
+    /// Checks that the aggregator returns immediately after the quit signal, which was sent at
+    /// `quit_at`.
+    pub(super) fn expect_return(&self, quit_at: Moment) -> Result<(), Failure> {
         let timeout = (2 * self.period).max(Duration::from_secs(1));
-        let Ok(returned) = self.returned.recv_timeout(timeout) else {
+        let Ok(returned_at) = self.return_receiver.recv_timeout(timeout) else {
             return Err(self.ctx.overdue(format!(
                 "expected the aggregator to return at once when it is told to quit; it had not \
                  returned {} later",
-                seconds(timeout)
+                format_duration(timeout)
             )));
         };
-        if returned.idle_since(asked) > self.latency_probe.slack() {
-            let later = seconds(returned.at.saturating_sub(asked.at));
+        if returned_at.idle_since(quit_at) > self.latency_probe.slack() {
+            let delay = format_duration(returned_at.elapsed.saturating_sub(quit_at.elapsed));
             return Err(self.ctx.failure(format!(
                 "expected the aggregator to return at once when it is told to quit; it returned \
-                 {later} later"
+                 {delay} later"
             )));
         }
         Ok(())
     }
 
-    /// Expects no report within two periods.
-    pub(super) fn expect_silence(&self) -> Result<(), Failure> {
+    /// Checks that no report arrives within the next two periods.
+    pub(super) fn expect_no_report(&self) -> Result<(), Failure> {
         match self.host.report(2 * self.period) {
             Some(report) => Err(self.ctx.failure(format!(
                 "expected no report after quit; the report of batch {} came",
@@ -252,29 +278,30 @@ impl<'a> Aggregation<'a> {
         }
     }
 
-    /// Lets the calls return that hang, and expects all threads to end although nobody reads the
-    /// reports.
+    /// Unblocks all waiting station calls. Then checks that all threads of the aggregator exit,
+    /// even though the test receives no more reports.
     pub(super) fn expect_no_leak(self) -> Result<(), Failure> {
-        drop(self.hang_up);
-        let timeout = Instant::now() + self.period + TO_END.time();
-        let living = loop {
-            let living = self.host.threads();
-            let not_observed = living.is_none().then(|| "its threads are not known".to_owned());
-            if living.as_ref().is_none_or(Vec::is_empty) {
-                self.ctx.record_check(PropertyCheck::new(NO_LEAK, 1, not_observed));
+        drop(self.release_calls);
+        let deadline = Instant::now() + self.period + THREAD_EXIT_LIMIT.time();
+        let live_threads = loop {
+            let live_threads = self.host.threads();
+            let not_observed =
+                live_threads.is_none().then(|| "its threads are not known".to_owned());
+            if live_threads.as_ref().is_none_or(Vec::is_empty) {
+                self.ctx.record_check(PropertyCheck::new(NO_LEAK_PROPERTY, 1, not_observed));
                 return Ok(());
             }
-            if Instant::now() >= timeout {
-                break living.unwrap_or_default();
+            if Instant::now() >= deadline {
+                break live_threads.unwrap_or_default();
             }
-            thread::sleep(LOOK_EVERY);
+            thread::sleep(POLL_INTERVAL);
         };
-        let live = living.len();
-        let threads = if live == 1 { "thread" } else { "threads" };
+        let live_count = live_threads.len();
+        let noun = if live_count == 1 { "thread" } else { "threads" };
         let failure = self.ctx.failure(format!(
-            "{live} {threads} of the aggregator can never end: quit was sent, every station has \
+            "{live_count} {noun} of the aggregator can never end: quit was sent, every station has \
              answered, and nobody reads its channels any more"
         ));
-        Err(Failure { details: told(&[living], world::elapsed()), ..failure })
+        Err(Failure { details: told(&[live_threads], world::elapsed()), ..failure })
     }
 }

@@ -1,4 +1,5 @@
-//! The tests: what the stations do, and for how long the aggregator is watched.
+//! The test cases. Each case defines how the stations answer, and how long the aggregator is
+//! observed.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -8,166 +9,178 @@ use labrt::time::Duration;
 use weather_api::Solution;
 
 use super::aggregation::{Aggregation, Setup};
-use super::moment::{Moment, seconds};
-use super::stations::{Answer, Behaviour, as_in_the_course};
+use super::moment::{Moment, format_duration};
+use super::stations::{AnswerTiming, StationBehaviour, course_behaviour};
 
-/// The course's period.
+/// The batch duration in most of the course's tests.
 const PERIOD: Duration = Duration::from_millis(800);
-/// The course's long period.
+/// The batch duration in the course's long-period test.
 const LONG_PERIOD: Duration = Duration::from_secs(5);
-/// How long the course watches.
-const OBSERVED: Duration = Duration::from_millis(6_100);
-/// Reports are counted over this time.
-const COUNTED: Duration = Duration::from_secs(6);
-/// When the course quits.
+/// Time for which the course's tests receive reports.
+const OBSERVATION_TIME: Duration = Duration::from_millis(6_100);
+/// Time span that determines the expected number of reports. The span is divided by the batch
+/// duration.
+const REPORT_COUNT_WINDOW: Duration = Duration::from_secs(6);
+/// Time after the start at which the course's quit test sends the quit signal.
 const QUIT_AT: Duration = Duration::from_millis(3_100);
 
-/// The steps of the course's tests but the last.
-pub(super) const OBSERVE_STEPS: &[&str] = &[OBSERVE, COUNT, QUIT];
-/// The steps of the course's last test.
-pub(super) const QUIT_STEPS: &[&str] = &[OBSERVE, QUIT];
-/// The steps of the tests that begin with a quit.
-pub(super) const ONLY_QUIT_STEPS: &[&str] = &[QUIT];
-/// The steps of the test with a slow reader.
-pub(super) const SLOW_STEPS: &[&str] = &[SLOW, QUIT];
-/// The steps of the test that quits while a report waits.
-pub(super) const BLOCKED_STEPS: &[&str] = &[WAIT, QUIT];
+/// Step descriptions of the tests that receive reports, count them, and then quit.
+pub(super) const OBSERVE_STEPS: &[&str] = &[OBSERVE_STEP, COUNT_STEP, QUIT_STEP];
+/// Step descriptions of the tests that receive reports and then quit, without counting the reports.
+pub(super) const QUIT_STEPS: &[&str] = &[OBSERVE_STEP, QUIT_STEP];
+/// Step descriptions of the test that sends the quit signal before the aggregator starts.
+pub(super) const ONLY_QUIT_STEPS: &[&str] = &[QUIT_STEP];
+/// Step descriptions of the test with a slow reader.
+pub(super) const SLOW_STEPS: &[&str] = &[SLOW_READ_STEP, QUIT_STEP];
+/// Step descriptions of the test that quits while a report is waiting to be received.
+pub(super) const BLOCKED_STEPS: &[&str] = &[WAIT_STEP, QUIT_STEP];
 
-/// The steps of the tests whose threads are held up.
-pub(super) const HELD_UP_STEPS: &[&str] = &[HELD_UP];
+/// Step descriptions of the tests in which the scheduler delays threads.
+pub(super) const HELD_UP_STEPS: &[&str] = &[HELD_UP_STEP];
 
-const HELD_UP: &str = "Take 40 reports, while stations answer around the end of each batch, and \
-                       threads are held up for milliseconds: expect one for each batch";
-const OBSERVE: &str = "Take each report: expect the next batch, in time, with one question to each \
-                       station and the average of the answers that came in time";
-const COUNT: &str = "Expect as many reports as there were periods";
-const QUIT: &str = "Quit: expect it to return at once, no further report, and no thread left over";
-const SLOW: &str = "Take each report when it has waited for most of a period";
-const WAIT: &str = "Take no report until one waits";
+const HELD_UP_STEP: &str = "Take 40 reports, while stations answer around the end of each batch, \
+                       and threads are held up for milliseconds: expect one for each batch";
+const OBSERVE_STEP: &str = "Take each report: expect the next batch, in time, with one question to \
+                       each station and the average of the answers that came in time";
+const COUNT_STEP: &str = "Expect as many reports as there were periods";
+const QUIT_STEP: &str =
+    "Quit: expect it to return at once, no further report, and no thread left over";
+const SLOW_READ_STEP: &str = "Take each report when it has waited for most of a period";
+const WAIT_STEP: &str = "Take no report until one waits";
 
-fn course(k: usize, period: Duration) -> Setup {
-    Setup { k, period, behaviour: as_in_the_course(period) }
+fn course_setup(station_count: usize, period: Duration) -> Setup {
+    Setup { station_count, period, behaviour: course_behaviour(period) }
 }
 
-fn setup(k: usize, answer: impl Fn(usize, usize) -> Answer + Send + Sync + 'static) -> Setup {
-    let behaviour: Behaviour = Arc::new(answer);
-    Setup { k, period: PERIOD, behaviour }
+fn custom_setup(
+    station_count: usize,
+    answer: impl Fn(usize, usize) -> AnswerTiming + Send + Sync + 'static,
+) -> Setup {
+    let behaviour: StationBehaviour = Arc::new(answer);
+    Setup { station_count, period: PERIOD, behaviour }
 }
 
-pub(super) fn k1(ctx: &Context, which: Solution) -> Result {
-    observed(ctx, which, &course(1, PERIOD))
+pub(super) fn one_station(ctx: &Context, solution: Solution) -> Result {
+    observe_count_and_quit(ctx, solution, &course_setup(1, PERIOD))
 }
 
-pub(super) fn k10(ctx: &Context, which: Solution) -> Result {
-    observed(ctx, which, &course(10, PERIOD))
+pub(super) fn ten_stations(ctx: &Context, solution: Solution) -> Result {
+    observe_count_and_quit(ctx, solution, &course_setup(10, PERIOD))
 }
 
-pub(super) fn k100(ctx: &Context, which: Solution) -> Result {
-    observed(ctx, which, &course(100, PERIOD))
+pub(super) fn hundred_stations(ctx: &Context, solution: Solution) -> Result {
+    observe_count_and_quit(ctx, solution, &course_setup(100, PERIOD))
 }
 
-pub(super) fn long_period(ctx: &Context, which: Solution) -> Result {
-    observed(ctx, which, &course(100, LONG_PERIOD))
+pub(super) fn long_period(ctx: &Context, solution: Solution) -> Result {
+    observe_count_and_quit(ctx, solution, &course_setup(100, LONG_PERIOD))
 }
 
-pub(super) fn quit(ctx: &Context, which: Solution) -> Result {
-    observed_until_quit(ctx, which, &course(100, PERIOD), QUIT_AT)
+pub(super) fn quit(ctx: &Context, solution: Solution) -> Result {
+    observe_and_quit(ctx, solution, &course_setup(100, PERIOD), QUIT_AT)
 }
 
-/// No station answers in time: half of them too late, half never.
-pub(super) fn no_observation(ctx: &Context, which: Solution) -> Result {
+/// Tests batches in which no station answers in time. Half of the stations answer too late, and the
+/// others never answer.
+pub(super) fn no_observation(ctx: &Context, solution: Solution) -> Result {
     let answer = |id, _| match id % 2 {
-        0 => Answer::After(PERIOD + PERIOD / 2),
-        _ => Answer::Never,
+        0 => AnswerTiming::After(PERIOD + PERIOD / 2),
+        _ => AnswerTiming::Never,
     };
-    observed(ctx, which, &setup(10, answer))
+    observe_count_and_quit(ctx, solution, &custom_setup(10, answer))
 }
 
-/// Every station answers at the same moment.
-pub(super) fn together(ctx: &Context, which: Solution) -> Result {
-    observed(ctx, which, &setup(100, |_, _| Answer::After(PERIOD / 2)))
+/// Tests batches in which all stations answer at the same time.
+pub(super) fn simultaneous_answers(ctx: &Context, solution: Solution) -> Result {
+    observe_count_and_quit(
+        ctx,
+        solution,
+        &custom_setup(100, |_, _| AnswerTiming::After(PERIOD / 2)),
+    )
 }
 
-/// The stations answer around the end of the batch, a microsecond apart.
-pub(super) fn at_the_end(ctx: &Context, which: Solution) -> Result {
-    const STATIONS: usize = 41;
-    let started = Moment::now().at;
+/// Tests batches in which the stations answer around the end of the batch, one microsecond apart.
+pub(super) fn answers_at_batch_end(ctx: &Context, solution: Solution) -> Result {
+    const STATION_COUNT: usize = 41;
+    let started_at = Moment::now().elapsed;
     let answer = move |id, batch| {
-        let end = started + PERIOD * (batch as u32 + 1);
-        let first = end.saturating_sub(Duration::from_micros(STATIONS as u64 / 2));
-        let at = first + Duration::from_micros(id as u64);
-        Answer::After(at.saturating_sub(Moment::now().at))
+        let end = started_at + PERIOD * (batch as u32 + 1);
+        let first_answer_at = end.saturating_sub(Duration::from_micros(STATION_COUNT as u64 / 2));
+        let answer_at = first_answer_at + Duration::from_micros(id as u64);
+        AnswerTiming::After(answer_at.saturating_sub(Moment::now().elapsed))
     };
-    observed(ctx, which, &setup(STATIONS, answer))
+    observe_count_and_quit(ctx, solution, &custom_setup(STATION_COUNT, answer))
 }
 
-/// The stations answer within some milliseconds around the end of the batch, and threads are held
-/// up for as long. So an answer may come between the end and the moment at which it is noticed.
-pub(super) fn held_up(ctx: &Context, which: Solution) -> Result {
-    const STATIONS: usize = 41;
-    const REPORTS: usize = 40;
-    const APART: Duration = Duration::from_micros(250);
-    let first = PERIOD.saturating_sub(APART * (STATIONS as u32 / 2));
-    let answer = move |id, _| Answer::After(first + APART * id as u32);
-    ctx.at(HELD_UP);
-    Aggregation::start(ctx, which, &setup(STATIONS, answer)).goes_on(REPORTS)
+/// Tests that reports keep arriving when the scheduler delays threads. The stations answer within a
+/// few milliseconds of the end of the batch, and the delays are about as long. An answer can
+/// therefore arrive after the batch ends, but before the aggregator notices the end.
+pub(super) fn held_up(ctx: &Context, solution: Solution) -> Result {
+    const STATION_COUNT: usize = 41;
+    const REPORT_COUNT: usize = 40;
+    const ANSWER_SPACING: Duration = Duration::from_micros(250);
+    let first_delay = PERIOD.saturating_sub(ANSWER_SPACING * (STATION_COUNT as u32 / 2));
+    let answer = move |id, _| AnswerTiming::After(first_delay + ANSWER_SPACING * id as u32);
+    ctx.at(HELD_UP_STEP);
+    Aggregation::start(ctx, solution, &custom_setup(STATION_COUNT, answer))
+        .expect_reports(REPORT_COUNT)
 }
 
-/// All stations hang when the aggregator is told to quit.
-pub(super) fn quit_hanging(ctx: &Context, which: Solution) -> Result {
-    let until = PERIOD * 2 + PERIOD / 2;
-    observed_until_quit(ctx, which, &setup(10, |_, _| Answer::Never), until)
+/// Tests quitting while all station calls are blocked.
+pub(super) fn quit_hanging(ctx: &Context, solution: Solution) -> Result {
+    let quit_after = PERIOD * 2 + PERIOD / 2;
+    observe_and_quit(ctx, solution, &custom_setup(10, |_, _| AnswerTiming::Never), quit_after)
 }
 
-/// The aggregator is told to quit before it is started.
-pub(super) fn quit_at_once(ctx: &Context, which: Solution) -> Result {
-    ctx.at(QUIT);
-    let asked = Moment::now();
-    let setup = setup(10, |_, _| Answer::After(PERIOD / 2));
-    let aggregation = Aggregation::start_with(ctx, which, &setup, |host| host.quit());
-    aggregation.expect_return(asked)?;
-    aggregation.expect_silence()?;
+/// Tests sending the quit signal before the aggregator starts.
+pub(super) fn quit_at_once(ctx: &Context, solution: Solution) -> Result {
+    ctx.at(QUIT_STEP);
+    let quit_at = Moment::now();
+    let setup = custom_setup(10, |_, _| AnswerTiming::After(PERIOD / 2));
+    let aggregation = Aggregation::start_with(ctx, solution, &setup, |host| host.quit());
+    aggregation.expect_return(quit_at)?;
+    aggregation.expect_no_report()?;
     aggregation.expect_no_leak()
 }
 
-/// The aggregator is told to quit in the middle of the first batch.
-pub(super) fn quit_early(ctx: &Context, which: Solution) -> Result {
-    observed_until_quit(ctx, which, &course(10, PERIOD), PERIOD / 2)
+/// Tests quitting in the middle of the first batch.
+pub(super) fn quit_early(ctx: &Context, solution: Solution) -> Result {
+    observe_and_quit(ctx, solution, &course_setup(10, PERIOD), PERIOD / 2)
 }
 
-/// The reader lets each report wait for most of a period. One station in two answers in time, the
-/// others while the report waits.
-pub(super) fn slow_reader(ctx: &Context, which: Solution) -> Result {
-    const BATCHES: u32 = 4;
-    let answer = |id, _| Answer::After(if id % 2 == 0 { PERIOD / 2 } else { PERIOD * 3 / 2 });
-    let mut aggregation = Aggregation::start(ctx, which, &setup(10, answer));
-    ctx.at(SLOW);
-    for batch in 1..=BATCHES {
+/// Tests a reader that lets each report wait for most of a period. Half of the stations answer in
+/// time. The others answer while the report is waiting.
+pub(super) fn slow_reader(ctx: &Context, solution: Solution) -> Result {
+    const BATCH_COUNT: u32 = 4;
+    let answer = |id, _| AnswerTiming::After(if id % 2 == 0 { PERIOD / 2 } else { PERIOD * 3 / 2 });
+    let mut aggregation = Aggregation::start(ctx, solution, &custom_setup(10, answer));
+    ctx.at(SLOW_READ_STEP);
+    for batch in 1..=BATCH_COUNT {
         aggregation.sleep_until((PERIOD * 9 / 5) * batch);
-        aggregation.take_late()?;
+        aggregation.receive_delayed_report()?;
     }
-    ctx.at(QUIT);
+    ctx.at(QUIT_STEP);
     aggregation.quit()
 }
 
-/// Nobody takes the report that waits when the aggregator is told to quit.
-pub(super) fn quit_blocked(ctx: &Context, which: Solution) -> Result {
-    let aggregation = Aggregation::start(ctx, which, &course(10, PERIOD));
-    ctx.at(WAIT);
+/// Tests quitting while the aggregator is waiting to deliver a report that the test never receives.
+pub(super) fn quit_blocked(ctx: &Context, solution: Solution) -> Result {
+    let aggregation = Aggregation::start(ctx, solution, &course_setup(10, PERIOD));
+    ctx.at(WAIT_STEP);
     aggregation.sleep_until(PERIOD + PERIOD / 2);
-    ctx.at(QUIT);
+    ctx.at(QUIT_STEP);
     aggregation.quit()
 }
 
-/// Watches for as long as the course does, counts the reports, and quits.
-fn observed(ctx: &Context, which: Solution, setup: &Setup) -> Result {
-    let mut aggregation = Aggregation::start(ctx, which, setup);
-    ctx.at(OBSERVE);
-    let reports = aggregation.observe_until(OBSERVED)?;
-    ctx.at(COUNT);
-    let expected = (COUNTED.as_nanos() / setup.period.as_nanos()) as usize;
+/// Checks the reports for `OBSERVATION_TIME`, checks their number, and then quits the aggregator.
+fn observe_count_and_quit(ctx: &Context, solution: Solution, setup: &Setup) -> Result {
+    let mut aggregation = Aggregation::start(ctx, solution, setup);
+    ctx.at(OBSERVE_STEP);
+    let reports = aggregation.observe_until(OBSERVATION_TIME)?;
+    ctx.at(COUNT_STEP);
+    let expected = (REPORT_COUNT_WINDOW.as_nanos() / setup.period.as_nanos()) as usize;
     let message = || {
-        let (observed, period) = (seconds(OBSERVED), seconds(setup.period));
+        let (observed, period) = (format_duration(OBSERVATION_TIME), format_duration(setup.period));
         format!(
             "expected {expected} reports within {observed}, one a period of {period}; saw {reports}"
         )
@@ -177,15 +190,20 @@ fn observed(ctx: &Context, which: Solution, setup: &Setup) -> Result {
         Ordering::Greater => return Err(ctx.failure(message())),
         Ordering::Equal => {}
     }
-    ctx.at(QUIT);
+    ctx.at(QUIT_STEP);
     aggregation.quit()
 }
 
-/// Watches until this long after the start, and quits.
-fn observed_until_quit(ctx: &Context, which: Solution, setup: &Setup, until: Duration) -> Result {
-    let mut aggregation = Aggregation::start(ctx, which, setup);
-    ctx.at(OBSERVE);
-    aggregation.observe_until(until)?;
-    ctx.at(QUIT);
+/// Checks the reports until `quit_after` has passed since the start, and then quits the aggregator.
+fn observe_and_quit(
+    ctx: &Context,
+    solution: Solution,
+    setup: &Setup,
+    quit_after: Duration,
+) -> Result {
+    let mut aggregation = Aggregation::start(ctx, solution, setup);
+    ctx.at(OBSERVE_STEP);
+    aggregation.observe_until(quit_after)?;
+    ctx.at(QUIT_STEP);
     aggregation.quit()
 }

@@ -1,44 +1,48 @@
-//! The values that a report may have.
+//! Computes which average temperatures are acceptable in a report.
 
 use std::fmt;
 
-/// Averages are quotients of whole numbers, so two that differ, differ by more.
+/// Tolerance for floating-point error in an average. Averages are quotients of integers, so two
+/// different averages differ by more than this value.
 const TOLERANCE: f64 = 1e-6;
 
-/// The temperatures of a batch: those that count, and those that came at its very end and may count
-/// or not.
+/// The temperatures of one batch. The average must include the `required` temperatures. It may
+/// include the `optional` temperatures, which arrived at the very end of the batch.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Expected {
-    pub(super) counts: Vec<f64>,
-    pub(super) may_count: Vec<f64>,
+pub(super) struct ExpectedAverage {
+    pub(super) required: Vec<f64>,
+    pub(super) optional: Vec<f64>,
 }
 
-impl Expected {
-    /// Whether `value` is the average of all that count and any of those that may. All of them are
-    /// whole numbers.
-    pub(super) fn admits(&self, value: f64) -> bool {
-        let sum: f64 = self.counts.iter().sum();
-        self.additions().iter().enumerate().any(|(more, sums)| {
-            let count = self.counts.len() + more;
+impl ExpectedAverage {
+    /// Returns whether `value` is the average of all required temperatures and some subset of the
+    /// optional temperatures. All temperatures must be whole numbers.
+    pub(super) fn accepts(&self, value: f64) -> bool {
+        let sum: f64 = self.required.iter().sum();
+        self.subset_sums().iter().enumerate().any(|(subset_size, sums)| {
+            let count = self.required.len() + subset_size;
             if count == 0 {
                 return value.is_nan();
             }
-            let added = value * count as f64 - sum;
-            let is_whole = (added - added.round()).abs() < TOLERANCE * count as f64;
-            is_whole && added > -0.5 && sums.get(added.round() as usize) == Some(&true)
+            let optional_sum = value * count as f64 - sum;
+            let is_whole = (optional_sum - optional_sum.round()).abs() < TOLERANCE * count as f64;
+            is_whole
+                && optional_sum > -0.5
+                && sums.get(optional_sum.round() as usize) == Some(&true)
         })
     }
 
-    /// For each number of those that may count, which sums that many of them can have.
-    fn additions(&self) -> Vec<Vec<bool>> {
-        let most: f64 = self.may_count.iter().sum();
-        let mut sums = vec![vec![false; most as usize + 1]; self.may_count.len() + 1];
+    /// Returns the subset sums of the optional temperatures. `result[n][sum]` is true if some `n`
+    /// optional temperatures add up to `sum`.
+    fn subset_sums(&self) -> Vec<Vec<bool>> {
+        let max_sum: f64 = self.optional.iter().sum();
+        let mut sums = vec![vec![false; max_sum as usize + 1]; self.optional.len() + 1];
         sums[0][0] = true;
-        for value in &self.may_count {
+        for value in &self.optional {
             let value = *value as usize;
-            for more in (1..sums.len()).rev() {
-                for sum in value..sums[more].len() {
-                    sums[more][sum] |= sums[more - 1][sum - value];
+            for subset_size in (1..sums.len()).rev() {
+                for sum in value..sums[subset_size].len() {
+                    sums[subset_size][sum] |= sums[subset_size - 1][sum - value];
                 }
             }
         }
@@ -46,18 +50,18 @@ impl Expected {
     }
 }
 
-impl fmt::Display for Expected {
+impl fmt::Display for ExpectedAverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let count = self.counts.len();
+        let count = self.required.len();
         let plural = |count| if count == 1 { "answer" } else { "answers" };
-        let average = self.counts.iter().sum::<f64>() / count as f64;
+        let average = self.required.iter().sum::<f64>() / count as f64;
         match count {
             0 => write!(f, "NaN, since no answer came in time")?,
             _ => write!(f, "{average:.3}, the average of {count} {}", plural(count))?,
         }
-        match self.may_count.len() {
+        match self.optional.len() {
             0 => Ok(()),
-            more => write!(f, " ({more} more came at the very end, which may count or not)"),
+            extra => write!(f, " ({extra} more came at the very end, which may count or not)"),
         }
     }
 }
@@ -66,37 +70,41 @@ impl fmt::Display for Expected {
 mod tests {
     use super::*;
 
-    fn expected(counts: &[f64], may_count: &[f64]) -> Expected {
-        Expected { counts: counts.to_vec(), may_count: may_count.to_vec() }
+    fn expected(required: &[f64], optional: &[f64]) -> ExpectedAverage {
+        ExpectedAverage { required: required.to_vec(), optional: optional.to_vec() }
     }
 
     #[test]
     fn what_counts_must_be_in_it_and_nothing_else() {
-        let three = expected(&[10.0, 20.0, 31.0], &[]);
-        assert!(three.admits(61.0 / 3.0));
-        assert!(!three.admits(61.0 / 4.0));
-        assert!(!three.admits(f64::NAN));
-        assert_eq!(three.to_string(), "20.333, the average of 3 answers");
+        let three_required = expected(&[10.0, 20.0, 31.0], &[]);
+        assert!(three_required.accepts(61.0 / 3.0));
+        assert!(!three_required.accepts(61.0 / 4.0));
+        assert!(!three_required.accepts(f64::NAN));
+        assert_eq!(three_required.to_string(), "20.333, the average of 3 answers");
     }
 
     #[test]
     fn nothing_gives_no_number() {
-        let none = expected(&[], &[]);
-        assert!(none.admits(f64::NAN));
-        assert!(!none.admits(0.0));
-        assert_eq!(none.to_string(), "NaN, since no answer came in time");
+        let no_answers = expected(&[], &[]);
+        assert!(no_answers.accepts(f64::NAN));
+        assert!(!no_answers.accepts(0.0));
+        assert_eq!(no_answers.to_string(), "NaN, since no answer came in time");
     }
 
     #[test]
     fn what_came_at_the_end_may_be_in_it() {
-        let either = expected(&[10.0], &[20.0, 60.0]);
+        let two_optional = expected(&[10.0], &[20.0, 60.0]);
         for value in [10.0, 15.0, 35.0, 30.0] {
-            assert!(either.admits(value), "{value}");
+            assert!(two_optional.accepts(value), "{value}");
         }
         for value in [20.0, 9.0, 40.0, f64::NAN] {
-            assert!(!either.admits(value), "{value}");
+            assert!(!two_optional.accepts(value), "{value}");
         }
-        let all = expected(&[], &[7.0]);
-        assert!(all.admits(7.0) && all.admits(f64::NAN) && !all.admits(6.0));
+        let only_optional = expected(&[], &[7.0]);
+        assert!(
+            only_optional.accepts(7.0)
+                && only_optional.accepts(f64::NAN)
+                && !only_optional.accepts(6.0)
+        );
     }
 }

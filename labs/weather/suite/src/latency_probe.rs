@@ -1,8 +1,8 @@
-//! How late the machine itself is.
+//! Measures how late the machine wakes up sleeping threads.
 //!
-//! On the real clock a busy machine wakes a thread late that has slept for a period, and a correct
-//! aggregator seems slow. So a thread of the test sleeps as well, for a short time again and again,
-//! and what it is late by is granted to the aggregator.
+//! On the real clock, a busy machine wakes threads late, which makes a correct aggregator look
+//! slow. A thread of the test therefore takes short sleeps in a loop and measures its wake-up
+//! latency. The timing checks add this latency to their tolerance.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -13,47 +13,50 @@ use labrt::time::{Duration, Instant};
 
 use super::moment::TOLERANCE;
 
-/// How long it sleeps at a time.
-const BEAT: Duration = Duration::from_millis(5);
-/// The aggregator waits for threads that wait in turn, so it may be late more than once.
-const TIMES: u32 = 2;
+/// Duration of each sleep of the measuring thread.
+const PROBE_SLEEP: Duration = Duration::from_millis(5);
+/// Factor by which the measured latency is multiplied. The aggregator waits for threads that also
+/// wait, so it can be delayed more than once.
+const LATENCY_FACTOR: u32 = 2;
 
-/// Measures until it is dropped.
+/// Measures the machine's wake-up latency on a background thread until this value is dropped.
 #[derive(Debug, Default)]
 pub(super) struct LatencyProbe {
-    /// The most that it was late, in nanoseconds.
-    late_ns: Arc<AtomicU64>,
+    /// Maximum wake-up latency measured so far, in nanoseconds.
+    max_latency_ns: Arc<AtomicU64>,
 }
 
 impl LatencyProbe {
-    /// Starts to measure. On the simulated clock nothing is late.
+    /// Starts measuring the wake-up latency. On the simulated clock no thread is started, and the
+    /// latency stays 0.
     pub(super) fn start() -> Self {
         let latency_probe = Self::default();
         if labrt::world::clock() == Clock::Real {
-            let late_ns = Arc::downgrade(&latency_probe.late_ns);
-            thread::spawn(move || beat(&late_ns));
+            let max_latency_ns = Arc::downgrade(&latency_probe.max_latency_ns);
+            thread::spawn(move || measure_latency(&max_latency_ns));
         }
         latency_probe
     }
 
-    /// By how much moments may differ that should be the same: nothing on the simulated clock, on
-    /// the real one what the course tolerates and what the machine was late.
+    /// Returns the tolerance for timing checks, which is zero on the simulated clock. On the real
+    /// clock, it is the course's tolerance plus a multiple of the measured latency.
     pub(super) fn slack(&self) -> Duration {
         match labrt::world::clock() {
             Clock::Sim => Duration::ZERO,
             Clock::Real => {
                 TOLERANCE.time()
-                    + TIMES * Duration::from_nanos(self.late_ns.load(Ordering::Relaxed))
+                    + LATENCY_FACTOR
+                        * Duration::from_nanos(self.max_latency_ns.load(Ordering::Relaxed))
             }
         }
     }
 }
 
-fn beat(late_ns: &Weak<AtomicU64>) {
-    while let Some(late_ns) = late_ns.upgrade() {
+fn measure_latency(max_latency_ns: &Weak<AtomicU64>) {
+    while let Some(max_latency_ns) = max_latency_ns.upgrade() {
         let start = Instant::now();
-        thread::sleep(BEAT);
-        let late = start.elapsed().saturating_sub(BEAT);
-        late_ns.fetch_max(late.as_nanos() as u64, Ordering::Relaxed);
+        thread::sleep(PROBE_SLEEP);
+        let latency = start.elapsed().saturating_sub(PROBE_SLEEP);
+        max_latency_ns.fetch_max(latency.as_nanos() as u64, Ordering::Relaxed);
     }
 }

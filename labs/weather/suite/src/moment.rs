@@ -1,48 +1,52 @@
-//! A moment of a run, and which of two came first.
+//! Timestamps of a run, and the rule that decides whether one timestamp is certainly before
+//! another.
 
 use labkit::Limit;
 use labrt::time::Duration;
 use labrt::world;
 
-/// The course's tolerance, on the real clock.
+/// Time by which a report may be late on the real clock. The default value comes from the course.
 pub(super) const TOLERANCE: Limit =
     Limit::new("tolerance-s", 0.08, "seconds that a report may be late on the real clock");
 
-/// A moment, on the clock in use.
+/// A timestamp on the real or the simulated clock.
 ///
-/// On the simulated clock what is ready to run has no order but the one that the schedule gives it,
-/// and each step costs a little time. Only when all threads have waited in between, and time has
-/// jumped, is everything done that the earlier moment brought about. So a moment also knows how
-/// long all had waited until then, and is *certainly before* another when they waited in between.
+/// On the simulated clock, runnable threads run in an arbitrary order, and each step takes a little
+/// time. The effects of an event are certain to be complete only after all threads have blocked and
+/// the clock has jumped forward. A `Moment` therefore also stores the total time for which all
+/// threads were blocked. One moment is *certainly before* another if all threads were blocked at
+/// some time between the two.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Moment {
-    /// Since the world began.
-    pub(super) at: Duration,
-    /// The part of that in which all threads waited; on the real clock all of it.
+    /// Time since the start of the run.
+    pub(super) elapsed: Duration,
+    /// The part of `elapsed` during which all threads were blocked. On the real clock, this equals
+    /// `elapsed`.
     pub(super) idle: Duration,
 }
 
 impl Moment {
-    /// Now. No point of choice.
+    /// Returns the current timestamp. This call is not a scheduling point.
     pub(super) fn now() -> Self {
-        let at = world::elapsed();
-        Self { at, idle: at.saturating_sub(world::stepping()) }
+        let elapsed = world::elapsed();
+        Self { elapsed, idle: elapsed.saturating_sub(world::stepping()) }
     }
 
-    /// Whether everything that this moment brought about was done when `other` came, as far as
-    /// nobody had to wait for something else. Moments that are at most `slack` apart have no order.
+    /// Returns whether all work triggered at this moment had either finished or blocked by the
+    /// moment `other`. Returns `false` if the moments are at most `slack` apart.
     pub(super) fn is_certainly_before(self, other: Self, slack: Duration) -> bool {
         self.idle + slack < other.idle
     }
 
-    /// How long all threads waited since `earlier`.
+    /// Returns the time for which all threads were blocked between `earlier` and this moment.
     pub(super) fn idle_since(self, earlier: Self) -> Duration {
         self.idle.saturating_sub(earlier.idle)
     }
 }
 
-/// A time for people: in seconds to the millisecond, and a short one in milliseconds.
-pub(super) fn seconds(time: Duration) -> String {
+/// Formats a duration for a message, in seconds with three decimals. Durations below 10 ms are
+/// formatted in milliseconds.
+pub(super) fn format_duration(time: Duration) -> String {
     let seconds = time.as_secs_f64();
     if seconds < 0.01 { format!("{:.1} ms", seconds * 1e3) } else { format!("{seconds:.3} s") }
 }

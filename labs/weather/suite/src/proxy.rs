@@ -1,4 +1,4 @@
-//! An aggregator of the submission, wherever it lives.
+//! Calls the submission's aggregator, which may run in this process or in another process.
 
 use std::sync::Arc;
 
@@ -10,33 +10,34 @@ use labrt::waits::Thread;
 use weather_api::object::{Answer, Call, Weather};
 use weather_api::{AggregatorHost, Function, GetWeatherData, Solution, WeatherReport};
 
-/// Makes an aggregator, which does not run yet.
-pub(crate) fn start(
+/// Creates an aggregator of the submission, without running it yet.
+pub(crate) fn create_aggregator(
     ctx: &Context,
     solution: Solution,
-    k: usize,
+    station_count: usize,
     period: Duration,
     get_weather_data: GetWeatherData,
 ) -> Arc<dyn AggregatorHost> {
-    let peers = vec![ClientEnd::over("stations", Arc::new(Stations(get_weather_data)))];
+    let peers = vec![ClientEnd::over("stations", Arc::new(StationEndpoint(get_weather_data)))];
     let env = Env { peers, ..Env::default() };
-    let aggregator = ctx.submission().start("aggregator", &(solution, k, period), env);
-    Arc::new(Proxy(aggregator.expect("the suite needs both")))
+    let aggregator = ctx.submission().start("aggregator", &(solution, station_count, period), env);
+    Arc::new(AggregatorProxy(aggregator.expect("the suite needs both")))
 }
 
-/// The aggregator's only peer.
-struct Stations(GetWeatherData);
+/// The RPC endpoint through which the aggregator calls the weather stations. It is the aggregator's
+/// only peer.
+struct StationEndpoint(GetWeatherData);
 
-impl Carrier for Stations {
+impl Carrier for StationEndpoint {
     fn carry(&self, _method: &str, request: Vec<u8>) -> labrpc::Answer {
         let (station, batch) = decode(&request).ok_or(RpcError::Failed)?;
         Ok(encode(&(self.0)(station, batch)))
     }
 }
 
-struct Proxy(Instance<Weather>);
+struct AggregatorProxy(Instance<Weather>);
 
-impl AggregatorHost for Proxy {
+impl AggregatorHost for AggregatorProxy {
     fn run(&self) {
         self.0.call(&Call::Run);
     }
@@ -58,8 +59,8 @@ impl AggregatorHost for Proxy {
     }
 
     fn locked_at(&self) -> Option<Option<String>> {
-        let Answer::Place(place) = self.0.call(&Call::LockedAt) else { return None };
-        Some(place)
+        let Answer::Place(location) = self.0.call(&Call::LockedAt) else { return None };
+        Some(location)
     }
 
     fn function(&self) -> Function {

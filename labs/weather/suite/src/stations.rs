@@ -1,4 +1,4 @@
-//! The weather stations: how they answer, and the books about who was asked what and when.
+//! Simulates the weather stations, and records the station, batch and time of each call.
 
 use std::sync::Arc;
 
@@ -9,131 +9,149 @@ use labrt::time::Duration;
 use rand::RngExt;
 use weather_api::{GetWeatherData, WeatherReport};
 
-use super::expected::Expected;
-use super::moment::{Moment, seconds};
+use super::expected::ExpectedAverage;
+use super::moment::{Moment, format_duration};
 
-/// Temperatures are whole numbers below this.
-const HOTTEST: u32 = 100;
+/// Exclusive upper bound of the temperatures. All temperatures are whole numbers.
+const TEMPERATURE_BOUND: u32 = 100;
 
-/// How a station answers one question.
+/// When a station answers one call.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Answer {
-    /// After this time.
+pub(super) enum AnswerTiming {
+    /// The station answers after this delay.
     After(Duration),
-    /// Never: the call hangs until the test is over.
+    /// The station does not answer. The call blocks until the test is over.
     Never,
 }
 
-/// How the station of this number answers in the batch of this number.
-pub(super) type Behaviour = Arc<dyn Fn(usize, usize) -> Answer + Send + Sync>;
+/// A function that takes a station ID and a batch number, and returns when that station answers in
+/// that batch.
+pub(super) type StationBehaviour = Arc<dyn Fn(usize, usize) -> AnswerTiming + Send + Sync>;
 
-/// The course's stations: one in ten never answers, of the others half answer within the period, at
-/// least 0.15 s before its end, and half too late, at least 0.3 s after it.
-pub(super) fn as_in_the_course(period: Duration) -> Behaviour {
-    const BEFORE_THE_END: Duration = Duration::from_millis(150);
-    const AFTER_THE_END: Duration = Duration::from_millis(300);
+/// Returns the station behaviour of the course's tester. One call in ten is never answered. Half of
+/// the other calls are answered at least 0.15 s before the end of the period. The rest are answered
+/// at least 0.3 s after the end.
+pub(super) fn course_behaviour(period: Duration) -> StationBehaviour {
+    const EARLY_MARGIN: Duration = Duration::from_millis(150);
+    const LATE_MARGIN: Duration = Duration::from_millis(300);
     Arc::new(move |_, _| {
         let mut rng = labrt::rand::rng();
         if rng.random_ratio(1, 10) {
-            return Answer::Never;
+            return AnswerTiming::Never;
         }
-        let soon = rng.random_range(0..period.saturating_sub(BEFORE_THE_END).as_nanos() as u64);
-        let soon = Duration::from_nanos(soon);
-        let in_time = rng.random();
-        Answer::After(if in_time { soon } else { soon + period + AFTER_THE_END })
+        let delay = rng.random_range(0..period.saturating_sub(EARLY_MARGIN).as_nanos() as u64);
+        let delay = Duration::from_nanos(delay);
+        let is_in_time = rng.random();
+        AnswerTiming::After(if is_in_time { delay } else { delay + period + LATE_MARGIN })
     })
 }
 
-/// One call of a station.
+/// A record of one call from the aggregator to a station.
 #[derive(Clone, Copy, Debug)]
-struct Call {
+struct RecordedCall {
     id: usize,
     batch: usize,
-    at: Moment,
-    /// The temperature, and when the call returned with it.
+    called_at: Moment,
+    /// The temperature that the station returned, and the time of the return. `None` while the call
+    /// is blocked.
     answer: Option<(f64, Moment)>,
 }
 
-/// All stations of a run.
+/// All simulated weather stations of a run.
 pub(super) struct Stations {
-    k: usize,
-    behaviour: Behaviour,
-    calls: Lock<Vec<Call>>,
-    /// Nothing comes from it; it is closed when the test is over.
-    over: Receiver<()>,
+    station_count: usize,
+    behaviour: StationBehaviour,
+    calls: Lock<Vec<RecordedCall>>,
+    /// A channel that never receives a message. It is closed at the end of the test, which unblocks
+    /// the waiting calls.
+    shutdown: Receiver<()>,
 }
 
 impl Stations {
-    /// Stations `0..k`, and what ends all calls that still hang when it is dropped.
-    pub(super) fn new(k: usize, behaviour: Behaviour) -> (Arc<Self>, Sender<()>) {
-        let (hang_up, over) = channel::bounded(0);
-        (Arc::new(Self { k, behaviour, calls: Lock::default(), over }), hang_up)
+    /// Creates the stations `0..station_count`. Also returns a sender that unblocks all waiting
+    /// calls when it is dropped.
+    pub(super) fn new(
+        station_count: usize,
+        behaviour: StationBehaviour,
+    ) -> (Arc<Self>, Sender<()>) {
+        let (release_calls, shutdown) = channel::bounded(0);
+        (
+            Arc::new(Self { station_count, behaviour, calls: Lock::default(), shutdown }),
+            release_calls,
+        )
     }
 
-    /// The function that the aggregator calls.
+    /// Returns the callback with which the aggregator requests a temperature from a station.
     pub(super) fn get_weather_data(self: &Arc<Self>, ctx: &Context) -> GetWeatherData {
         let (stations, ctx) = (Arc::clone(self), ctx.clone());
         Arc::new(move |id, batch| stations.call(&ctx, id, batch))
     }
 
     fn call(&self, ctx: &Context, id: usize, batch: usize) -> WeatherReport {
-        let number = self.note_call(ctx, id, batch);
+        let call_index = self.record_call(ctx, id, batch);
         match (self.behaviour)(id, batch) {
-            Answer::After(time) => drop(self.over.recv_timeout(time)),
-            Answer::Never => drop(self.over.recv()),
+            AnswerTiming::After(time) => drop(self.shutdown.recv_timeout(time)),
+            AnswerTiming::Never => drop(self.shutdown.recv()),
         }
-        let value = f64::from(labrt::rand::rng().random_range(0..HOTTEST));
-        self.calls.lock()[number].answer = Some((value, Moment::now()));
+        let value = f64::from(labrt::rand::rng().random_range(0..TEMPERATURE_BOUND));
+        self.calls.lock()[call_index].answer = Some((value, Moment::now()));
         WeatherReport { value, id, batch }
     }
 
-    /// Takes the call into the books; returns its number. A station that is not there, or that was
-    /// asked before, ends the run.
-    fn note_call(&self, ctx: &Context, id: usize, batch: usize) -> usize {
-        if id >= self.k {
+    /// Records a call, and returns its index in `calls`. Fails the run if the station does not
+    /// exist, or was already called for this batch.
+    fn record_call(&self, ctx: &Context, id: usize, batch: usize) -> usize {
+        if id >= self.station_count {
             ctx.fail(ctx.failure(format!(
                 "station {id} was asked for batch {batch}, but there are only stations 0 to {}",
-                self.k - 1
+                self.station_count - 1
             )));
         }
-        let at = Moment::now();
+        let called_at = Moment::now();
         let mut calls = self.calls.lock();
-        let before = calls.iter().find(|call| (call.id, call.batch) == (id, batch)).copied();
-        calls.push(Call { id, batch, at, answer: None });
-        let number = calls.len() - 1;
+        let earlier_call = calls.iter().find(|call| (call.id, call.batch) == (id, batch)).copied();
+        calls.push(RecordedCall { id, batch, called_at, answer: None });
+        let call_index = calls.len() - 1;
         drop(calls);
-        if let Some(before) = before {
+        if let Some(earlier_call) = earlier_call {
             ctx.fail(ctx.failure(format!(
                 "station {id} was asked twice for batch {batch}: at {} and at {}",
-                seconds(before.at.at),
-                seconds(at.at)
+                format_duration(earlier_call.called_at.elapsed),
+                format_duration(called_at.elapsed)
             )));
         }
-        number
+        call_index
     }
 
-    /// The stations that were not asked for `batch` so far.
-    pub(super) fn not_asked(&self, batch: usize) -> Vec<usize> {
+    /// Returns the IDs of the stations that have not been called for `batch` yet.
+    pub(super) fn uncalled_stations(&self, batch: usize) -> Vec<usize> {
         let calls = self.calls.lock();
-        let asked = |id: &usize| calls.iter().any(|call| (call.id, call.batch) == (*id, batch));
-        (0..self.k).filter(|id| !asked(id)).collect()
+        let was_called =
+            |id: &usize| calls.iter().any(|call| (call.id, call.batch) == (*id, batch));
+        (0..self.station_count).filter(|id| !was_called(id)).collect()
     }
 
-    /// When a station was first asked for `batch`.
-    pub(super) fn first_asked(&self, batch: usize) -> Option<Moment> {
+    /// Returns the time of the first station call for `batch`, or `None` if there was no call.
+    pub(super) fn first_call_time(&self, batch: usize) -> Option<Moment> {
         let calls = self.calls.lock();
-        calls.iter().find(|call| call.batch == batch).map(|call| call.at)
+        calls.iter().find(|call| call.batch == batch).map(|call| call.called_at)
     }
 
-    /// The temperatures in the average of `batch`, when its end is at `end`, give or take `slack`.
-    pub(super) fn expected(&self, batch: usize, end: Moment, slack: Duration) -> Expected {
-        let mut expected = Expected::default();
+    /// Returns the temperatures that the average of `batch` must or may include, if the batch ended
+    /// at `end`. `slack` is the tolerance for the end time.
+    pub(super) fn expected_average(
+        &self,
+        batch: usize,
+        end: Moment,
+        slack: Duration,
+    ) -> ExpectedAverage {
+        let mut expected = ExpectedAverage::default();
         for call in self.calls.lock().iter().filter(|call| call.batch == batch) {
-            let Some((value, at)) = call.answer else { continue };
-            if at.is_certainly_before(end, slack) {
-                expected.counts.push(value);
-            } else if at.at <= end.at + slack {
-                expected.may_count.push(value);
+            let Some((value, answered_at)) = call.answer else { continue };
+            if answered_at.is_certainly_before(end, slack) {
+                expected.required.push(value);
+            } else if answered_at.elapsed <= end.elapsed + slack {
+                expected.optional.push(value);
             }
         }
         expected

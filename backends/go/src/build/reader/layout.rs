@@ -1,89 +1,109 @@
-//! Chooses the files that a run finds around its test. Each run has its own copy, so those of other
-//! folders than the package's are laid out only where its sources may reach them.
+//! Selects the data files that are copied into the folder of each run. Each run gets a separate
+//! copy, so files outside the tested package are included only if the sources may access them.
 //!
-//! The lab's other folders are copied if a path in the sources has `..`, and the lab has a `go.mod`
-//! or the course's tests. Otherwise only the files and folders that a string names are copied, and
-//! only if the sources have `..` or use one of `WAYS`. A folder beside `src` is copied if a path
-//! has `..` and a string names that folder.
+//! - All other folders of the lab are copied if a path in the sources contains `..`, and the lab
+//!   has a `go.mod` or uses the course's tests.
+//! - Otherwise, only the files and folders that a string literal mentions are copied. This requires
+//!   that the sources contain `..` or use one of `PATH_FUNCTIONS`.
+//! - A folder next to `src` is copied if a path contains `..` and a string literal mentions that
+//!   folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use super::Reader;
-use super::programs::paths_in;
-use crate::build::data::{self, Data};
-use crate::build::home::Home;
-use crate::build::lab::{File, name};
-use crate::plan::syntax::{GoFile, line_with};
+use super::LabReader;
+use super::programs::mentioned_paths;
+use crate::build::base_folder::BaseFolder;
+use crate::build::data::{self, DataFiles};
+use crate::build::lab::{SourceFile, base_name};
+use crate::plan::syntax::{GoFile, find_word_line};
 
-/// The name of the folder with the `go.mod` in most courses.
-const SRC: &str = "src";
+/// Name of the folder that contains the `go.mod` in most courses.
+const SRC_FOLDER: &str = "src";
 
-/// Functions with which a test finds its way to other folders without a `..`.
-const WAYS: [&str; 5] = ["Abs", "Caller", "Command", "CommandContext", "Getwd"];
+/// Go functions with which a test can reach other folders without using `..`.
+const PATH_FUNCTIONS: [&str; 5] = ["Abs", "Caller", "Command", "CommandContext", "Getwd"];
 
-impl Reader<'_> {
-    /// Chooses the [`Home`] of the package with these `files`, so that a student's own run has the
-    /// same import paths as one with the course's tests.
-    pub(super) fn find_home(&mut self, files: &BTreeMap<PathBuf, File>) {
+impl LabReader<'_> {
+    /// Chooses the [`BaseFolder`] for the tested package, which consists of `files`. The choice
+    /// ensures that a student's local run has the same import paths as a run with the course's
+    /// tests.
+    pub(super) fn choose_base_folder(&mut self, files: &BTreeMap<PathBuf, SourceFile>) {
         let sources: Vec<_> = files.values().map(|file| GoFile::read(&file.text)).collect();
         let imports = sources.iter().flat_map(|source| &source.imports);
-        let mut imported = imports.filter_map(|import| self.resolve(&self.inside, &import.text));
-        let (module, written) = (self.settings.name(), &self.settings.written);
-        // Without a module, the folder of a package that stands alone may have any name.
-        let is_alone =
-            module.is_none() && self.renamed.is_none() && imported.all(|it| it == self.inside);
+        let mut imported =
+            imports.filter_map(|import| self.resolve_import(&self.tested_folder, &import.text));
+        let (module, inner_modules) = (self.go_mod.name(), &self.go_mod.inner_modules);
+        // Use the package name instead of the folder name for a standalone package without a
+        // module, because its folder may have any name.
+        let is_standalone = module.is_none()
+            && self.submitted_module.is_none()
+            && imported.all(|folder| folder == self.tested_folder);
         let name = sources.first().map(|source| source.package.trim_end_matches("_test"));
-        if let Some(name) = name.filter(|name| is_alone && name.is_ascii()) {
-            self.home = Home { folder: self.inside.clone(), name: name.into() };
-        } else if let Some((path, folder)) = written.first()
+        if let Some(name) = name.filter(|name| is_standalone && name.is_ascii()) {
+            self.base_folder = BaseFolder { folder: self.tested_folder.clone(), name: name.into() };
+        } else if let Some((path, folder)) = inner_modules.first()
             && *path == module.clone().unwrap_or_default()
-            && written.iter().all(|(_, other)| other == folder)
+            && inner_modules.iter().all(|(_, other)| other == folder)
         {
-            // The course has a module or a GOPATH for each assignment.
-            self.home.folder.clone_from(folder);
-            self.module = module.unwrap_or_else(|| self.module.clone());
+            // In this case, the course has a separate module or GOPATH for each assignment.
+            self.base_folder.folder.clone_from(folder);
+            self.module_path = module.unwrap_or_else(|| self.module_path.clone());
         }
     }
 
-    /// The import path of a folder of the lab.
-    pub(super) fn path_of(&self, folder: &Path) -> String {
-        self.home.import_path(&self.module, folder)
+    /// Returns the import path of a `folder` of the lab.
+    pub(super) fn import_path_of(&self, folder: &Path) -> String {
+        self.base_folder.import_path(&self.module_path, folder)
     }
 
-    /// The files for the tests by their paths from the lab's folder, of which `..` is the one above
-    /// a folder `src`. With `takes_all`, whatever the sources say.
-    pub(super) fn data(&self, takes_all: bool) -> Data {
+    /// Collects the data files for the tests, with paths relative to the lab's root. Paths that
+    /// start with `..` are next to the lab's `src` folder.
+    ///
+    /// If `include_all` is true, all data files of the lab are included, even if no source file
+    /// mentions them.
+    pub(super) fn collect_data_files(&self, include_all: bool) -> DataFiles {
         let course = self.package.course.as_ref();
         let root = course.map(|course| &course.folder).or(self.package.root.as_ref());
-        let own = course.map_or(self.package.folder.clone(), |it| it.folder.join(&self.inside));
-        let mut data = Data::read(&own, data::MAX_BYTES).below(&self.inside);
-        let paths = paths_in(self.files.values());
-        let words: BTreeSet<&OsStr> =
+        let package_folder = course
+            .map_or(self.package.folder.clone(), |course| course.folder.join(&self.tested_folder));
+        let mut data =
+            DataFiles::read(&package_folder, data::MAX_BYTES).with_prefix(&self.tested_folder);
+        let paths = mentioned_paths(self.files.values());
+        let path_parts: BTreeSet<&OsStr> =
             paths.iter().flat_map(|path| Path::new(path).iter()).collect();
-        let goes_up = takes_all || words.contains(OsStr::new(".."));
-        let has_way = |text: &str| WAYS.iter().any(|way| line_with(text, way).is_some());
-        let may_leave = goes_up || self.files.values().any(|file| has_way(&file.text));
+        let goes_up = include_all || path_parts.contains(OsStr::new(".."));
+        let uses_path_function = |text: &str| {
+            PATH_FUNCTIONS.iter().any(|function| find_word_line(text, function).is_some())
+        };
+        let may_leave = goes_up || self.files.values().any(|file| uses_path_function(&file.text));
         let Some(root) = root.filter(|_| may_leave) else { return data };
-        // Without a `go.mod`, the folder above the package may be somebody's home.
-        let is_lab = takes_all || course.is_some() || root.join("go.mod").is_file();
+        // Without a `go.mod`, do not copy all of the package's parent folder, because it may be a
+        // user's home directory.
+        let is_lab = include_all || course.is_some() || root.join("go.mod").is_file();
         let has_programs = |folder: &Path| {
             self.programs.iter().any(|program| program.output.parent() == Some(folder))
         };
-        let is_named = |file: &Path| {
-            let mut folders = file.ancestors().skip(1).filter(|it| !self.inside.starts_with(it));
-            // A folder with programs is named for their sake.
-            let is_of_data = |folder: &Path| goes_up || !has_programs(folder);
-            words.contains(name(file).as_os_str())
-                || folders.any(|it| words.contains(name(it).as_os_str()) && is_of_data(it))
+        let is_mentioned = |file: &Path| {
+            let mut folders =
+                file.ancestors().skip(1).filter(|folder| !self.tested_folder.starts_with(folder));
+            // Skip a mentioned folder that contains programs, because the tests probably mention it
+            // only to start these programs.
+            let is_data_folder = |folder: &Path| goes_up || !has_programs(folder);
+            path_parts.contains(base_name(file).as_os_str())
+                || folders.any(|folder| {
+                    path_parts.contains(base_name(folder).as_os_str()) && is_data_folder(folder)
+                })
         };
-        data.add(root, Path::new(""), |file| (goes_up && is_lab) || is_named(file));
-        if let Some(above) = root.parent().filter(|_| goes_up && root.ends_with(SRC)) {
-            let is_named = |file: &Path| {
-                file.iter().nth(1).is_some_and(|first| first != SRC && words.contains(first))
+        data.add_matching(root, Path::new(""), |file| (goes_up && is_lab) || is_mentioned(file));
+        if let Some(parent) = root.parent().filter(|_| goes_up && root.ends_with(SRC_FOLDER)) {
+            let is_mentioned = |file: &Path| {
+                file.iter()
+                    .nth(1)
+                    .is_some_and(|first| first != SRC_FOLDER && path_parts.contains(first))
             };
-            data.add(above, Path::new(".."), is_named);
+            data.add_matching(parent, Path::new(".."), is_mentioned);
         }
         data
     }

@@ -1,7 +1,8 @@
 //! Finds the programs and plugins of a lab that its tests start.
 //!
-//! No course says which they are, so the texts in the tests' sources do: `"raft1d"` or
-//! `"../mrapps/wc.so"` name the files or folders with a `package main` that are called so.
+//! Courses do not list these programs, so they are inferred from the string literals in the test
+//! sources. For example, `"raft1d"` or `"../mrapps/wc.so"` selects the file or folder with that
+//! name that contains a `package main`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,189 +10,234 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
-use super::Reader;
-use crate::build::imports::{PROGRAM_FOLDER, beside};
-use crate::build::lab::{Executable, File, Wanted, name};
+use super::LabReader;
+use crate::build::imports::{PROGRAM_FOLDER_PREFIX, resolve_relative};
+use crate::build::lab::{Executable, ProgramSpec, SourceFile, base_name};
 use crate::cache::short_name;
 use crate::folders;
-use crate::plan::syntax::{GoFile, Kind, texts, tokens};
-use crate::plan::{is_foreign, is_test};
+use crate::plan::syntax::{GoFile, TokenKind, string_literals, tokenize};
+use crate::plan::{is_skipped_by_go, is_test};
 
-/// Deeper folders have no programs.
+/// Maximum folder depth to search for programs.
 const MAX_DEPTH: usize = 6;
 
-/// The usual names of a folder for programs, and the most such folders.
-const BIN: [&str; 3] = ["bin", "_bin", "build"];
+/// Common names of folders that contain built programs.
+const BIN_FOLDER_NAMES: [&str; 3] = ["bin", "_bin", "build"];
+/// Maximum number of additional folders in which the built programs are made available.
 const MAX_FOLDERS: usize = 20;
 
-impl Reader<'_> {
-    /// Takes the programs that are named in the files so far, and those that they name in turn.
-    pub(super) fn take_named_programs(&mut self) -> Result<()> {
-        let mut open = self.all_programs();
+impl LabReader<'_> {
+    /// Adds each program that a string literal in the lab's files mentions. Repeats the search,
+    /// because an added program may mention further programs.
+    pub(super) fn add_mentioned_programs(&mut self) -> Result<()> {
+        let mut candidates = self.all_programs();
         loop {
-            let paths = paths_in(self.files.values());
+            let paths = mentioned_paths(self.files.values());
             let folders = self.program_folders(&paths);
-            let mut named = Vec::new();
-            for one in &open {
-                let mut places = self.places_of(one, &paths);
-                if !places.is_empty() {
-                    let guesses = folders.iter().map(|folder| folder.join(name(&one.output)));
-                    places.extend(guesses.filter(|place| !self.has(place)));
+            let mut mentioned = Vec::new();
+            for candidate in &candidates {
+                let mut outputs = self.expected_outputs(candidate, &paths);
+                if !outputs.is_empty() {
+                    let guesses =
+                        folders.iter().map(|folder| folder.join(base_name(&candidate.output)));
+                    outputs.extend(guesses.filter(|output| !self.has_sources(output)));
                 }
-                named.extend(places.into_iter().map(|output| Wanted { output, ..one.clone() }));
+                mentioned.extend(
+                    outputs.into_iter().map(|output| ProgramSpec { output, ..candidate.clone() }),
+                );
             }
-            if named.is_empty() {
+            if mentioned.is_empty() {
                 return Ok(());
             }
-            open.retain(|one| named.iter().all(|taken| taken.source != one.source));
-            named.into_iter().try_for_each(|wanted| self.take_program(wanted))?;
+            candidates
+                .retain(|candidate| mentioned.iter().all(|added| added.source != candidate.source));
+            mentioned.into_iter().try_for_each(|program| self.add_program(program))?;
         }
     }
 
-    /// The folders of the lab in which tests that mention `paths` expect a Makefile to have put
-    /// programs: those from which they start one, and those that are called like `bin`.
+    /// Returns the folders of the lab in which the tests may expect programs that a Makefile
+    /// builds. These are the folders from which the tests start a program, and the folders in
+    /// `paths` with a name such as `bin`.
     fn program_folders(&self, paths: &BTreeSet<String>) -> BTreeSet<PathBuf> {
         let mut folders = BTreeSet::new();
         let commands: Vec<String> =
-            self.files.values().flat_map(|file| commands_in(&file.text)).collect();
-        // Tests that call `go build` make their folders themselves.
+            self.files.values().flat_map(|file| started_commands(&file.text)).collect();
+        // Return no folders if the tests run `go`, because such tests create their output folders
+        // themselves.
         if commands.iter().any(|command| command == "go") {
             return folders;
         }
-        let started = commands.iter().filter_map(|command| Some(command.rsplit_once('/')?.0));
+        let command_folders =
+            commands.iter().filter_map(|command| Some(command.rsplit_once('/')?.0));
         folders.extend(
-            started
+            command_folders
                 .filter(|path| !matches!(*path, "" | "."))
-                .filter_map(|path| beside(&self.inside, path)),
+                .filter_map(|path| resolve_relative(&self.tested_folder, path)),
         );
-        let is_of_system =
+        let is_system_path =
             |path: &str| path.starts_with("/usr/") || matches!(path, "/bin/sh" | "/bin/bash");
-        for path in paths.iter().filter(|path| !is_of_system(path)) {
-            // The string may be only a part of the path, as in `root + "/bin/" + name`.
+        for path in paths.iter().filter(|path| !is_system_path(path)) {
+            // Remove a leading `%s` or `/`, because the string may be only part of a path, as in
+            // `root + "/bin/" + name`.
             let path = Path::new(path.trim_start_matches("%s").trim_start_matches('/'));
-            let is_bin = |folder: &&Path| BIN.iter().any(|bin| folder.ends_with(bin));
+            let is_bin = |folder: &&Path| BIN_FOLDER_NAMES.iter().any(|bin| folder.ends_with(bin));
             for folder in path.ancestors().filter(is_bin).filter_map(Path::to_str) {
-                folders.extend(self.inside.ancestors().filter_map(|from| beside(from, folder)));
+                folders.extend(
+                    self.tested_folder
+                        .ancestors()
+                        .filter_map(|ancestor| resolve_relative(ancestor, folder)),
+                );
             }
         }
         folders.into_iter().take(MAX_FOLDERS).collect()
     }
 
-    /// Where tests that mention `paths` look for the program `one`; nowhere if they do not need it.
-    fn places_of(&self, one: &Wanted, paths: &BTreeSet<String>) -> BTreeSet<PathBuf> {
-        let called = name(&one.output);
-        // As in `app + ".so"`.
-        let is_joined = one.is_plugin && paths.iter().any(|path| name(path.as_ref()) == *".so");
-        let is_named = |path: &&String| {
-            let last = name(path.as_ref());
-            let is_source = last == name(&one.source) && last == called.with_extension("go");
-            last == called || is_source || (is_joined && last == called.with_extension(""))
+    /// Returns the paths at which the tests may look for `program`, given the `paths` that their
+    /// sources mention. The result is empty if the tests do not need the program.
+    fn expected_outputs(
+        &self,
+        program: &ProgramSpec,
+        paths: &BTreeSet<String>,
+    ) -> BTreeSet<PathBuf> {
+        let program_name = base_name(&program.output);
+        // A test may build the file name of a plugin by concatenation, as in `app + ".so"`.
+        let is_joined =
+            program.is_plugin && paths.iter().any(|path| base_name(path.as_ref()) == *".so");
+        let mentions_program = |path: &&String| {
+            let last = base_name(path.as_ref());
+            let is_source =
+                last == base_name(&program.source) && last == program_name.with_extension("go");
+            last == program_name
+                || is_source
+                || (is_joined && last == program_name.with_extension(""))
         };
-        let mut places = BTreeSet::new();
-        for path in paths.iter().filter(is_named) {
-            places.insert(one.output.clone());
-            // A Makefile may put it elsewhere, as in `../bin/server`.
-            let is_path = path.contains('/') && name(path.as_ref()) == called;
-            let elsewhere = beside(&self.inside, path).filter(|_| is_path && path.starts_with('.'));
-            places.extend(elsewhere.filter(|place| !self.has(place)));
+        let mut outputs = BTreeSet::new();
+        for path in paths.iter().filter(mentions_program) {
+            outputs.insert(program.output.clone());
+            // Also use the mentioned path itself, because a Makefile may put the program into
+            // another folder, as in `../bin/server`.
+            let is_path = path.contains('/') && base_name(path.as_ref()) == program_name;
+            let mentioned_path = resolve_relative(&self.tested_folder, path)
+                .filter(|_| is_path && path.starts_with('.'));
+            outputs.extend(mentioned_path.filter(|output| !self.has_sources(output)));
         }
-        places
+        outputs
     }
 
-    /// All programs and plugins of the lab, each with the place where `go build` leaves it.
-    fn all_programs(&self) -> Vec<Wanted> {
-        let ours = self.course.keys().filter_map(|file| Some(file.parent()?.to_owned()));
-        let mut folders: BTreeSet<PathBuf> = ours.chain([self.inside.clone()]).collect();
+    /// Returns all programs and plugins in the lab, each with the output path that `go build` would
+    /// use.
+    fn all_programs(&self) -> Vec<ProgramSpec> {
+        let course_folders =
+            self.course_sources.keys().filter_map(|file| Some(file.parent()?.to_owned()));
+        let mut folders: BTreeSet<PathBuf> =
+            course_folders.chain([self.tested_folder.clone()]).collect();
         if let Some(root) = &self.package.root {
-            let below = folders::below(root, MAX_DEPTH).into_iter();
-            folders.extend(below.filter_map(|it| Some(it.strip_prefix(root).ok()?.to_owned())));
+            let subfolders = folders::below(root, MAX_DEPTH).into_iter();
+            folders.extend(
+                subfolders.filter_map(|folder| Some(folder.strip_prefix(root).ok()?.to_owned())),
+            );
         }
-        let mut all = Vec::new();
-        for folder in folders.into_iter().filter(|folder| !is_foreign(folder)) {
+        let mut programs = Vec::new();
+        for folder in folders.into_iter().filter(|folder| !is_skipped_by_go(folder)) {
             let files = self.main_files(&folder);
-            let has_main = |file: &File| {
+            let has_main = |file: &SourceFile| {
                 GoFile::read(&file.text).functions.iter().any(|function| function.text == "main")
             };
-            let mains = files.values().filter(|file| has_main(file)).count();
-            let mut add = |source: PathBuf, called: &Path, is_plugin: bool| {
-                let output = folder.join(called);
+            let main_count = files.values().filter(|file| has_main(file)).count();
+            let mut add = |source: PathBuf, program_name: &Path, is_plugin: bool| {
+                let output = folder.join(program_name);
                 let output = if is_plugin { output.with_added_extension("so") } else { output };
-                all.push(Wanted { source, output, is_plugin });
+                programs.push(ProgramSpec { source, output, is_plugin });
             };
-            for (file, found) in files.iter().filter(|(_, file)| mains == 0 || has_main(file)) {
-                // The other files beside the only `main` belong to it.
-                let is_whole = mains == 1 && !super::is_ignored(&found.text);
-                let source = if is_whole { folder.clone() } else { folder.join(file) };
-                add(source, &file.with_extension(""), mains == 0);
+            for (file, source_file) in
+                files.iter().filter(|(_, file)| main_count == 0 || has_main(file))
+            {
+                // If a folder has only one `main` function, all files in the folder belong to that
+                // program.
+                let is_whole_folder =
+                    main_count == 1 && !super::has_ignore_constraint(&source_file.text);
+                let source = if is_whole_folder { folder.clone() } else { folder.join(file) };
+                add(source, &file.with_extension(""), main_count == 0);
             }
-            if mains < 2 && !files.is_empty() && folder != Path::new("") {
-                add(folder.clone(), &name(&folder), mains == 0);
-            } else if mains == 1 {
-                add(folder.clone(), &name(self.module.as_ref()), false);
+            if main_count < 2 && !files.is_empty() && folder != Path::new("") {
+                add(folder.clone(), &base_name(&folder), main_count == 0);
+            } else if main_count == 1 {
+                add(folder.clone(), &base_name(self.module_path.as_ref()), false);
             }
         }
-        all
+        programs
     }
 
-    /// The files of `folder` with a `package main`: the course's, and the submission's others.
-    fn main_files(&self, folder: &Path) -> BTreeMap<PathBuf, File> {
-        let own = self.own_files(folder).into_iter();
-        let own = own.map(|(file, text)| (file, File { text, is_ours: false }));
-        let ours = self.course.iter().filter(|(file, _)| file.parent() == Some(folder));
-        let ours =
-            ours.map(|(file, text)| (name(file), File { text: text.clone(), is_ours: true }));
-        let mut files: BTreeMap<_, _> = own.chain(ours).collect();
+    /// Returns the non-test files in `folder` that declare `package main`. Course files take
+    /// precedence over submitted files.
+    fn main_files(&self, folder: &Path) -> BTreeMap<PathBuf, SourceFile> {
+        let submitted_files = self.submitted_sources(folder).into_iter();
+        let submitted_files =
+            submitted_files.map(|(file, text)| (file, SourceFile { text, is_from_course: false }));
+        let course_files =
+            self.course_sources.iter().filter(|(file, _)| file.parent() == Some(folder));
+        let course_files = course_files.map(|(file, text)| {
+            (base_name(file), SourceFile { text: text.clone(), is_from_course: true })
+        });
+        let mut files: BTreeMap<_, _> = submitted_files.chain(course_files).collect();
         files.retain(|path, file| !is_test(path) && GoFile::read(&file.text).package == "main");
         files
     }
 
-    /// Takes a program, and all that it imports of the lab. Nothing imports it in turn, so it gets
-    /// a folder of its own, away from the programs beside it.
-    pub(super) fn take_program(&mut self, wanted: Wanted) -> Result<()> {
-        let Wanted { source, output, is_plugin } = wanted;
-        let is_file = source.extension().is_some_and(|kind| kind == "go");
+    /// Adds `program` and all packages of the lab that it imports. No package imports a program, so
+    /// it gets a generated folder that separates it from other programs in its source folder.
+    pub(super) fn add_program(&mut self, program: ProgramSpec) -> Result<()> {
+        let ProgramSpec { source, output, is_plugin } = program;
+        let is_file = source.extension().is_some_and(|extension| extension == "go");
         let folder = if is_file { source.parent().unwrap_or(Path::new("")) } else { &source };
-        let staged = self.home.staged(&source);
-        let hash = short_name(Sha256::new_with_prefix(staged.as_os_str().as_encoded_bytes()));
-        let package = self.path_of(&folder.join(format!("{PROGRAM_FOLDER}{hash}")));
-        let mut files = if is_file { self.main_files(folder) } else { self.files_of(folder) };
-        files.retain(|file, _| if is_file { *file == name(&source) } else { !is_test(file) });
+        let staged_source = self.base_folder.staged_path(&source);
+        let hash =
+            short_name(Sha256::new_with_prefix(staged_source.as_os_str().as_encoded_bytes()));
+        let package = self.import_path_of(&folder.join(format!("{PROGRAM_FOLDER_PREFIX}{hash}")));
+        let mut files = if is_file { self.main_files(folder) } else { self.select_files(folder) };
+        files.retain(|file, _| if is_file { *file == base_name(&source) } else { !is_test(file) });
         ensure!(!files.is_empty(), "there is no program {}", source.display());
         if is_file {
-            let own = self.own_files(folder).remove(&name(&source));
+            let submitted_text = self.submitted_sources(folder).remove(&base_name(&source));
             for file in files.values_mut() {
-                if own.as_ref().is_some_and(|own| own.lines().ne(file.text.lines())) {
-                    self.changed.insert(source.display().to_string());
+                if submitted_text.as_ref().is_some_and(|text| text.lines().ne(file.text.lines())) {
+                    self.replaced_files.insert(source.display().to_string());
                 }
-                // A file that `go build` is given by name counts whatever its constraints say.
+                // Remove the `ignore` constraint, because `go build` disregards build constraints
+                // for a file that is specified by name.
                 file.text = file.text.replacen("//go:build ignore", "//", 1);
                 file.text = file.text.replacen("// +build ignore", "//", 1);
             }
         }
-        self.take(folder, &package, files)?;
+        self.add_package(folder, &package, files)?;
         self.programs.push(Executable { package, output, is_plugin });
         Ok(())
     }
 }
 
-/// The strings with which the source `text` names a program to start, as in `exec.Command("a/b")`.
-fn commands_in(text: &str) -> Vec<String> {
-    let tokens = tokens(text);
-    let program = |at: usize| match tokens[at].text {
-        "Command" | "StartProcess" | "LookPath" => tokens.get(at + 2),
-        "CommandContext" => tokens[at..].iter().take(20).skip_while(|token| !token.is(",")).nth(1),
+/// Returns the string literals in the Go source `text` that specify a program to start, as in
+/// `exec.Command("a/b")`.
+fn started_commands(text: &str) -> Vec<String> {
+    let tokens = tokenize(text);
+    let program = |index: usize| match tokens[index].text {
+        "Command" | "StartProcess" | "LookPath" => tokens.get(index + 2),
+        "CommandContext" => {
+            tokens[index..].iter().take(20).skip_while(|token| !token.is(",")).nth(1)
+        }
         _ => None,
     };
-    let calls = (1..tokens.len()).filter(|at| tokens[*at].is("("));
-    let strings = calls.filter_map(|at| program(at - 1)).filter(|token| token.kind == Kind::Text);
+    let calls = (1..tokens.len()).filter(|index| tokens[*index].is("("));
+    let strings = calls
+        .filter_map(|index| program(index - 1))
+        .filter(|token| token.kind == TokenKind::StringLiteral);
     strings.map(|token| token.text.trim_matches(['"', '`']).to_owned()).collect()
 }
 
-/// The texts in `files` that may be paths: those without blanks, and the words with a slash in
-/// others, which may be commands for a shell.
-pub(super) fn paths_in<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<String> {
+/// Returns the string literals in `files` that may be paths. A literal with whitespace may be a
+/// shell command, so only its words that contain a slash are returned.
+pub(super) fn mentioned_paths<'a>(files: impl Iterator<Item = &'a SourceFile>) -> BTreeSet<String> {
     let mut paths = BTreeSet::new();
-    for text in files.flat_map(|file| texts(&file.text)) {
+    for text in files.flat_map(|file| string_literals(&file.text)) {
         let words = text.split_whitespace().filter(|word| *word == text || word.contains('/'));
         paths.extend(words.map(str::to_owned));
     }

@@ -1,13 +1,14 @@
-//! Compiles our Go code with each supported Go for each processor. `.ci/go-versions` runs it.
+//! Tests that our Go code compiles with each supported Go version and processor. `.ci/go-versions`
+//! runs this test.
 //!
-//! CI applies our changes to the runtime for each combination of Go version and processor. It
-//! compiles each version for only one processor, alternating between the two. `LAB_FULL=1` compiles
-//! all combinations.
+//! The test applies the runtime patches for each combination of Go version and processor. By
+//! default, it compiles each version for only one processor, and alternates between the two
+//! processors. With `LAB_FULL=1`, it compiles all combinations.
 
 use std::process::Command;
 
-use super::{ARCH, RELEASES, Runtime, Toolchain};
-use crate::build::stage::{HARNESS, SOURCES};
+use super::{ARCH, PatchedRuntime, RELEASES, Toolchain};
+use crate::build::stage::{HARNESS_PACKAGE, SOURCES_FOLDER};
 use crate::build::{install, judge, library};
 
 #[test]
@@ -15,15 +16,16 @@ use crate::build::{install, judge, library};
 fn the_runtime_and_the_judge_compile() {
     let mut errors = Vec::new();
     for (index, release) in RELEASES.iter().enumerate() {
-        let go = install::place(release).expect("a home").join("bin/go");
-        let toolchain = Toolchain::of_any_version(&go).expect("it is installed");
-        for (turn, arch) in ["arm64", "amd64"].into_iter().enumerate() {
-            let said = if testkit::campaign::is_full() || turn == index % 2 {
+        let go = install::install_folder(release).expect("a home").join("bin/go");
+        let toolchain = Toolchain::query_any_version(&go).expect("it is installed");
+        for (arch_index, arch) in ["arm64", "amd64"].into_iter().enumerate() {
+            let error = if testkit::campaign::is_full() || arch_index == index % 2 {
                 compile(&toolchain, arch).err()
             } else {
-                Runtime::changed(&toolchain, arch).err()
+                PatchedRuntime::patch(&toolchain, arch).err()
             };
-            errors.extend(said.map(|why| format!("{} for {arch}: {why:#}", toolchain.version)));
+            errors
+                .extend(error.map(|error| format!("{} for {arch}: {error:#}", toolchain.version)));
         }
     }
     assert!(errors.is_empty(), "{}", errors.join("\n"));
@@ -32,22 +34,25 @@ fn the_runtime_and_the_judge_compile() {
 fn compile(toolchain: &Toolchain, arch: &str) -> anyhow::Result<()> {
     let stage = tempfile::tempdir()?;
     let stage = stage.path();
-    let runtime = Runtime::changed(toolchain, arch)?;
+    let runtime = PatchedRuntime::patch(toolchain, arch)?;
     runtime.write(stage)?;
-    judge::write(stage)?;
-    let changed = runtime.files.keys().filter_map(|file| Some(file.rsplit_once('/')?.0));
-    // This one is the same on all processors, and its imports would take most of the time. The
-    // tests of each version compile it.
-    let changed = changed.filter(|package| *package != "net/rpc");
+    judge::write_sources(stage)?;
+    let patched_packages = runtime.files.keys().filter_map(|file| Some(file.rsplit_once('/')?.0));
+    // Skip `net/rpc`, because it is the same on all processors and its imports would take most of
+    // the time. The tests for each Go version compile it.
+    let patched_packages = patched_packages.filter(|package| *package != "net/rpc");
     let mut go = Command::new(toolchain.program());
-    go.arg("build").args(runtime.arguments(toolchain, stage, stage)?);
-    go.args(changed).arg(".").current_dir(stage.join(SOURCES).join(HARNESS));
+    go.arg("build").args(runtime.build_arguments(toolchain, stage, stage)?);
+    go.args(patched_packages)
+        .arg(".")
+        .current_dir(stage.join(SOURCES_FOLDER).join(HARNESS_PACKAGE));
     go.envs(library::VARIABLES).envs([("GOARCH", arch), ("CGO_ENABLED", "0")]);
-    // The tests have compiled one already. Unoptimized, the others take a quarter less time.
+    // The other tests have already compiled the default combination. Disable optimization for all
+    // other combinations, which saves a quarter of the time.
     if toolchain.version != format!("go{}", install::VERSION) || arch != ARCH {
         go.env("GOFLAGS", "-trimpath '-gcflags=all=-dwarf=false -N -l -B' -buildvcs=false");
     }
-    let answer = go.env_remove("GOROOT").output()?;
-    anyhow::ensure!(answer.status.success(), "{}", String::from_utf8_lossy(&answer.stderr));
+    let output = go.env_remove("GOROOT").output()?;
+    anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     Ok(())
 }

@@ -1,11 +1,11 @@
-//! Test scripts of labs in Go: shell scripts that build programs with `go build`, run them, and
-//! print `--- NAME test: PASS` or `FAIL`.
+//! Finds and parses the test scripts of labs in Go. A test script is a shell script that builds
+//! programs with `go build`, runs them, and prints `--- NAME test: PASS` or `FAIL`.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
 //! | `syntax`, `words` | parse bash |
-//! | `survey` | finds a script's builds and verdicts |
-//! | `split` | makes a script of each of its tests |
+//! | `survey` | finds the `go build` commands and the verdicts in a script |
+//! | `split` | creates a separate script for each test |
 
 mod split;
 mod survey;
@@ -16,165 +16,190 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 pub(crate) use split::Test;
-use survey::{Build, UNKNOWN};
-use syntax::Parsed;
+use survey::{BuildCommand, UNKNOWN_VALUE};
+use syntax::ParseResult;
 
 use super::syntax::GoFile;
-use super::{has_tests, is_foreign, is_source};
+use super::{has_tests, is_skipped_by_go, is_source};
 use crate::files::{self, Links, SETTINGS_CAP};
 use crate::folders::below;
 
-/// Deeper folders have no scripts.
+/// Maximum folder depth to search for test scripts.
 const MAX_DEPTH: usize = 4;
 
-/// Most bytes of a script.
-const MAX_BYTES: u64 = 1 << 18;
+/// Maximum size of a test script, in bytes.
+const MAX_SCRIPT_BYTES: u64 = 1 << 18;
 
-/// Options of `go build` that change nothing here. `grader --race` decides on the race detector.
-const IGNORED: [&str; 6] = ["-a", "-race", "-trimpath", "-v", "-x", "-buildmode=default"];
+/// The `go build` flags in a script that are ignored. `-race` is ignored because `grader --race`
+/// controls the race detector.
+const IGNORED_FLAGS: [&str; 6] = ["-a", "-race", "-trimpath", "-v", "-x", "-buildmode=default"];
 
 /// A program or a plugin that a script builds.
 #[derive(Debug)]
 pub(crate) struct Program {
-    /// The program's Go file or the folder of its package, in the lab.
+    /// Path of the program's Go file or package folder within the lab.
     pub(crate) source: PathBuf,
-    /// The program's place in the lab once it is built.
+    /// Path of the built program within the lab.
     pub(crate) output: PathBuf,
     pub(crate) is_plugin: bool,
-    /// The line of its `go build`.
+    /// Line number of the `go build` command in the script.
     pub(crate) line: usize,
 }
 
-/// A test script.
+/// A shell script that builds a lab's programs and tests them.
 #[derive(Debug)]
 pub(crate) struct Script {
-    /// The script's file in the lab: `main/test-mr.sh`.
+    /// Path of the script within the lab, such as `main/test-mr.sh`.
     pub(crate) file: PathBuf,
-    /// The folder in the lab that stands for it: that of the package that it tests, or its own if
-    /// that package has tests in Go.
+    /// The folder in the lab under which the script is graded. It is the folder of the package that
+    /// the script tests, or the script's folder if that package has Go tests.
     pub(crate) package: PathBuf,
-    /// The script's programs and tests, or the line that cannot be run and why.
-    pub(crate) content: Parsed<(Vec<Program>, Vec<Test>)>,
+    /// The programs and tests in the script. If the script cannot be run, this is an error with the
+    /// line number and the reason.
+    pub(crate) content: ParseResult<(Vec<Program>, Vec<Test>)>,
 }
 
-/// The test scripts of the lab in `root`.
-pub(crate) fn all(root: &Path) -> Vec<Script> {
+/// Returns all test scripts of the lab in `root`.
+pub(crate) fn find_all(root: &Path) -> Vec<Script> {
     let folders = below(root, MAX_DEPTH).into_iter();
     let folders = folders.filter_map(|folder| Some(folder.strip_prefix(root).ok()?.to_owned()));
-    let files = folders.filter(|it| !is_foreign(it)).flat_map(|it| files_in(root, &it));
-    let scripts = files.filter(|file| file.extension().is_some_and(|kind| kind == "sh"));
+    let files = folders
+        .filter(|folder| !is_skipped_by_go(folder))
+        .flat_map(|folder| entries_in_lab(root, &folder));
+    let scripts = files.filter(|file| file.extension().is_some_and(|extension| extension == "sh"));
     scripts.filter_map(|file| Script::read(root, file)).collect()
 }
 
-/// The scripts that grade the package in the folder `inside` of the lab; none if it has tests in
-/// Go.
-pub(crate) fn of_package(root: &Path, inside: &Path) -> Vec<Script> {
-    let mut scripts = if has_tests(&root.join(inside)) { Vec::new() } else { all(root) };
-    scripts.retain(|script| script.package == inside || script.folder() == inside);
+/// Returns the scripts that test the package in `package_folder`, which is relative to the lab's
+/// `root`. Returns no scripts if the package has Go tests.
+pub(crate) fn find_for_package(root: &Path, package_folder: &Path) -> Vec<Script> {
+    let mut scripts =
+        if has_tests(&root.join(package_folder)) { Vec::new() } else { find_all(root) };
+    scripts.retain(|script| script.package == package_folder || script.folder() == package_folder);
     scripts
 }
 
 impl Script {
     fn read(root: &Path, file: PathBuf) -> Option<Self> {
-        let bytes = files::bytes(&root.join(&file), MAX_BYTES, Links::Refused).ok()?;
+        let bytes = files::bytes(&root.join(&file), MAX_SCRIPT_BYTES, Links::Refused).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        if !gives_verdicts(&text) {
+        if !prints_verdicts(&text) {
             return None;
         }
         let folder = file.parent()?.to_owned();
         let content = split::split(&text).and_then(|(builds, tests)| {
-            let programs = builds.iter().map(|build| program(root, &folder, build));
-            Ok((programs.collect::<Parsed<Vec<_>>>()?, tests))
+            let programs = builds.iter().map(|build| resolve_program(root, &folder, build));
+            Ok((programs.collect::<ParseResult<Vec<_>>>()?, tests))
         });
         let sources = match &content {
             Ok((programs, tests)) if programs.is_empty() || tests.is_empty() => return None,
-            Ok((programs, _)) => programs.iter().map(|one| one.source.clone()).collect(),
+            Ok((programs, _)) => programs.iter().map(|program| program.source.clone()).collect(),
             Err(_) => vec![folder.clone()],
         };
         let mut script = Self { file, package: folder, content };
-        let tested = script.tested(root, &sources).filter(|tested| !has_tests(&root.join(tested)));
+        let tested = script
+            .find_tested_package(root, &sources)
+            .filter(|tested| !has_tests(&root.join(tested)));
         script.package = tested.unwrap_or(script.package);
         Some(script)
     }
 
-    /// The script's folder in the lab.
+    /// Returns the folder of the script, relative to the lab's root.
     pub(crate) fn folder(&self) -> &Path {
         self.file.parent().unwrap_or(Path::new(""))
     }
 
-    /// The words of its name but `test`: `mr` and `app` of `test-mr-app.sh`.
-    pub(crate) fn words(&self) -> Vec<String> {
-        let mut words = words_of(&self.file.file_stem().unwrap_or_default().to_string_lossy());
+    /// Returns the words in the script's file name, except `test` and `tests`. For
+    /// `test-mr-app.sh`, these are `mr` and `app`.
+    pub(crate) fn name_words(&self) -> Vec<String> {
+        let mut words =
+            lowercase_words(&self.file.file_stem().unwrap_or_default().to_string_lossy());
         words.retain(|word| !matches!(word.as_str(), "test" | "tests"));
         words
     }
 
-    /// The package of the lab that the programs with these `sources` import: the one that the
-    /// script is called after, or else the one that most of them do.
-    fn tested(&self, root: &Path, sources: &[PathBuf]) -> Option<PathBuf> {
+    /// Returns the package of the lab that the script tests, chosen from the imports of the
+    /// programs in `sources`. A package that the script's name mentions is preferred. Otherwise the
+    /// most frequently imported package is used.
+    fn find_tested_package(&self, root: &Path, sources: &[PathBuf]) -> Option<PathBuf> {
         let text = |file: &Path| files::text(&root.join(file), SETTINGS_CAP, Links::Refused).ok();
-        let settings = text("go.mod".as_ref()).unwrap_or_default();
-        let module = settings.lines().find_map(|line| line.trim().strip_prefix("module"));
+        let go_mod = text("go.mod".as_ref()).unwrap_or_default();
+        let module = go_mod.lines().find_map(|line| line.trim().strip_prefix("module"));
         let module = module.and_then(|rest| rest.split_whitespace().next());
-        let words = self.words();
-        let is_named = |folder: &Path| words.iter().any(|word| folder.ends_with(word));
+        let words = self.name_words();
+        let is_in_script_name = |folder: &Path| words.iter().any(|word| folder.ends_with(word));
         let mut counts = BTreeMap::<PathBuf, usize>::new();
-        let files =
-            sources.iter().flat_map(|it| files_in(root, it).into_iter().chain([it.clone()]));
+        let files = sources
+            .iter()
+            .flat_map(|source| entries_in_lab(root, source).into_iter().chain([source.clone()]));
         for file in files.filter(|file| is_source(file)) {
             for import in GoFile::read(&text(&file).unwrap_or_default()).imports {
                 let path = Path::new(&import.text);
                 let folder = match module {
-                    _ if path.starts_with("..") => inside(&file.with_file_name(path)),
-                    Some(name) => path.strip_prefix(name.trim_matches('"')).ok().and_then(inside),
-                    // A course need not have the folder of a package that students write.
-                    None => path.file_name().map(PathBuf::from).filter(|it| is_named(it)),
+                    _ if path.starts_with("..") => normalize_path(&file.with_file_name(path)),
+                    Some(name) => {
+                        path.strip_prefix(name.trim_matches('"')).ok().and_then(normalize_path)
+                    }
+                    // Match the import by name only, because the course's folder may lack a package
+                    // that students write.
+                    None => path
+                        .file_name()
+                        .map(PathBuf::from)
+                        .filter(|folder| is_in_script_name(folder)),
                 };
                 *counts.entry(folder.unwrap_or_default()).or_default() += 1;
             }
         }
         counts.remove(Path::new(""));
-        let best = counts.into_iter().max_by_key(|(folder, count)| (is_named(folder), *count));
+        let best =
+            counts.into_iter().max_by_key(|(folder, count)| (is_in_script_name(folder), *count));
         best.map(|(folder, _)| folder)
     }
 }
 
-/// The letters and digits of `name`, word by word and in lower case.
-pub(crate) fn words_of(name: &str) -> Vec<String> {
+/// Splits `name` into lowercase words of ASCII letters and digits.
+pub(crate) fn lowercase_words(name: &str) -> Vec<String> {
     let words = name.split(|letter: char| !letter.is_ascii_alphanumeric());
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
-/// The entries of a `folder` of the lab in `root`, in order.
-fn files_in(root: &Path, folder: &Path) -> Vec<PathBuf> {
-    let files = super::files_in(&root.join(folder)).into_iter();
+/// Returns the sorted entries of `folder` in the lab, as paths relative to the lab's `root`.
+fn entries_in_lab(root: &Path, folder: &Path) -> Vec<PathBuf> {
+    let files = super::sorted_entries(&root.join(folder)).into_iter();
     files.map(|file| folder.join(file.file_name().unwrap_or_default())).collect()
 }
 
-/// Whether the `text` of a script builds programs and gives verdicts, as far as its words tell.
-pub(super) fn gives_verdicts(text: &str) -> bool {
-    ["go build", "---", " test: ", "PASS"].iter().all(|words| text.contains(words))
+/// Returns whether the script `text` seems to build programs and print verdicts, based on a
+/// substring search.
+pub(super) fn prints_verdicts(text: &str) -> bool {
+    ["go build", "---", " test: ", "PASS"].iter().all(|marker| text.contains(marker))
 }
 
-/// `path` without `.` and `..`; none if it leaves the lab.
-fn inside(path: &Path) -> Option<PathBuf> {
-    let mut plain = PathBuf::new();
+/// Removes the `.` and `..` components from `path`. Returns `None` if the path leads out of the
+/// lab.
+fn normalize_path(path: &Path) -> Option<PathBuf> {
+    let mut normalized = PathBuf::new();
     for part in path.components() {
         match part {
-            Component::Normal(part) => plain.push(part),
-            Component::ParentDir if plain.pop() => {}
+            Component::Normal(part) => normalized.push(part),
+            Component::ParentDir if normalized.pop() => {}
             Component::CurDir => {}
             _ => return None,
         }
     }
-    Some(plain)
+    Some(normalized)
 }
 
-/// The program that `build` makes in a script in `folder`.
-fn program(root: &Path, folder: &Path, build: &Build) -> Parsed<Program> {
-    let wrong = |why: &str| (build.line, format!("`go build` {why}"));
-    if build.arguments.iter().any(|word| word.contains([UNKNOWN, '*']) || word.ends_with("...")) {
-        return Err(wrong("has computed arguments; name each program"));
+/// Determines the source and output paths of the program that the command `build` creates. `folder`
+/// is the script's folder.
+fn resolve_program(root: &Path, folder: &Path, build: &BuildCommand) -> ParseResult<Program> {
+    let build_error = |reason: &str| (build.line, format!("`go build` {reason}"));
+    if build
+        .arguments
+        .iter()
+        .any(|word| word.contains([UNKNOWN_VALUE, '*']) || word.ends_with("..."))
+    {
+        return Err(build_error("has computed arguments; name each program"));
     }
     let (mut output, mut sources, mut is_plugin) = (None, Vec::new(), false);
     let mut arguments = build.arguments.iter().map(String::as_str);
@@ -184,29 +209,31 @@ fn program(root: &Path, folder: &Path, build: &Build) -> Parsed<Program> {
             "-buildmode=plugin" => is_plugin = true,
             "-buildmode" if arguments.next() == Some("plugin") => is_plugin = true,
             _ if word.starts_with("-o=") => output = word.strip_prefix("-o="),
-            _ if IGNORED.contains(&word) => {}
-            _ if word.starts_with('-') => return Err(wrong(&format!("cannot have {word} here"))),
+            _ if IGNORED_FLAGS.contains(&word) => {}
+            _ if word.starts_with('-') => {
+                return Err(build_error(&format!("cannot have {word} here")));
+            }
             _ => sources.push(word),
         }
     }
     if sources.len() > 1 {
-        return Err(wrong("names several sources; name one file, or the package's folder"));
+        return Err(build_error("names several sources; name one file, or the package's folder"));
     }
-    let place = |name: &Path| {
-        let place = inside(&folder.join(&build.folder).join(name));
-        place.ok_or_else(|| wrong("leaves the lab's folder; use a path inside of it"))
+    let resolve_path = |name: &Path| {
+        let path = normalize_path(&folder.join(&build.folder).join(name));
+        path.ok_or_else(|| build_error("leaves the lab's folder; use a path inside of it"))
     };
-    let source = place(sources.first().unwrap_or(&".").as_ref())?;
+    let source = resolve_path(sources.first().unwrap_or(&".").as_ref())?;
     let name = if is_source(&source) { source.file_stem() } else { source.file_name() };
     let mut name = PathBuf::from(name.or(root.file_name()).unwrap_or_default());
     if is_plugin {
         name.add_extension("so");
     }
-    let is_folder = |given: &str| given.ends_with(['/', '.']);
+    let is_folder = |argument: &str| argument.ends_with(['/', '.']);
     let output = match output {
-        Some(given) if is_folder(given) => Path::new(given).join(name),
-        Some(given) => given.into(),
+        Some(argument) if is_folder(argument) => Path::new(argument).join(name),
+        Some(argument) => argument.into(),
         None => name,
     };
-    Ok(Program { source, output: place(&output)?, is_plugin, line: build.line })
+    Ok(Program { source, output: resolve_path(&output)?, is_plugin, line: build.line })
 }

@@ -1,112 +1,122 @@
-//! Finds out, without running a script, which programs it builds and where it gives verdicts.
+//! Analyses a script without running it, to find the programs that it builds and the commands that
+//! print verdicts.
 //!
-//! The survey visits every branch, and follows `cd`, loops, functions and literal variables.
+//! The analysis visits every branch. It follows `cd`, loops, functions, and variables with literal
+//! values.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use super::syntax::{Kind, Node, Parsed};
+use super::syntax::{Node, NodeKind, ParseResult};
 
-/// Stands in a word for a value that only a run can tell.
-pub(super) const UNKNOWN: char = '\0';
+/// Placeholder character in a word for a value that is known only when the script runs.
+pub(super) const UNKNOWN_VALUE: char = '\0';
 
-/// Most nodes that are visited and most bytes of a value, so that no script keeps us busy.
+/// Maximum number of syntax nodes to visit, so that no script can make the analysis run for long.
 const MAX_STEPS: usize = 100_000;
-const MAX_BYTES: usize = 4096;
-/// Deepest nesting of nodes, with those of functions.
+/// Maximum length of a variable's value that the analysis tracks, in bytes.
+const MAX_VALUE_BYTES: usize = 4096;
+/// Maximum nesting depth of syntax nodes, including the bodies of called functions.
 const MAX_DEPTH: usize = 200;
 
-/// A `go build` of a script.
+/// A `go build` command in a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Build {
+pub(super) struct BuildCommand {
     pub(super) line: usize,
-    /// The statement's working folder, seen from the script's.
+    /// The working directory of the command, relative to the script's folder.
     pub(super) folder: PathBuf,
     pub(super) arguments: Vec<String>,
 }
 
-/// The findings in one statement at the top of a script.
+/// The results of analysing one top-level statement of a script.
 #[derive(Debug, Default)]
-pub(super) struct Findings {
-    pub(super) builds: Vec<Build>,
-    /// Names of the tests that it gives verdicts on.
-    pub(super) names: Vec<String>,
-    /// Whether it gives one in the background.
-    pub(super) is_in_background: bool,
-    /// Seconds of all its `timeout` and `sleep`.
-    pub(super) seconds: f64,
-    /// Variables that it sets, with a `$`, and files that it writes.
+pub(super) struct StatementEffects {
+    pub(super) builds: Vec<BuildCommand>,
+    /// Names of the tests for which the statement prints a verdict.
+    pub(super) test_names: Vec<String>,
+    /// Whether the statement prints a verdict from a background job.
+    pub(super) has_background_verdict: bool,
+    /// Total duration of the statement's `timeout` and `sleep` commands, in seconds.
+    pub(super) wait_seconds: f64,
+    /// The variables that the statement sets (with a `$` prefix), and the files that it writes.
     pub(super) writes: BTreeSet<String>,
-    /// Variables and words that it mentions.
+    /// The variables (with a `$` prefix) and the words that the statement uses.
     pub(super) reads: BTreeSet<String>,
-    /// Whether it leaves the shell in another folder.
-    pub(super) moves: bool,
-    /// Whether it does more than set up the shell.
-    pub(super) acts: bool,
+    /// Whether the statement changes the shell's working directory.
+    pub(super) changes_directory: bool,
+    /// Whether the statement does more than configure the shell, for example by running a program.
+    pub(super) does_work: bool,
 }
 
-/// The state of the shell, as far as the text tells it.
+/// The state of the shell, as far as it can be determined without running the script.
 #[derive(Clone, Default)]
-struct State<'a> {
+struct ShellState<'a> {
     folder: PathBuf,
     variables: BTreeMap<String, String>,
     functions: BTreeMap<&'a str, &'a Node>,
 }
 
+/// Walks the syntax tree of a script, and collects the effects of each top-level statement.
 #[derive(Default)]
-pub(super) struct Survey<'a> {
-    state: State<'a>,
-    found: Findings,
-    /// The kind and line of each verdict, remark and `go build`, by its place in the text.
+pub(super) struct ScriptAnalyzer<'a> {
+    state: ShellState<'a>,
+    effects: StatementEffects,
+    /// The commands to mark in the script, by byte offset, each with its kind and line number. The
+    /// kind is `pass`, `fail`, `remark` or `build`.
     pub(super) marks: BTreeMap<usize, (&'static str, usize)>,
     steps: usize,
     depth: usize,
 }
 
-/// Commands that only set up the shell, and are repeated for later tests.
-const SETUP: [&str; 7] = ["export", "declare", "set", "shopt", "trap", "umask", ":"];
+/// Commands that only configure the shell. They are repeated in the scripts of later tests.
+const SETUP_COMMANDS: [&str; 7] = ["export", "declare", "set", "shopt", "trap", "umask", ":"];
 
-impl<'a> Survey<'a> {
-    /// Surveys the next statement at the top of the script.
-    pub(super) fn statement(&mut self, statement: &'a Node) -> Parsed<Findings> {
+impl<'a> ScriptAnalyzer<'a> {
+    /// Analyses the next top-level statement of the script.
+    pub(super) fn analyze_statement(
+        &mut self,
+        statement: &'a Node,
+    ) -> ParseResult<StatementEffects> {
         let folder = self.state.folder.clone();
         self.visit(statement)?;
-        self.found.moves = folder != self.state.folder;
-        Ok(std::mem::take(&mut self.found))
+        self.effects.changes_directory = folder != self.state.folder;
+        Ok(std::mem::take(&mut self.effects))
     }
 
-    fn visit(&mut self, node: &'a Node) -> Parsed<()> {
+    fn visit(&mut self, node: &'a Node) -> ParseResult<()> {
         self.steps += 1;
         if self.steps > MAX_STEPS || self.depth > MAX_DEPTH {
             return Err((node.line, "its loops or recursive functions are too deep".into()));
         }
         self.depth += 1;
-        let (parts, names) = (&node.parts, self.found.names.len());
+        let (parts, verdict_count) = (&node.parts, self.effects.test_names.len());
         match node.kind {
-            Kind::Function => drop(self.state.functions.insert(&node.text, &parts[0])),
-            Kind::Variable => {
+            NodeKind::Function => drop(self.state.functions.insert(&node.text, &parts[0])),
+            NodeKind::Variable => {
                 let name = node.text.trim_start_matches(['#', '!']);
-                let name = name.split(|it: char| !it.is_alphanumeric() && it != '_').next();
-                self.found.reads.insert(format!("${}", name.unwrap_or_default()));
+                let name =
+                    name.split(|letter: char| !letter.is_alphanumeric() && letter != '_').next();
+                self.effects.reads.insert(format!("${}", name.unwrap_or_default()));
             }
-            Kind::Subshell | Kind::Background | Kind::Pipeline | Kind::Output => {
-                parts.iter().try_for_each(|part| self.apart(part))?;
-                self.found.acts = true;
-                self.found.is_in_background |=
-                    node.kind == Kind::Background && self.found.names.len() > names;
+            NodeKind::Subshell | NodeKind::Background | NodeKind::Pipeline | NodeKind::Output => {
+                parts.iter().try_for_each(|part| self.visit_in_subshell(part))?;
+                self.effects.does_work = true;
+                self.effects.has_background_verdict |= node.kind == NodeKind::Background
+                    && self.effects.test_names.len() > verdict_count;
             }
-            // The first branch is most often the one that is taken.
-            Kind::If if parts.len() > 2 => {
+            // Visit both branches, but continue with the state after the first branch, because that
+            // branch is usually the one that runs.
+            NodeKind::If if parts.len() > 2 => {
                 self.visit(&parts[0])?;
-                let other = self.state.clone();
+                let state_before = self.state.clone();
                 self.visit(&parts[1])?;
-                let first = std::mem::replace(&mut self.state, other);
+                let state_after_then = std::mem::replace(&mut self.state, state_before);
                 self.visit(&parts[2])?;
-                self.state = first;
+                self.state = state_after_then;
             }
-            Kind::For => {
+            NodeKind::For => {
                 parts[1..].iter().try_for_each(|part| self.visit(part))?;
-                for word in self.words(&parts[1..]) {
+                for word in self.expand_words(&parts[1..]) {
                     self.assign(&node.text, word);
                     self.visit(&parts[0])?;
                 }
@@ -114,20 +124,22 @@ impl<'a> Survey<'a> {
             _ => parts.iter().try_for_each(|part| self.visit(part))?,
         }
         match node.kind {
-            Kind::Assignment => self.assign(&node.text, self.value(node)),
-            Kind::Command => self.command(parts)?,
-            Kind::Redirection if node.text.ends_with('>') => {
-                self.found.writes.insert(self.value(node));
+            NodeKind::Assignment => self.assign(&node.text, self.evaluate(node)),
+            NodeKind::Command => self.visit_command(parts)?,
+            NodeKind::Redirection if node.text.ends_with('>') => {
+                self.effects.writes.insert(self.evaluate(node));
             }
-            Kind::Redirection | Kind::Condition => self.found.reads.extend(self.words(parts)),
+            NodeKind::Redirection | NodeKind::Condition => {
+                self.effects.reads.extend(self.expand_words(parts));
+            }
             _ => {}
         }
         self.depth -= 1;
         Ok(())
     }
 
-    /// Visits a subshell.
-    fn apart(&mut self, node: &'a Node) -> Parsed<()> {
+    /// Visits `node` in a subshell, and restores the shell's state afterwards.
+    fn visit_in_subshell(&mut self, node: &'a Node) -> ParseResult<()> {
         let state = self.state.clone();
         self.visit(node)?;
         self.state = state;
@@ -135,69 +147,78 @@ impl<'a> Survey<'a> {
     }
 
     fn assign(&mut self, name: &str, value: String) {
-        self.found.writes.insert(format!("${name}"));
-        let value = if value.len() > MAX_BYTES { UNKNOWN.into() } else { value };
+        self.effects.writes.insert(format!("${name}"));
+        let value = if value.len() > MAX_VALUE_BYTES { UNKNOWN_VALUE.into() } else { value };
         self.state.variables.insert(name.to_owned(), value);
     }
 
-    fn value(&self, node: &Node) -> String {
+    fn evaluate(&self, node: &Node) -> String {
         match node.kind {
-            Kind::Bare | Kind::Literal => node.text.clone(),
-            Kind::Variable => self.state.variables.get(&node.text).cloned().unwrap_or_else(|| {
-                let is_unset = node.text.chars().all(|it| it.is_alphanumeric() || it == '_');
-                if is_unset && node.text != "0" { String::new() } else { UNKNOWN.into() }
-            }),
-            Kind::Output | Kind::Unknown => UNKNOWN.into(),
-            _ => node.parts.iter().map(|part| self.value(part)).collect(),
+            NodeKind::Bare | NodeKind::Literal => node.text.clone(),
+            NodeKind::Variable => {
+                self.state.variables.get(&node.text).cloned().unwrap_or_else(|| {
+                    let is_unset =
+                        node.text.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
+                    if is_unset && node.text != "0" { String::new() } else { UNKNOWN_VALUE.into() }
+                })
+            }
+            NodeKind::Output | NodeKind::Unknown => UNKNOWN_VALUE.into(),
+            _ => node.parts.iter().map(|part| self.evaluate(part)).collect(),
         }
     }
 
-    fn words(&self, words: &[Node]) -> Vec<String> {
+    fn expand_words(&self, words: &[Node]) -> Vec<String> {
         let fields = |word: &Node| {
-            let is_all = |part: &Node| part.parts.iter().any(|inner| inner.text == "@");
-            if word.parts.iter().any(|part| part.kind == Kind::Variable || is_all(part)) {
-                self.value(word).split_whitespace().map(str::to_owned).collect()
+            let is_all_arguments = |part: &Node| part.parts.iter().any(|inner| inner.text == "@");
+            if word
+                .parts
+                .iter()
+                .any(|part| part.kind == NodeKind::Variable || is_all_arguments(part))
+            {
+                self.evaluate(word).split_whitespace().map(str::to_owned).collect()
             } else {
-                vec![self.value(word)]
+                vec![self.evaluate(word)]
             }
         };
         words.iter().flat_map(fields).collect()
     }
 
-    fn command(&mut self, parts: &'a [Node]) -> Parsed<()> {
-        let Some(first) = parts.iter().position(|part| part.kind != Kind::Assignment) else {
+    fn visit_command(&mut self, parts: &'a [Node]) -> ParseResult<()> {
+        let Some(first) = parts.iter().position(|part| part.kind != NodeKind::Assignment) else {
             return Ok(());
         };
         let (parts, line) = (&parts[first..], parts[first].line);
-        let words = self.words(parts);
+        let words = self.expand_words(parts);
         let Some((name, arguments)) = words.split_first() else { return Ok(()) };
         if let Some(&body) = self.state.functions.get(name.as_str()) {
-            return self.call(body, arguments);
+            return self.call_function(body, arguments);
         }
-        self.found.reads.extend(words.iter().filter(|_| name != "rm").cloned());
-        self.found.acts |= !SETUP.contains(&name.as_str());
+        self.effects.reads.extend(words.iter().filter(|_| name != "rm").cloned());
+        self.effects.does_work |= !SETUP_COMMANDS.contains(&name.as_str());
         match (name.as_str(), arguments) {
-            // An unknown folder is most often the script's own: `cd "$(dirname "$0")"`.
-            ("cd", [folder]) if !folder.contains(UNKNOWN) => self.state.folder.push(folder),
+            // Ignore a `cd` to an unknown folder, because it is usually the script's own folder, as
+            // in `cd "$(dirname "$0")"`.
+            ("cd", [folder]) if !folder.contains(UNKNOWN_VALUE) => self.state.folder.push(folder),
             ("go", [verb, arguments @ ..]) if verb == "build" => {
                 let (folder, arguments) = (self.state.folder.clone(), arguments.to_vec());
-                self.found.builds.push(Build { line, folder, arguments });
-                self.marks.insert(parts[0].at.start, ("build", line));
+                self.effects.builds.push(BuildCommand { line, folder, arguments });
+                self.marks.insert(parts[0].byte_range.start, ("build", line));
             }
-            ("echo" | "printf", _) => self.echo(parts, arguments)?,
+            ("echo" | "printf", _) => self.visit_echo(parts, arguments)?,
             ("cp" | "mv" | "ln" | "mkdir" | "touch" | "tee", [.., file]) => {
-                self.found.writes.insert(file.clone());
+                self.effects.writes.insert(file.clone());
             }
             ("timeout" | "sleep", _) => {
-                self.found.seconds += arguments.iter().filter_map(|it| seconds(it)).sum::<f64>();
+                self.effects.wait_seconds +=
+                    arguments.iter().filter_map(|argument| parse_seconds(argument)).sum::<f64>();
             }
             _ => {}
         }
-        let compiles = |(at, pair): (usize, &[String])| {
-            let is_wrapped = at > 0 && pair[1] == "build";
+        let needs_compiler = |(index, pair): (usize, &[String])| {
+            let is_wrapped = index > 0 && pair[1] == "build";
             pair[0] == "go" && (is_wrapped || matches!(&*pair[1], "run" | "test" | "install"))
         };
-        if name != "echo" && words.windows(2).enumerate().any(compiles) {
+        if name != "echo" && words.windows(2).enumerate().any(needs_compiler) {
             return Err((
                 line,
                 "a run has no compiler; make programs with a plain `go build`".into(),
@@ -206,56 +227,58 @@ impl<'a> Survey<'a> {
         Ok(())
     }
 
-    fn call(&mut self, body: &'a Node, arguments: &[String]) -> Parsed<()> {
+    fn call_function(&mut self, body: &'a Node, arguments: &[String]) -> ParseResult<()> {
         let numbered = (1..10).map(|n| (n.to_string(), arguments.get(n - 1).cloned()));
-        let all = ["@", "*"].map(|name| (name.to_owned(), Some(arguments.join(" "))));
-        let mut outer = Vec::new();
-        for (name, value) in numbered.chain(all) {
-            let value = value.filter(|value| value.len() <= MAX_BYTES).unwrap_or_default();
-            let hidden = self.state.variables.insert(name.clone(), value);
-            outer.push((name, hidden.unwrap_or_default()));
+        let all_arguments = ["@", "*"].map(|name| (name.to_owned(), Some(arguments.join(" "))));
+        let mut saved_variables = Vec::new();
+        for (name, value) in numbered.chain(all_arguments) {
+            let value = value.filter(|value| value.len() <= MAX_VALUE_BYTES).unwrap_or_default();
+            let old_value = self.state.variables.insert(name.clone(), value);
+            saved_variables.push((name, old_value.unwrap_or_default()));
         }
         self.visit(body)?;
-        self.state.variables.extend(outer);
+        self.state.variables.extend(saved_variables);
         Ok(())
     }
 
-    /// Marks the command with these `words` if it prints `--- NAME test: PASS`, or `--- …`.
-    fn echo(&mut self, words: &[Node], arguments: &[String]) -> Parsed<()> {
+    /// Marks the `echo` or `printf` command in `words` if it prints a line that starts with `--- `.
+    /// If the line is a verdict such as `--- NAME test: PASS`, also records the test's name.
+    fn visit_echo(&mut self, words: &[Node], arguments: &[String]) -> ParseResult<()> {
         let is_option = |word: &&String| matches!(word.as_str(), "-e" | "-n" | "--");
-        let said: Vec<_> = arguments.iter().skip_while(is_option).map(String::as_str).collect();
-        let (said, line) = (said.join(" "), words[0].line);
-        let Some(said) = said.strip_prefix("--- ") else { return Ok(()) };
-        let written: Vec<String> = words.iter().map(as_written).collect();
-        let written = written.join(" ");
-        let kind = match written.split_once(" test: ").map_or("", |(_, verdict)| verdict) {
+        let printed: Vec<_> = arguments.iter().skip_while(is_option).map(String::as_str).collect();
+        let (printed, line) = (printed.join(" "), words[0].line);
+        let Some(printed) = printed.strip_prefix("--- ") else { return Ok(()) };
+        let literal_text: Vec<String> = words.iter().map(literal_text_of).collect();
+        let literal_text = literal_text.join(" ");
+        let kind = match literal_text.split_once(" test: ").map_or("", |(_, verdict)| verdict) {
             verdict if verdict.starts_with("PASS") => "pass",
             verdict if verdict.starts_with("FAIL") => "fail",
-            verdict if verdict.starts_with([UNKNOWN, '%']) => {
+            verdict if verdict.starts_with([UNKNOWN_VALUE, '%']) => {
                 return Err((line, "its verdict is computed; write PASS or FAIL itself".into()));
             }
             _ => "remark",
         };
-        if let Some((name, _)) = said.split_once(" test: ").filter(|_| kind != "remark") {
-            self.found.names.push(name.to_owned());
+        if let Some((name, _)) = printed.split_once(" test: ").filter(|_| kind != "remark") {
+            self.effects.test_names.push(name.to_owned());
         }
-        self.marks.insert(words[0].at.start, (kind, line));
+        self.marks.insert(words[0].byte_range.start, (kind, line));
         Ok(())
     }
 }
 
-/// A word's own text, with none of a variable's.
-fn as_written(word: &Node) -> String {
+/// Returns the literal text of `word`. Each variable or substitution is replaced by a placeholder.
+fn literal_text_of(word: &Node) -> String {
     match word.kind {
-        Kind::Bare | Kind::Literal => word.text.clone(),
-        Kind::Word | Kind::Quoted => word.parts.iter().map(as_written).collect(),
-        _ => UNKNOWN.into(),
+        NodeKind::Bare | NodeKind::Literal => word.text.clone(),
+        NodeKind::Word | NodeKind::Quoted => word.parts.iter().map(literal_text_of).collect(),
+        _ => UNKNOWN_VALUE.into(),
     }
 }
 
-/// The seconds of a duration such as `45s`.
-fn seconds(word: &str) -> Option<f64> {
+/// Parses a duration such as `45s` or `2m` into seconds.
+fn parse_seconds(word: &str) -> Option<f64> {
     let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0), ("", 1.0)];
-    let read = |(unit, factor)| Some(word.strip_suffix(unit)?.parse::<f64>().ok()? * factor);
-    units.into_iter().find_map(read).filter(|seconds| (0.0..1e6).contains(seconds))
+    let parse_with_unit =
+        |(unit, factor)| Some(word.strip_suffix(unit)?.parse::<f64>().ok()? * factor);
+    units.into_iter().find_map(parse_with_unit).filter(|seconds| (0.0..1e6).contains(seconds))
 }

@@ -1,16 +1,17 @@
-//! The syntax tree of a bash script. The interpreter in `backends/go/shell/` gets it as JSON.
+//! Parses a bash script into a syntax tree. The interpreter in `backends/go/shell/` receives the
+//! tree as JSON.
 //!
-//! Constructs that the interpreter lacks are read as far as it takes to find their end, so that a
-//! script with them can still be split and given to bash.
+//! Constructs that the interpreter does not support are parsed only far enough to find their end. A
+//! script with such constructs can then still be split into tests and run by bash.
 
 use std::ops::Range;
 
 use serde::Serialize;
 
-/// The kind of a [`Node`], and the meaning of its text and parts.
+/// The kind of a [`Node`]. It determines the meaning of the node's `text` and `parts`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) enum Kind {
-    /// Statements, one after the other.
+pub(super) enum NodeKind {
+    /// A sequence of statements.
     List,
     And,
     Or,
@@ -18,286 +19,319 @@ pub(super) enum Kind {
     Pipeline,
     Background,
     Subshell,
-    /// Condition, branch, and perhaps the other branch.
+    /// An `if` statement. The parts are the condition, the `then` branch, and an optional `else`
+    /// branch.
     If,
-    /// Condition and body. The text is `while` or `until`.
+    /// A `while` or `until` loop. The text is the keyword, and the parts are the condition and the
+    /// body.
     Loop,
-    /// Body and words. The text is the variable.
+    /// A `for` loop. The text is the loop variable, and the parts are the body followed by the
+    /// words to iterate over.
     For,
-    /// The text is its name.
+    /// A function definition. The text is the function's name.
     Function,
-    /// A command, and then its redirections.
+    /// A command with redirections. The parts are the command followed by its redirections.
     Redirected,
-    /// The text is the operator, as in `2>&`.
+    /// One redirection. The text is the operator, such as `2>&`.
     Redirection,
-    /// Assignments, and then words.
+    /// A simple command. The parts are variable assignments followed by words.
     Command,
-    /// The text is the variable.
+    /// A variable assignment. The text is the variable's name.
     Assignment,
-    /// The words of `[[ … ]]`.
+    /// A `[[ … ]]` test. The parts are the words between the brackets.
     Condition,
     Word,
-    /// Text outside of quotes, which may be a pattern.
+    /// Unquoted text, which may be a glob pattern.
     Bare,
-    /// Text that stands for itself.
+    /// Quoted or escaped text, which is not expanded.
     Literal,
-    /// Parts in double quotes.
+    /// A string in double quotes. The parts are its literal pieces and expansions.
     Quoted,
     Variable,
-    /// A command substitution.
+    /// A command substitution, such as `$(…)`.
     Output,
-    /// A construct that only bash runs. The text names it.
+    /// A construct that only real bash can run. The text describes the construct.
     Unknown,
 }
 
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Node {
-    pub(super) kind: Kind,
+    pub(super) kind: NodeKind,
     pub(super) line: usize,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(super) text: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) parts: Vec<Node>,
-    /// The statement's bytes in the script. A statement of a list has its `;` or line end, too.
+    /// Byte range of the node in the script. The range of a statement in a list includes the `;` or
+    /// line break after it.
     #[serde(skip)]
-    pub(super) at: Range<usize>,
+    pub(super) byte_range: Range<usize>,
 }
 
-/// The result, or the line and the reason of a mistake.
-pub(crate) type Parsed<T> = Result<T, (usize, String)>;
+/// The result of parsing a script. An error consists of the line number and a message.
+pub(crate) type ParseResult<T> = Result<T, (usize, String)>;
 
-/// Characters that end a word.
+/// Characters that end a shell word.
 pub(super) const DELIMITERS: &str = " \t\n;&|<>()";
 
-/// Words that end a list.
-const CLOSERS: [&str; 8] = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
+/// Reserved words that end a list of statements.
+const CLOSING_KEYWORDS: [&str; 8] = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
 
-/// Operators of redirections; none begins with an earlier one.
+/// Redirection operators. Each operator is listed before its prefixes, so the first match is the
+/// longest.
 const REDIRECTIONS: [&str; 12] =
     ["&>>", "&>", ">>", ">&", ">|", ">", "<<<", "<<-", "<<", "<&", "<>", "<"];
 
-/// Deepest nesting, so that no script overflows the stack.
+/// Maximum nesting depth, so that a script cannot overflow the parser's stack.
 const MAX_DEPTH: usize = 40;
 
-/// The list of the statements in `text`.
-pub(super) fn parse(text: &str) -> Parsed<Node> {
-    let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
-    Parser { text, line_ends: &line_ends, at: 0, depth: 0, documents: Vec::new() }.all()
+/// Parses the script `text` into a list of statements.
+pub(super) fn parse(text: &str) -> ParseResult<Node> {
+    let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
+    Parser { text, line_ends: &line_ends, offset: 0, depth: 0, pending_heredocs: Vec::new() }
+        .parse_all()
 }
 
 #[derive(Clone)]
 pub(super) struct Parser<'a> {
     pub(super) text: &'a str,
     line_ends: &'a [usize],
-    pub(super) at: usize,
+    pub(super) offset: usize,
     depth: usize,
-    /// The last lines of the here-documents that begin at the next line end.
-    documents: Vec<String>,
+    /// The terminators of the here-documents that start after the next line break.
+    pending_heredocs: Vec<String>,
 }
 
 impl<'a> Parser<'a> {
     pub(super) fn rest(&self) -> &'a str {
-        &self.text[self.at..]
+        &self.text[self.offset..]
     }
 
-    pub(super) fn node(&self, kind: Kind, start: usize, text: &str, parts: Vec<Node>) -> Node {
-        Node { kind, line: self.line(start), text: text.to_owned(), parts, at: start..self.at }
+    pub(super) fn make_node(
+        &self,
+        kind: NodeKind,
+        start: usize,
+        text: &str,
+        parts: Vec<Node>,
+    ) -> Node {
+        Node {
+            kind,
+            line: self.line_at(start),
+            text: text.to_owned(),
+            parts,
+            byte_range: start..self.offset,
+        }
     }
 
-    fn line(&self, at: usize) -> usize {
-        self.line_ends.partition_point(|end| *end < at) + 1
+    fn line_at(&self, offset: usize) -> usize {
+        self.line_ends.partition_point(|end| *end < offset) + 1
     }
 
-    pub(super) fn expected<T>(&self, what: &str) -> Parsed<T> {
-        Err((self.line(self.at), format!("expected {what}")))
+    pub(super) fn expected<T>(&self, expectation: &str) -> ParseResult<T> {
+        Err((self.line_at(self.offset), format!("expected {expectation}")))
     }
 
     pub(super) fn take(&mut self, text: &str) -> bool {
-        let is_there = self.rest().starts_with(text);
-        self.at += if is_there { text.len() } else { 0 };
-        is_there
+        let is_match = self.rest().starts_with(text);
+        self.offset += if is_match { text.len() } else { 0 };
+        is_match
     }
 
-    pub(super) fn take_while(&mut self, goes_on: impl Fn(char) -> bool) -> &'a str {
+    pub(super) fn take_while(&mut self, predicate: impl Fn(char) -> bool) -> &'a str {
         let rest = self.rest();
-        let taken = &rest[..rest.find(|next| !goes_on(next)).unwrap_or(rest.len())];
-        self.at += taken.len();
+        let taken = &rest[..rest.find(|next| !predicate(next)).unwrap_or(rest.len())];
+        self.offset += taken.len();
         taken
     }
 
-    /// Skips blanks and a comment.
-    fn blanks(&mut self) {
+    /// Skips spaces, tabs, line continuations and a comment.
+    fn skip_blanks(&mut self) {
         while self.take(" ") || self.take("\t") || self.take("\\\n") {}
         if self.take("#") {
             self.take_while(|next| next != '\n');
         }
     }
 
-    /// Skips these and line ends, with the here-documents that begin there.
-    fn lines(&mut self) {
-        self.blanks();
+    /// Skips whitespace, comments and line breaks, including the here-documents that start after a
+    /// line break.
+    fn skip_blank_lines(&mut self) {
+        self.skip_blanks();
         while self.take("\n") {
-            for last in std::mem::take(&mut self.documents) {
+            for terminator in std::mem::take(&mut self.pending_heredocs) {
                 while !self.rest().is_empty()
-                    && self.take_while(|next| next != '\n').trim_start_matches('\t') != last
+                    && self.take_while(|next| next != '\n').trim_start_matches('\t') != terminator
                 {
                     self.take("\n");
                 }
             }
-            self.blanks();
+            self.skip_blanks();
         }
     }
 
-    /// The next word as it is written, to be compared with reserved ones.
-    fn peek(&mut self) -> &'a str {
-        self.blanks();
+    /// Skips whitespace, and returns the next word without consuming or expanding it. The caller
+    /// compares the word with reserved words.
+    fn peek_word(&mut self) -> &'a str {
+        self.skip_blanks();
         self.rest().split(|next| DELIMITERS.contains(next)).next().unwrap_or_default()
     }
 
-    fn keyword(&mut self, word: &str) -> bool {
-        self.peek() == word && self.take(word)
+    fn take_keyword(&mut self, word: &str) -> bool {
+        self.peek_word() == word && self.take(word)
     }
 
-    fn operator(&mut self, operator: &str) -> bool {
-        self.blanks();
+    fn take_operator(&mut self, operator: &str) -> bool {
+        self.skip_blanks();
         self.take(operator)
     }
 
-    /// All statements to the end of the text.
-    pub(super) fn all(&mut self) -> Parsed<Node> {
-        let list = self.list()?;
+    /// Parses all statements up to the end of the text.
+    pub(super) fn parse_all(&mut self) -> ParseResult<Node> {
+        let list = self.parse_list()?;
         if self.rest().is_empty() { Ok(list) } else { self.expected("a command") }
     }
 
-    /// Statements, and the word or parenthesis that closes them.
-    pub(super) fn list_to(&mut self, closer: &str) -> Parsed<Node> {
-        let list = self.list()?;
-        let is_closed = if closer == ")" { self.take(closer) } else { self.keyword(closer) };
+    /// Parses a list of statements, and consumes the keyword or parenthesis `closer` that ends the
+    /// list.
+    pub(super) fn parse_list_until(&mut self, closer: &str) -> ParseResult<Node> {
+        let list = self.parse_list()?;
+        let is_closed = if closer == ")" { self.take(closer) } else { self.take_keyword(closer) };
         if is_closed { Ok(list) } else { self.expected(&format!("`{closer}`")) }
     }
 
-    fn list(&mut self) -> Parsed<Node> {
-        let (start, mut statements) = (self.at, Vec::new());
-        self.lines();
+    fn parse_list(&mut self) -> ParseResult<Node> {
+        let (start, mut statements) = (self.offset, Vec::new());
+        self.skip_blank_lines();
         let ends_case = |rest: &str| rest.starts_with(";;") || rest.starts_with(";&");
-        while !(CLOSERS.contains(&self.peek())
+        while !(CLOSING_KEYWORDS.contains(&self.peek_word())
             || matches!(self.rest().chars().next(), None | Some(')'))
             || ends_case(self.rest()))
         {
-            let start = self.at;
-            let mut statement = self.and_or()?;
-            if self.operator("&") {
-                statement = self.node(Kind::Background, start, "", vec![statement]);
+            let start = self.offset;
+            let mut statement = self.parse_and_or()?;
+            if self.take_operator("&") {
+                statement = self.make_node(NodeKind::Background, start, "", vec![statement]);
             } else if !ends_case(self.rest()) {
                 self.take(";");
             }
-            self.lines();
-            statements.push(self.node(Kind::List, start, "", vec![statement]));
+            self.skip_blank_lines();
+            statements.push(self.make_node(NodeKind::List, start, "", vec![statement]));
         }
-        Ok(self.node(Kind::List, start, "", statements))
+        Ok(self.make_node(NodeKind::List, start, "", statements))
     }
 
-    /// Runs `read` one level further down.
-    pub(super) fn nested(&mut self, read: impl Fn(&mut Self) -> Parsed<Node>) -> Parsed<Node> {
+    /// Calls `parse` one nesting level deeper. Fails if the maximum depth is reached.
+    pub(super) fn parse_nested(
+        &mut self,
+        parse: impl Fn(&mut Self) -> ParseResult<Node>,
+    ) -> ParseResult<Node> {
         if self.depth == MAX_DEPTH {
             return self.expected("less nesting");
         }
         self.depth += 1;
-        let node = read(self);
+        let node = parse(self);
         self.depth -= 1;
         node
     }
 
-    fn and_or(&mut self) -> Parsed<Node> {
-        let (start, mut left) = (self.at, self.pipeline()?);
+    fn parse_and_or(&mut self) -> ParseResult<Node> {
+        let (start, mut left) = (self.offset, self.parse_pipeline()?);
         for _ in 0..MAX_DEPTH {
             let kind = match () {
-                () if self.operator("&&") => Kind::And,
-                () if self.operator("||") => Kind::Or,
+                () if self.take_operator("&&") => NodeKind::And,
+                () if self.take_operator("||") => NodeKind::Or,
                 () => return Ok(left),
             };
-            self.lines();
-            let parts = vec![left, self.pipeline()?];
-            left = self.node(kind, start, "", parts);
+            self.skip_blank_lines();
+            let parts = vec![left, self.parse_pipeline()?];
+            left = self.make_node(kind, start, "", parts);
         }
         self.expected("a shorter chain of commands")
     }
 
-    fn pipeline(&mut self) -> Parsed<Node> {
-        let start = self.at;
-        for (word, kind) in [("!", Kind::Not), ("time", Kind::Unknown)] {
-            if self.keyword(word) {
-                let parts = vec![self.nested(Self::pipeline)?];
-                return Ok(self.node(kind, start, &format!("`{word}`"), parts));
+    fn parse_pipeline(&mut self) -> ParseResult<Node> {
+        let start = self.offset;
+        for (word, kind) in [("!", NodeKind::Not), ("time", NodeKind::Unknown)] {
+            if self.take_keyword(word) {
+                let parts = vec![self.parse_nested(Self::parse_pipeline)?];
+                return Ok(self.make_node(kind, start, &format!("`{word}`"), parts));
             }
         }
-        let (mut kind, mut parts) = (Kind::Pipeline, vec![self.nested(Self::command)?]);
-        self.blanks();
+        let (mut kind, mut parts) =
+            (NodeKind::Pipeline, vec![self.parse_nested(Self::parse_command)?]);
+        self.skip_blanks();
         while !self.rest().starts_with("||") && self.take("|") {
-            kind = if self.take("&") { Kind::Unknown } else { kind };
-            self.lines();
-            parts.push(self.nested(Self::command)?);
-            self.blanks();
+            kind = if self.take("&") { NodeKind::Unknown } else { kind };
+            self.skip_blank_lines();
+            parts.push(self.parse_nested(Self::parse_command)?);
+            self.skip_blanks();
         }
-        Ok(if parts.len() == 1 { parts.remove(0) } else { self.node(kind, start, "`|&`", parts) })
+        Ok(if parts.len() == 1 {
+            parts.remove(0)
+        } else {
+            self.make_node(kind, start, "`|&`", parts)
+        })
     }
 
-    fn command(&mut self) -> Parsed<Node> {
-        self.blanks();
-        let (start, mut redirections) = (self.at, Vec::new());
-        let command = match self.compound()? {
+    fn parse_command(&mut self) -> ParseResult<Node> {
+        self.skip_blanks();
+        let (start, mut redirections) = (self.offset, Vec::new());
+        let command = match self.parse_compound()? {
             Some(compound) => compound,
-            None => self.simple(&mut redirections)?,
+            None => self.parse_simple_command(&mut redirections)?,
         };
-        while let Some(redirection) = self.redirection()? {
+        while let Some(redirection) = self.parse_redirection()? {
             redirections.push(redirection);
         }
         if redirections.is_empty() {
             return Ok(command);
         }
         redirections.insert(0, command);
-        Ok(self.node(Kind::Redirected, start, "", redirections))
+        Ok(self.make_node(NodeKind::Redirected, start, "", redirections))
     }
 
-    fn compound(&mut self) -> Parsed<Option<Node>> {
-        let (start, word) = (self.at, self.peek());
+    fn parse_compound(&mut self) -> ParseResult<Option<Node>> {
+        let (start, word) = (self.offset, self.peek_word());
         let (kind, text, parts) = match word {
-            "" if self.arithmetic() => (Kind::Unknown, "arithmetic", Vec::new()),
-            "" if self.take("(") => (Kind::Subshell, "", vec![self.list_to(")")?]),
-            "{" if self.take(word) => (Kind::List, "", vec![self.list_to("}")?]),
-            "if" if self.take(word) => (Kind::If, "", self.branches()?),
-            "while" | "until" if self.take(word) => {
-                (Kind::Loop, word, vec![self.list_to("do")?, self.list_to("done")?])
-            }
-            "for" if self.take(word) => self.for_loop()?,
-            "case" if self.take(word) => (Kind::Unknown, "`case`", self.cases()?),
-            "[[" if self.take(word) => (Kind::Condition, "", self.condition()?),
+            "" if self.skip_arithmetic() => (NodeKind::Unknown, "arithmetic", Vec::new()),
+            "" if self.take("(") => (NodeKind::Subshell, "", vec![self.parse_list_until(")")?]),
+            "{" if self.take(word) => (NodeKind::List, "", vec![self.parse_list_until("}")?]),
+            "if" if self.take(word) => (NodeKind::If, "", self.parse_if_branches()?),
+            "while" | "until" if self.take(word) => (
+                NodeKind::Loop,
+                word,
+                vec![self.parse_list_until("do")?, self.parse_list_until("done")?],
+            ),
+            "for" if self.take(word) => self.parse_for_loop()?,
+            "case" if self.take(word) => (NodeKind::Unknown, "`case`", self.parse_case()?),
+            "[[" if self.take(word) => (NodeKind::Condition, "", self.parse_condition()?),
             _ => {
-                let (is_declared, name) = (self.keyword("function"), self.peek());
+                let (is_declared, name) = (self.take_keyword("function"), self.peek_word());
                 self.take(name);
-                let has_parentheses = self.operator("(") && self.operator(")");
+                let has_parentheses = self.take_operator("(") && self.take_operator(")");
                 if name.is_empty() || name.contains(['=', '$']) || !(is_declared || has_parentheses)
                 {
-                    self.at = start;
+                    self.offset = start;
                     return Ok(None);
                 }
-                self.lines();
-                (Kind::Function, name, vec![self.nested(Self::command)?])
+                self.skip_blank_lines();
+                (NodeKind::Function, name, vec![self.parse_nested(Self::parse_command)?])
             }
         };
-        Ok(Some(self.node(kind, start, text, parts)))
+        Ok(Some(self.make_node(kind, start, text, parts)))
     }
 
-    /// Skips `((…))`. As in bash, `((a); b)` is two subshells.
-    pub(super) fn arithmetic(&mut self) -> bool {
-        let start = self.at;
-        let is_it = self.take("(") && self.balanced('(', ')') && self.take(")");
-        self.at = if is_it { self.at } else { start };
-        is_it
+    /// Skips an arithmetic expression `((…))`, and returns whether there was one. As in bash,
+    /// `((a); b)` is two subshells and is not skipped.
+    pub(super) fn skip_arithmetic(&mut self) -> bool {
+        let start = self.offset;
+        let is_arithmetic = self.take("(") && self.skip_balanced('(', ')') && self.take(")");
+        self.offset = if is_arithmetic { self.offset } else { start };
+        is_arithmetic
     }
 
-    /// Skips from `open` to the `close` that belongs to it, if both are there.
-    pub(super) fn balanced(&mut self, open: char, close: char) -> bool {
+    /// Skips from the bracket `open` to the matching bracket `close`. Returns false and skips
+    /// nothing if either bracket is missing.
+    pub(super) fn skip_balanced(&mut self, open: char, close: char) -> bool {
         let mut depth = 0;
         let length = self.rest().starts_with(open).then(|| {
             self.rest().find(|next| {
@@ -305,128 +339,138 @@ impl<'a> Parser<'a> {
                 depth == 0
             })
         });
-        length.flatten().inspect(|length| self.at += length + 1).is_some()
+        length.flatten().inspect(|length| self.offset += length + 1).is_some()
     }
 
-    fn branches(&mut self) -> Parsed<Vec<Node>> {
-        let mut parts = vec![self.list_to("then")?, self.list()?];
-        if self.keyword("elif") {
-            parts.push(self.nested(|inner| {
-                let (start, branches) = (inner.at, inner.branches()?);
-                Ok(inner.node(Kind::If, start, "", branches))
+    fn parse_if_branches(&mut self) -> ParseResult<Vec<Node>> {
+        let mut parts = vec![self.parse_list_until("then")?, self.parse_list()?];
+        if self.take_keyword("elif") {
+            parts.push(self.parse_nested(|inner| {
+                let (start, branches) = (inner.offset, inner.parse_if_branches()?);
+                Ok(inner.make_node(NodeKind::If, start, "", branches))
             })?);
-        } else if self.keyword("else") {
-            parts.push(self.list_to("fi")?);
-        } else if !self.keyword("fi") {
+        } else if self.take_keyword("else") {
+            parts.push(self.parse_list_until("fi")?);
+        } else if !self.take_keyword("fi") {
             return self.expected("`fi`");
         }
         Ok(parts)
     }
 
-    fn for_loop(&mut self) -> Parsed<(Kind, &'a str, Vec<Node>)> {
-        let (name, mut parts) = (self.peek(), Vec::new());
+    fn parse_for_loop(&mut self) -> ParseResult<(NodeKind, &'a str, Vec<Node>)> {
+        let (name, mut parts) = (self.peek_word(), Vec::new());
         self.take(name);
-        self.arithmetic();
-        self.lines();
-        let has_words = self.keyword("in");
-        while has_words && !self.peek().is_empty() {
-            parts.push(self.word()?);
+        self.skip_arithmetic();
+        self.skip_blank_lines();
+        let has_words = self.take_keyword("in");
+        while has_words && !self.peek_word().is_empty() {
+            parts.push(self.parse_word()?);
         }
         self.take(";");
-        self.list_to("do")?;
-        parts.insert(0, self.list_to("done")?);
-        let (kind, text) =
-            if has_words { (Kind::For, name) } else { (Kind::Unknown, "`for` without `in`") };
+        self.parse_list_until("do")?;
+        parts.insert(0, self.parse_list_until("done")?);
+        let (kind, text) = if has_words {
+            (NodeKind::For, name)
+        } else {
+            (NodeKind::Unknown, "`for` without `in`")
+        };
         Ok((kind, text, parts))
     }
 
-    fn cases(&mut self) -> Parsed<Vec<Node>> {
-        self.blanks();
-        let mut parts = vec![self.word()?];
-        self.lines();
-        self.keyword("in");
-        self.lines();
-        while !self.keyword("esac") {
+    fn parse_case(&mut self) -> ParseResult<Vec<Node>> {
+        self.skip_blanks();
+        let mut parts = vec![self.parse_word()?];
+        self.skip_blank_lines();
+        self.take_keyword("in");
+        self.skip_blank_lines();
+        while !self.take_keyword("esac") {
             self.take("(");
-            while !self.operator(")") {
-                self.operator("|");
-                self.blanks();
-                self.word()?;
+            while !self.take_operator(")") {
+                self.take_operator("|");
+                self.skip_blanks();
+                self.parse_word()?;
             }
-            parts.push(self.list()?);
+            parts.push(self.parse_list()?);
             self.take_while(|next| ";&".contains(next));
-            self.lines();
+            self.skip_blank_lines();
         }
         Ok(parts)
     }
 
-    fn condition(&mut self) -> Parsed<Vec<Node>> {
+    fn parse_condition(&mut self) -> ParseResult<Vec<Node>> {
         let mut words = Vec::new();
-        while !self.keyword("]]") {
-            let start = self.at;
+        while !self.take_keyword("]]") {
+            let start = self.offset;
             words.push(match self.take_while(|next| "&|<>()".contains(next)) {
-                "" => self.word()?,
-                operator => self.node(Kind::Bare, start, operator, Vec::new()),
+                "" => self.parse_word()?,
+                operator => self.make_node(NodeKind::Bare, start, operator, Vec::new()),
             });
-            self.lines();
+            self.skip_blank_lines();
         }
         Ok(words)
     }
 
-    fn simple(&mut self, redirections: &mut Vec<Node>) -> Parsed<Node> {
-        let (start, mut parts) = (self.at, Vec::<Node>::new());
+    fn parse_simple_command(&mut self, redirections: &mut Vec<Node>) -> ParseResult<Node> {
+        let (start, mut parts) = (self.offset, Vec::<Node>::new());
         loop {
-            if let Some(redirection) = self.redirection()? {
+            if let Some(redirection) = self.parse_redirection()? {
                 redirections.push(redirection);
-            } else if !self.peek().is_empty() || self.is_at_process() {
-                // As in bash, the arguments of `export` and `local` are assignments, too.
-                let mut words = parts.iter().filter(|part| part.kind != Kind::Assignment);
-                let name = words.next().map(|word| &self.text[word.at.clone()]);
+            } else if !self.peek_word().is_empty() || self.is_at_process_substitution() {
+                // As in bash, also parse the arguments of `export`, `local` and `declare` as
+                // assignments.
+                let mut words = parts.iter().filter(|part| part.kind != NodeKind::Assignment);
+                let name = words.next().map(|word| &self.text[word.byte_range.clone()]);
                 let may_assign = matches!(name, None | Some("export" | "local" | "declare"));
-                let assignment = if may_assign { self.assignment()? } else { None };
-                parts.push(assignment.map_or_else(|| self.word(), Ok)?);
+                let assignment = if may_assign { self.parse_assignment()? } else { None };
+                parts.push(assignment.map_or_else(|| self.parse_word(), Ok)?);
             } else if parts.is_empty() && redirections.is_empty() {
                 return self.expected("a command");
             } else {
-                return Ok(self.node(Kind::Command, start, "", parts));
+                return Ok(self.make_node(NodeKind::Command, start, "", parts));
             }
         }
     }
 
-    fn assignment(&mut self) -> Parsed<Option<Node>> {
-        let (start, name) = (self.at, self.name());
+    fn parse_assignment(&mut self) -> ParseResult<Option<Node>> {
+        let (start, name) = (self.offset, self.take_variable_name());
         let appends = self.take("+");
         if name.is_empty() || !self.take("=") {
-            self.at = start;
+            self.offset = start;
             return Ok(None);
         }
         let mut parts = Vec::new();
-        parts.extend(appends.then(|| self.node(Kind::Variable, start, name, Vec::new())));
-        if self.balanced('(', ')') {
-            parts.push(self.node(Kind::Unknown, start, "an array", Vec::new()));
+        parts.extend(appends.then(|| self.make_node(NodeKind::Variable, start, name, Vec::new())));
+        if self.skip_balanced('(', ')') {
+            parts.push(self.make_node(NodeKind::Unknown, start, "an array", Vec::new()));
         } else if self.rest().starts_with(|next| !DELIMITERS.contains(next)) {
-            parts.push(self.word()?);
+            parts.push(self.parse_word()?);
         }
-        Ok(Some(self.node(Kind::Assignment, start, name, parts)))
+        Ok(Some(self.make_node(NodeKind::Assignment, start, name, parts)))
     }
 
-    fn redirection(&mut self) -> Parsed<Option<Node>> {
-        self.blanks();
-        let (start, number) = (self.at, self.take_while(|next| next.is_ascii_digit()));
-        let is_next = |it: &&str| {
-            (number.is_empty() || !it.starts_with('&')) && {
-                !self.is_at_process() && self.take(it)
+    fn parse_redirection(&mut self) -> ParseResult<Option<Node>> {
+        self.skip_blanks();
+        let (start, number) = (self.offset, self.take_while(|next| next.is_ascii_digit()));
+        let is_next = |candidate: &&str| {
+            (number.is_empty() || !candidate.starts_with('&')) && {
+                !self.is_at_process_substitution() && self.take(candidate)
             }
         };
         let Some(operator) = REDIRECTIONS.into_iter().find(is_next) else {
-            self.at = start;
+            self.offset = start;
             return Ok(None);
         };
-        self.blanks();
-        let target = self.word()?;
+        self.skip_blanks();
+        let target = self.parse_word()?;
         if matches!(operator, "<<" | "<<-") {
-            self.documents.push(self.text[target.at.clone()].replace(['\'', '"', '\\'], ""));
+            self.pending_heredocs
+                .push(self.text[target.byte_range.clone()].replace(['\'', '"', '\\'], ""));
         }
-        Ok(Some(self.node(Kind::Redirection, start, &format!("{number}{operator}"), vec![target])))
+        Ok(Some(self.make_node(
+            NodeKind::Redirection,
+            start,
+            &format!("{number}{operator}"),
+            vec![target],
+        )))
     }
 }

@@ -1,4 +1,4 @@
-//! Outputs of a node, and their effects.
+//! Handles the outputs that a node reports to the judge, such as RPCs, results and log lines.
 
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -19,29 +19,30 @@ use protocol::probe::ThreadStep;
 use protocol::trace::TraceEvent;
 use protocol::{Cause, Failure, FailureKind};
 
-use super::{Node, Ready};
+use super::{Capabilities, Node};
 use crate::outcome;
 
-/// The most busy threads that a run tells of.
-const MOST_BUSY: usize = 20;
+/// Maximum number of busy-waiting threads that a run reports.
+const MAX_BUSY_THREADS: usize = 20;
 
-/// A call that fails after so long has waited for a time that the network drew at random.
+/// An RPC that fails after at least this time has waited for a random timeout of the network.
 const LONG_TIMEOUT: Duration = Duration::from_secs(1);
-/// Such a failure waits up to so long for the node's next turn. A leader with unreachable peers
-/// would otherwise get an extra turn for each heartbeat, and do nothing in it.
+/// Maximum time by which the failure of a timed-out RPC is delayed, so that it is delivered when
+/// the node runs anyway. Without this delay, a leader with unreachable peers would be woken
+/// needlessly once for each heartbeat.
 const TIMEOUT_SLACK: Duration = Duration::from_millis(100);
 
 impl Node {
-    /// Handles an output of the node.
-    pub(super) fn take(self: &Arc<Self>, output: Output, launch: &Launch) {
+    /// Handles one output of the node.
+    pub(super) fn handle_output(self: &Arc<Self>, output: Output, launch: &Launch) {
         match output {
             Output::Ready { methods, features } => {
                 self.inbox().calls.remove(&MAKING);
-                let _ = self.ready.set(Ready { methods, features });
-                self.is_made.set(true);
+                let _ = self.capabilities.set(Capabilities { methods, features });
+                self.has_object.set(true);
             }
             Output::Absent => {
-                self.is_made.set(false);
+                self.has_object.set(false);
             }
             Output::Returned { id, value } => {
                 let caller = self.inbox().calls.remove(&id);
@@ -56,7 +57,7 @@ impl Node {
                 }
             }
             Output::Send { id, to, method, body, within } => {
-                self.send(id, self.peer(to, launch).clone(), method, body, within);
+                self.send_rpc(id, self.peer(to, launch).clone(), method, body, within);
             }
             Output::Post { to, method, body } => self.peer(to, launch).post(&method, body),
             Output::Save(state) => launch.storage.save(state),
@@ -85,15 +86,18 @@ impl Node {
             Output::Clue(clue) => labrt::diagnosis::add_clue(clue),
             Output::Note(note) => world::note(note),
             Output::Busy { thread, at } => {
-                let mut busy = self.common.busy.lock();
-                if busy.len() < MOST_BUSY && !busy.iter().any(|known| known.thread == thread) {
+                let mut busy = self.common.busy_threads.lock();
+                if busy.len() < MAX_BUSY_THREADS
+                    && !busy.iter().any(|reported| reported.thread == thread)
+                {
                     busy.push(Busy { thread, at });
                 }
             }
             Output::Verdict { kind, message, location, details } => {
-                world::end(outcome::found_by_runtime(kind, message, location, details));
+                world::end(outcome::runtime_failure(kind, message, location, details));
             }
-            // The verdict comes next; and who looks at its threads takes the answer himself.
+            // Nothing to do here. `Ends` only announces the verdict that follows, and
+            // `Node::threads` reads the `Threads` output itself.
             Output::Ends | Output::Threads(_) => {}
         }
     }
@@ -105,9 +109,11 @@ impl Node {
         })
     }
 
-    /// Carries a request to a peer, and the reply back, on a thread of its own. It works for
-    /// whoever made the call within which the request was sent.
-    fn send(
+    /// Spawns a thread that sends the node's RPC to `peer` and passes the reply back to the node.
+    ///
+    /// `within` is the ID of the judge's call during which the node sent the RPC. The new thread is
+    /// marked as working for the thread that made that call.
+    fn send_rpc(
         self: &Arc<Self>,
         id: u32,
         peer: ClientEnd,
@@ -120,10 +126,10 @@ impl Node {
         let thread = Builder::new().name("call");
         let thread = caller.into_iter().fold(thread, Builder::works_for);
         thread.spawn(move || {
-            let sent = machine::elapsed();
+            let sent_at = machine::elapsed();
             let result = answer::encoded(peer.exchange(&method, body));
             let now = machine::elapsed();
-            if result.is_err() && now >= sent + LONG_TIMEOUT {
+            if result.is_err() && now >= sent_at + LONG_TIMEOUT {
                 node.post_by(now + TIMEOUT_SLACK, Event::Reply { id, result });
             } else {
                 node.post(|_, _| Event::Reply { id, result });
@@ -131,46 +137,49 @@ impl Node {
         });
     }
 
-    /// Ends the run: the process has ended without a word, or does not speak the protocol.
-    pub(super) fn died(&self, why: &Broken) -> ! {
-        if matches!(why, Broken::Closed) {
-            let how = host::stand_still(|| {
-                let how = self.common.spawner.how(self.life);
+    /// Ends the run because the node's process exited without a verdict or violated the protocol.
+    pub(super) fn fail_run(&self, reason: &Broken) -> ! {
+        if matches!(reason, Broken::Closed) {
+            let exit_status = host::stand_still(|| {
+                let exit_status = self.common.spawner.how(self.life);
                 self.printed.pass_on();
-                how
+                exit_status
             });
-            match how {
+            match exit_status {
                 Ok(order::NEVER_BEGAN) => {
-                    let _ = self.common.cause.set(Cause::Refused);
-                    let why = format!("the run has no process left for {}", self.name);
-                    world::end(Failure::new(FailureKind::Crash, why))
+                    let _ = self.common.loss_cause.set(Cause::Refused);
+                    let message = format!("the run has no process left for {}", self.name);
+                    world::end(Failure::new(FailureKind::Crash, message))
                 }
-                Ok(status) => host::stand_still(|| follow(status)),
+                Ok(status) => host::stand_still(|| exit_like_node(status)),
                 Err(error) => {
-                    let _ = self.common.cause.set(Cause::Killed);
+                    let _ = self.common.loss_cause.set(Cause::Killed);
                     self.broke(&error.to_string())
                 }
             }
         }
-        match why {
-            // It is our own word.
+        match reason {
+            // The judge itself creates this error if a node prints too much, so show its message
+            // unchanged.
             Broken::Pipe(error) if error.kind() == ErrorKind::QuotaExceeded => {
                 self.broke(&error.to_string())
             }
-            _ => self.broke(&why.to_string()),
+            _ => self.broke(&reason.to_string()),
         }
     }
 }
 
-/// The failure of a node that breaks the protocol.
-pub(super) fn broken(name: &str, why: &str) -> Failure {
-    let message = format!("the process of {name} broke the node protocol: {why}");
+/// Returns the failure for a node that violates the protocol.
+pub(super) fn protocol_violation(name: &str, reason: &str) -> Failure {
+    let message = format!("the process of {name} broke the node protocol: {reason}");
     Failure::new(FailureKind::Crash, message)
 }
 
-/// Ends the run as a node ended that said nothing: without a record, and with the same status.
-/// Whoever waits for this process then sees what there is to see. The world must stand still.
-fn follow(status: i32) -> ! {
+/// Exits this process without a record, with the same exit code or signal as a node that exited
+/// without a verdict. The parent process then sees how the node ended.
+///
+/// The simulation must be paused during this call.
+fn exit_like_node(status: i32) -> ! {
     if libc::WIFEXITED(status) {
         exit_now(libc::WEXITSTATUS(status));
     }

@@ -1,7 +1,8 @@
-//! `mapreduce bench`: how fast a job is, compared with the sequential runner.
+//! Implements `mapreduce bench`, which compares the speed of a distributed job with the sequential
+//! runner.
 //!
-//! Both are whole processes of this program on the same files, one after the other and in turn, so
-//! that whatever else the machine does hits both alike.
+//! Each measurement runs this program as a subprocess on the same input files. The two variants
+//! alternate, so that other load on the machine affects both equally.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,23 +12,30 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use super::cli::BenchArgs;
-use super::exit::{Result, Stop};
+use super::exit::{CommandError, Result};
 
 pub(crate) fn bench(args: BenchArgs) -> Result {
-    let folder = tempfile::tempdir().map_err(Stop::failed)?;
-    let files = write_inputs(folder.path(), &args).map_err(Stop::failed)?;
+    let folder = tempfile::tempdir().map_err(CommandError::failed)?;
+    let files = write_inputs(folder.path(), &args).map_err(CommandError::failed)?;
     let workers = args.workers.to_string();
-    let (mut sequential, mut run) = (Vec::new(), Vec::new());
+    let (mut sequential_times, mut run_times) = (Vec::new(), Vec::new());
     for _ in 0..args.rounds {
-        sequential.push(time(&["sequential", "--app", "wc"], &folder.path().join("a"), &files)?);
-        let words = ["run", "--app", "wc", "--workers", &workers];
-        run.push(time(&words, &folder.path().join("b"), &files)?);
+        sequential_times.push(time_subcommand(
+            &["sequential", "--app", "wc"],
+            &folder.path().join("a"),
+            &files,
+        )?);
+        let run_args = ["run", "--app", "wc", "--workers", &workers];
+        run_times.push(time_subcommand(&run_args, &folder.path().join("b"), &files)?);
     }
-    if lines(&folder.path().join("a"))? != lines(&folder.path().join("b"))? {
-        return Err(Stop::failed("the two do not have the same output"));
+    if sorted_output_lines(&folder.path().join("a"))?
+        != sorted_output_lines(&folder.path().join("b"))?
+    {
+        return Err(CommandError::failed("the two do not have the same output"));
     }
-    let ratios = sequential.iter().zip(&run).map(|(a, b)| a.as_secs_f64() / b.as_secs_f64());
-    let seconds = run.iter().map(Duration::as_secs_f64);
+    let ratios =
+        sequential_times.iter().zip(&run_times).map(|(a, b)| a.as_secs_f64() / b.as_secs_f64());
+    let seconds = run_times.iter().map(Duration::as_secs_f64);
     println!(
         "{}",
         json!({
@@ -38,7 +46,8 @@ pub(crate) fn bench(args: BenchArgs) -> Result {
     Ok(())
 }
 
-/// Books, all of the same length.
+/// Writes generated books of equal length to `folder`, and returns their paths. Also creates the
+/// two output folders.
 fn write_inputs(folder: &Path, args: &BenchArgs) -> std::io::Result<Vec<PathBuf>> {
     fs::create_dir(folder.join("a"))?;
     fs::create_dir(folder.join("b"))?;
@@ -51,19 +60,23 @@ fn write_inputs(folder: &Path, args: &BenchArgs) -> std::io::Result<Vec<PathBuf>
     (0..args.files).map(write).collect()
 }
 
-/// How long this program takes for `words`.
-fn time(words: &[&str], output: &Path, files: &[PathBuf]) -> Result<Duration> {
-    let program = std::env::current_exe().map_err(Stop::failed)?;
+/// Runs this program with the arguments `args`, and returns the elapsed wall-clock time.
+fn time_subcommand(args: &[&str], output: &Path, files: &[PathBuf]) -> Result<Duration> {
+    let program = std::env::current_exe().map_err(CommandError::failed)?;
     let mut command = Command::new(program);
-    command.args(words).arg("--output").arg(output).args(files);
+    command.args(args).arg("--output").arg(output).args(files);
     let start = Instant::now();
-    let status = command.status().map_err(Stop::failed)?;
-    let time = start.elapsed();
-    if status.success() { Ok(time) } else { Err(Stop::failed(format!("{words:?}: {status}"))) }
+    let status = command.status().map_err(CommandError::failed)?;
+    let elapsed = start.elapsed();
+    if status.success() {
+        Ok(elapsed)
+    } else {
+        Err(CommandError::failed(format!("{args:?}: {status}")))
+    }
 }
 
-/// The lines of all output in `folder`, sorted.
-fn lines(folder: &Path) -> Result<Vec<String>> {
+/// Returns the sorted lines of all output files in `folder`.
+fn sorted_output_lines(folder: &Path) -> Result<Vec<String>> {
     let read = || {
         let mut lines = Vec::new();
         for entry in fs::read_dir(folder)? {
@@ -72,15 +85,15 @@ fn lines(folder: &Path) -> Result<Vec<String>> {
         lines.sort();
         Ok::<_, std::io::Error>(lines)
     };
-    read().map_err(Stop::failed)
+    read().map_err(CommandError::failed)
 }
 
-fn median(mut figures: Vec<f64>) -> f64 {
-    figures.sort_by(f64::total_cmp);
-    let middle = figures.len() / 2;
-    if figures.len() % 2 == 1 {
-        figures[middle]
+fn median(mut values: Vec<f64>) -> f64 {
+    values.sort_by(f64::total_cmp);
+    let middle = values.len() / 2;
+    if values.len() % 2 == 1 {
+        values[middle]
     } else {
-        f64::midpoint(figures[middle - 1], figures[middle])
+        f64::midpoint(values[middle - 1], values[middle])
     }
 }

@@ -1,4 +1,4 @@
-//! The command line: subcommands, flags and their values.
+//! Defines the subcommands and flags of the command line, and parses the values of the flags.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,14 +14,14 @@ use super::exit;
 /// Runs MapReduce jobs on this machine: a coordinator and its workers, or one process that does one
 /// task after the other.
 #[derive(Debug, Parser)]
-#[command(name = "mapreduce", version, about, max_term_width = 100, after_help = exit::HELP)]
+#[command(name = "mapreduce", version, about, max_term_width = 100, after_help = exit::HELP_TEXT)]
 pub(crate) struct Cli {
     /// The subcommand.
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
-/// The subcommands.
+/// The subcommands of `mapreduce`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a job: a coordinator and worker processes; leaves mr-out-0, mr-out-1, …
@@ -119,18 +119,18 @@ pub(crate) struct AppArgs {
     #[arg(long, short, value_name = "APP")]
     pub(crate) app: App,
     /// Memory that a process uses beside one input file, before it goes to files
-    #[arg(long, value_name = "SIZE", default_value = "64MiB", value_parser = memory)]
+    #[arg(long, value_name = "SIZE", default_value = "64MiB", value_parser = parse_memory_size)]
     pub(crate) memory: usize,
 }
 
 impl AppArgs {
-    /// For a worker.
+    /// Returns the worker options that these flags specify.
     pub(crate) fn worker_options(self) -> WorkerOptions {
         WorkerOptions { memory: self.memory, application: self.app.name() }
     }
 }
 
-/// The applications.
+/// The built-in applications that `--app` can select.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum App {
     /// How often each word occurs
@@ -142,7 +142,7 @@ pub(crate) enum App {
 }
 
 impl App {
-    /// Returns the application.
+    /// Returns the implementation of the selected application.
     pub(crate) fn application(self) -> &'static dyn Application {
         match self {
             Self::Wc => &WordCount,
@@ -151,7 +151,7 @@ impl App {
         }
     }
 
-    /// Returns the name of the application in a command line.
+    /// Returns the name that selects this application on the command line.
     pub(crate) fn name(self) -> String {
         let value = self.to_possible_value();
         value.map(|value| value.get_name().to_owned()).unwrap_or_default()
@@ -166,7 +166,7 @@ pub(crate) struct JobArgs {
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) reduces: u32,
     /// How long after it was handed out a task that is not finished goes to another worker
-    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = time)]
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_positive_duration)]
     pub(crate) reissue_after: Duration,
     /// Give workers that would have to wait a copy of the task that another one has been running
     /// for longest
@@ -181,8 +181,9 @@ pub(crate) struct JobArgs {
 }
 
 impl JobArgs {
-    /// The job, at a place.
-    pub(crate) fn job(self, place: &PlaceArgs) -> (Job, Options) {
+    /// Converts these flags to a `Job` and its `Options`. `place` specifies the job's folder and
+    /// socket.
+    pub(crate) fn into_job(self, place: &PlaceArgs) -> (Job, Options) {
         let options = Options { backup_tasks: self.backup_tasks, keep_intermediate: self.keep };
         let Workplace { folder, socket } = place.workplace();
         let Self { files, reduces, reissue_after, .. } = self;
@@ -202,7 +203,8 @@ pub(crate) struct PlaceArgs {
 }
 
 impl PlaceArgs {
-    /// Resolved.
+    /// Returns the folder and the socket path. The socket defaults to `mr.sock` in the output
+    /// folder.
     pub(crate) fn workplace(&self) -> Workplace {
         let folder = self.output.clone();
         let socket = self.socket.clone().unwrap_or_else(|| folder.join("mr.sock"));
@@ -210,8 +212,8 @@ impl PlaceArgs {
     }
 }
 
-/// A size: at least 1 MiB.
-fn memory(text: &str) -> Result<usize, &'static str> {
+/// Parses a memory size, which must be at least 1 MiB.
+fn parse_memory_size(text: &str) -> Result<usize, &'static str> {
     let size: ByteSize = text.parse().map_err(|_| "expected a size such as 64MiB or 2GB")?;
     if size < ByteSize::mib(1) {
         return Err("expected at least 1MiB");
@@ -219,8 +221,8 @@ fn memory(text: &str) -> Result<usize, &'static str> {
     usize::try_from(size.as_u64()).map_err(|_| "more than this machine can address")
 }
 
-/// A time: above 0.
-fn time(text: &str) -> Result<Duration, &'static str> {
+/// Parses a duration, which must be greater than zero.
+fn parse_positive_duration(text: &str) -> Result<Duration, &'static str> {
     match humantime::parse_duration(text) {
         Ok(time) if !time.is_zero() => Ok(time),
         _ => Err("expected a time above 0, such as 10s or 500ms"),
@@ -240,9 +242,9 @@ mod tests {
 
     #[test]
     fn sizes() {
-        assert_eq!(memory("64MiB"), Ok(64 << 20));
-        assert_eq!(memory("1048576"), Ok(1 << 20));
-        memory("1KiB").expect_err("too little");
-        memory("much").expect_err("no size");
+        assert_eq!(parse_memory_size("64MiB"), Ok(64 << 20));
+        assert_eq!(parse_memory_size("1048576"), Ok(1 << 20));
+        parse_memory_size("1KiB").expect_err("too little");
+        parse_memory_size("much").expect_err("no size");
     }
 }

@@ -1,42 +1,47 @@
-//! Exit codes, and the error that carries one. `--help` lists them, and where `grader` has a code
-//! for it, it is the same.
+//! Defines the exit codes, and an error type that contains an exit code.
+//!
+//! `--help` lists the codes. If `grader` has an exit code for the same situation, both commands use
+//! the same code.
 
-/// The job is done.
-pub(crate) const DONE: u8 = 0;
-/// The job, or the worker, has failed.
-pub(crate) const FAILED: u8 = 1;
+/// Exit code for a job that finished successfully.
+pub(crate) const SUCCESS: u8 = 0;
+/// Exit code for a job or a worker that failed.
+pub(crate) const FAILURE: u8 = 1;
 
-/// The codes, for `--help`. Of a wrong command line, clap makes it 2.
-pub(crate) const HELP: &str = "\
+/// The description of the exit codes that `--help` prints. Exit code 2, for an invalid command
+/// line, comes from clap.
+pub(crate) const HELP_TEXT: &str = "\
 Exit codes: 0 the job is done; 1 it has failed, or the worker has; 2 the command line is wrong;
 129, 130, 143 ended by SIGHUP, by Ctrl-C (SIGINT), by SIGTERM.
 File formats, memory and figures: docs/mapreduce.md in the toolkit.";
 
-/// The code of a command that was ended by signal `number`, as shells count.
-pub(crate) const fn interrupted(number: i32) -> u8 {
+/// Returns the exit code for a command that was stopped by the signal `number`. The code follows
+/// the shell convention of 128 plus the signal number.
+pub(crate) const fn code_for_signal(number: i32) -> u8 {
     128 + number as u8
 }
 
-/// Why a command ends early: what to tell the person, and the exit code.
+/// An error that ends the command, with a message for the user and an exit code.
 #[derive(Debug)]
-pub(crate) struct Stop {
-    /// One of this module's codes.
+pub(crate) struct CommandError {
+    /// The exit code of the process. This module defines the possible codes.
     pub(crate) code: u8,
-    /// The message for the person.
+    /// The error message that is printed for the user.
     pub(crate) message: String,
 }
 
-/// The result of a command.
-pub(crate) type Result<T = (), E = Stop> = std::result::Result<T, E>;
+/// The result of a subcommand. The error type defaults to `CommandError`.
+pub(crate) type Result<T = (), E = CommandError> = std::result::Result<T, E>;
 
-impl Stop {
-    /// The error for a job that failed, or for something that it needed.
-    pub(crate) fn failed(why: impl ToString) -> Self {
-        Self { code: FAILED, message: why.to_string() }
+impl CommandError {
+    /// Creates an error with the exit code `FAILURE`, for a failure of the job or of an operation
+    /// that the job needs.
+    pub(crate) fn failed(reason: impl ToString) -> Self {
+        Self { code: FAILURE, message: reason.to_string() }
     }
 }
 
-impl From<mapreduce::Error> for Stop {
+impl From<mapreduce::Error> for CommandError {
     fn from(error: mapreduce::Error) -> Self {
         Self::failed(error)
     }

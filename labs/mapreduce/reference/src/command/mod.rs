@@ -1,21 +1,21 @@
-//! The command, one file a subcommand.
+//! Implements the `mapreduce` command. Each subcommand has its own module.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`cli`] | raw flags and how their values are written |
-//! | [`run`] | coordinator and workers on this machine |
-//! | [`workers`] | the worker processes of `run` |
-//! | [`lead`] | waits for a job to end, and shows how far it is |
-//! | [`coordinator`], [`worker`], [`sequential`] | each alone |
-//! | [`bench`](mod@bench) | how fast a job is, compared with the sequential runner |
-//! | [`signals`] | Ctrl-C and the like |
-//! | [`exit`] | exit codes |
+//! | [`cli`] | defines the flags and parses their values |
+//! | [`run`] | runs a coordinator and its workers on this machine |
+//! | [`workers`] | manages the worker processes of `run` |
+//! | [`monitor`] | waits for a job to end, and shows the job's progress |
+//! | [`coordinator`], [`worker`], [`sequential`] | implement the subcommands with these names |
+//! | [`bench`](mod@bench) | compares the speed of a distributed job with the sequential runner |
+//! | [`signals`] | handles Ctrl-C and other termination signals |
+//! | [`exit`] | defines the exit codes |
 
 mod bench;
 mod cli;
 mod coordinator;
 mod exit;
-mod lead;
+mod monitor;
 mod run;
 mod sequential;
 mod signals;
@@ -31,11 +31,11 @@ use clap::error::ErrorKind;
 
 use cli::{Cli, Command};
 
-/// Does what the command line says.
+/// Parses the command line, runs the subcommand, and returns the exit code.
 pub(crate) fn main() -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
-        Err(error) => return explain(&error).into(),
+        Err(error) => return print_clap_error(&error).into(),
     };
     let outcome = match cli.command {
         Command::Run(args) => run::run(args),
@@ -45,31 +45,32 @@ pub(crate) fn main() -> ExitCode {
         Command::Bench(args) => bench::bench(args),
     };
     let code = match outcome {
-        Ok(()) => exit::DONE,
-        Err(stop) => {
-            complain(&stop.message);
-            stop.code
+        Ok(()) => exit::SUCCESS,
+        Err(error) => {
+            print_error(&error.message);
+            error.code
         }
     };
     code.into()
 }
 
-/// Shows what is wrong with a command line, or the help. A value that is wrong needs one line.
-fn explain(error: &clap::Error) -> u8 {
+/// Prints a command-line error or the help text, and returns the exit code. For an invalid value,
+/// prints only the first line of clap's message.
+fn print_clap_error(error: &clap::Error) -> u8 {
     match error.kind() {
         ErrorKind::ValueValidation | ErrorKind::InvalidValue => {
             let text = error.to_string();
-            complain(text.lines().next().unwrap_or_default().trim_start_matches("error: "));
+            print_error(text.lines().next().unwrap_or_default().trim_start_matches("error: "));
         }
-        // A closed pipe has nobody who could be told.
+        // Ignore a failure to print, because it cannot be reported if the pipe is closed.
         _ => drop(error.print()),
     }
     error.exit_code() as u8
 }
 
-/// Says why the command ends.
-fn complain(message: &str) {
+/// Prints an error message to standard error.
+fn print_error(message: &str) {
     const STYLE: Style = AnsiColor::Red.on_default().bold();
-    // A closed standard error cannot be told that it is closed.
+    // Ignore a write error, because it cannot be reported if standard error is closed.
     let _ = writeln!(anstream::stderr(), "{STYLE}error{STYLE:#}: {message}");
 }

@@ -1,4 +1,4 @@
-//! `mapreduce sequential`.
+//! Implements `mapreduce sequential`, which runs a whole job in this process.
 
 use contracts::mapreduce::{Application, Error, Values};
 
@@ -8,37 +8,37 @@ use super::signals::Interrupt;
 
 pub(crate) fn sequential(args: SequentialArgs) -> Result {
     let interrupt = Interrupt::listen()?;
-    let app = Interruptible { app: args.app.app.application(), interrupt: interrupt.clone() };
-    let done = mapreduce::sequential(&app, &args.files, &args.output, args.app.memory);
-    done.map_err(|error| interrupt.stop().unwrap_or_else(|| error.into()))
+    let app = InterruptibleApp { app: args.app.app.application(), interrupt: interrupt.clone() };
+    let result = mapreduce::sequential(&app, &args.files, &args.output, args.app.memory);
+    result.map_err(|error| interrupt.pending_error().unwrap_or_else(|| error.into()))
 }
 
-/// An application that refuses to go on when a signal has come, so that the runner ends and tidies
-/// up.
-struct Interruptible {
+/// Wraps an application, and fails its map and reduce calls after a termination signal has arrived.
+/// The error makes the sequential runner stop and remove its temporary files.
+struct InterruptibleApp {
     app: &'static dyn Application,
     interrupt: Interrupt,
 }
 
-impl Interruptible {
-    fn check(&self) -> Result<(), Error> {
-        self.interrupt.stop().map_or(Ok(()), |stop| Err(stop.message.into()))
+impl InterruptibleApp {
+    fn check_interrupt(&self) -> Result<(), Error> {
+        self.interrupt.pending_error().map_or(Ok(()), |error| Err(error.message.into()))
     }
 }
 
-impl Application for Interruptible {
+impl Application for InterruptibleApp {
     fn map(
         &self,
         file: &str,
         contents: &str,
         emit: &mut dyn FnMut(&str, &str),
     ) -> Result<(), Error> {
-        self.check()?;
+        self.check_interrupt()?;
         self.app.map(file, contents, emit)
     }
 
     fn reduce(&self, key: &str, values: &mut dyn Values) -> Result<String, Error> {
-        self.check()?;
+        self.check_interrupt()?;
         self.app.reduce(key, values)
     }
 }

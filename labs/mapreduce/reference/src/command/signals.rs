@@ -1,4 +1,5 @@
-//! Ctrl-C, SIGTERM and SIGHUP: the first one ends the work cleanly, the second one at once.
+//! Handles Ctrl-C (SIGINT), SIGTERM and SIGHUP. The first signal stops the work cleanly. A second
+//! signal terminates the process immediately.
 
 use std::io;
 use std::sync::Arc;
@@ -7,40 +8,42 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use super::exit::{self, Result, Stop};
+use super::exit::{self, CommandError, Result};
 
-/// Whether, and by which signal, this process was asked to end.
+/// Records which termination signal, if any, this process has received.
 #[derive(Clone, Debug)]
 pub(crate) struct Interrupt {
-    /// The signal's number; 0 before it.
+    /// Number of the received signal, or 0 if no signal has arrived.
     signal: Arc<AtomicUsize>,
 }
 
 impl Interrupt {
-    /// Starts to listen for signals.
+    /// Installs the signal handlers.
     pub(crate) fn listen() -> Result<Self> {
         let interrupt = Self { signal: Arc::default() };
-        let failed = |error| Stop::failed(format!("cannot listen for signals: {error}"));
-        interrupt.register().map_err(failed)?;
+        let to_error = |error| CommandError::failed(format!("cannot listen for signals: {error}"));
+        interrupt.register().map_err(to_error)?;
         Ok(interrupt)
     }
 
     fn register(&self) -> io::Result<()> {
-        let came = Arc::new(AtomicBool::new(false));
+        let was_signaled = Arc::new(AtomicBool::new(false));
         for signal in [SIGINT, SIGTERM, SIGHUP] {
-            // In this order: the first signal finds the flag down, and puts it up.
-            let code = i32::from(exit::interrupted(signal));
-            flag::register_conditional_shutdown(signal, code, Arc::clone(&came))?;
-            flag::register(signal, Arc::clone(&came))?;
+            // Register the conditional shutdown before the handler that sets the flag. Otherwise
+            // the first signal would find the flag already set and terminate the process.
+            let code = i32::from(exit::code_for_signal(signal));
+            flag::register_conditional_shutdown(signal, code, Arc::clone(&was_signaled))?;
+            flag::register(signal, Arc::clone(&was_signaled))?;
             flag::register_usize(signal, Arc::clone(&self.signal), signal as usize)?;
         }
         Ok(())
     }
 
-    /// The end of a command that was asked to end, if it was.
-    pub(crate) fn stop(&self) -> Option<Stop> {
+    /// Returns the error with which the command must exit if a signal has arrived, and `None`
+    /// otherwise.
+    pub(crate) fn pending_error(&self) -> Option<CommandError> {
         let signal = self.signal.load(Ordering::Acquire);
-        let code = exit::interrupted(i32::try_from(signal).unwrap_or(SIGINT));
-        (signal != 0).then(|| Stop { code, message: "interrupted".to_owned() })
+        let code = exit::code_for_signal(i32::try_from(signal).unwrap_or(SIGINT));
+        (signal != 0).then(|| CommandError { code, message: "interrupted".to_owned() })
     }
 }

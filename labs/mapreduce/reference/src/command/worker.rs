@@ -1,9 +1,10 @@
-//! `mapreduce worker`.
+//! Implements `mapreduce worker`, which runs one worker for a coordinator that is started
+//! separately.
 
 use mapreduce::Ended;
 
 use super::cli::WorkerArgs;
-use super::exit::{Result, Stop};
+use super::exit::{CommandError, Result};
 
 pub(crate) fn worker(args: WorkerArgs) -> Result {
     let workplace = args.place.workplace();
@@ -11,7 +12,7 @@ pub(crate) fn worker(args: WorkerArgs) -> Result {
         Ended::JobOver | Ended::CoordinatorGone => Ok(()),
         Ended::NeverReached => {
             let socket = workplace.socket.display();
-            Err(Stop::failed(format!("no coordinator listens at the socket `{socket}`")))
+            Err(CommandError::failed(format!("no coordinator listens at the socket `{socket}`")))
         }
     }
 }

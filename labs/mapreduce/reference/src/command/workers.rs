@@ -1,4 +1,4 @@
-//! The worker processes of `run`.
+//! Spawns the worker processes of `mapreduce run`, and replaces workers that die.
 
 use std::fs::File;
 use std::io::{self, Read, Seek};
@@ -9,32 +9,34 @@ use contracts::mapreduce::Workplace;
 use mapreduce::Progress;
 
 use super::cli::AppArgs;
-use super::exit::{Result, Stop};
+use super::exit::{CommandError, Result};
 
-/// Workers that may die one after the other while no task gets done, for each that there is to be.
-/// Then it is no accident.
-const DEATHS: usize = 5;
+/// Maximum number of worker deaths while no task finishes, per worker in the pool. More deaths
+/// indicate a systematic problem, so the job fails.
+const MAX_DEATHS_PER_WORKER: usize = 5;
 
-/// Worker processes. They are gone when it is dropped.
+/// A set of worker processes. Dropping the pool kills the processes.
 pub(crate) struct WorkerPool<'a> {
     app: AppArgs,
     workplace: &'a Workplace,
     workers: Vec<Worker>,
-    /// How far the job was when the last worker died, and how many have died there.
-    stuck: (Progress, usize),
+    /// The job's progress when the last worker died, and the number of workers that have died at
+    /// that same progress.
+    deaths_at_progress: (Progress, usize),
 }
 
 struct Worker {
     process: Child,
-    /// File that the process's standard error goes to.
-    words: File,
+    /// Temporary file that receives the standard error of the process.
+    stderr_file: File,
 }
 
 impl<'a> WorkerPool<'a> {
-    /// Starts `number` workers.
-    pub(crate) fn start(number: u16, app: AppArgs, workplace: &'a Workplace) -> Result<Self> {
-        let mut pool = Self { app, workplace, workers: Vec::new(), stuck: Default::default() };
-        for _ in 0..number {
+    /// Spawns `count` worker processes.
+    pub(crate) fn start(count: u16, app: AppArgs, workplace: &'a Workplace) -> Result<Self> {
+        let mut pool =
+            Self { app, workplace, workers: Vec::new(), deaths_at_progress: Default::default() };
+        for _ in 0..count {
             let worker = pool.new_worker()?;
             pool.workers.push(worker);
         }
@@ -42,62 +44,72 @@ impl<'a> WorkerPool<'a> {
     }
 
     fn new_worker(&self) -> Result<Worker> {
-        self.spawn().map_err(|error| Stop::failed(format!("cannot start a worker: {error}")))
+        self.spawn()
+            .map_err(|error| CommandError::failed(format!("cannot start a worker: {error}")))
     }
 
     fn spawn(&self) -> io::Result<Worker> {
-        let words = tempfile::tempfile()?;
+        let stderr_file = tempfile::tempfile()?;
         let process = Command::new(std::env::current_exe()?)
             .args(["worker", "--app", &self.app.app.name()])
             .args(["--memory", &self.app.memory.to_string(), "--output"])
             .arg(&self.workplace.folder)
             .arg("--socket")
             .arg(&self.workplace.socket)
-            // Ctrl-C is for the one who leads.
+            // Give the worker its own process group, so that Ctrl-C reaches only the coordinator's
+            // process.
             .process_group(0)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(words.try_clone()?)
+            .stderr(stderr_file.try_clone()?)
             .spawn()?;
-        Ok(Worker { process, words })
+        Ok(Worker { process, stderr_file })
     }
 
-    /// Replaces workers that have died, unless they keep dying while the job is where it is.
-    pub(crate) fn tend(&mut self, progress: Progress) -> Result {
-        for at in 0..self.workers.len() {
-            let ended = self.workers[at].process.try_wait();
-            let Some(status) = ended.map_err(|error| Stop::failed(error.to_string()))? else {
+    /// Replaces the workers that have exited. Returns an error if too many workers have exited
+    /// while the job made no progress.
+    pub(crate) fn replace_dead_workers(&mut self, progress: Progress) -> Result {
+        for index in 0..self.workers.len() {
+            let wait_result = self.workers[index].process.try_wait();
+            let Some(status) =
+                wait_result.map_err(|error| CommandError::failed(error.to_string()))?
+            else {
                 continue;
             };
-            if self.stuck.0 != progress {
-                self.stuck = (progress, 0);
+            if self.deaths_at_progress.0 != progress {
+                self.deaths_at_progress = (progress, 0);
             }
-            self.stuck.1 += 1;
-            if self.stuck.1 > DEATHS * self.workers.len() {
-                return Err(self.workers[at].obituary(status));
+            self.deaths_at_progress.1 += 1;
+            if self.deaths_at_progress.1 > MAX_DEATHS_PER_WORKER * self.workers.len() {
+                return Err(self.workers[index].repeated_deaths_error(status));
             }
-            self.workers[at] = self.new_worker()?;
+            self.workers[index] = self.new_worker()?;
         }
         Ok(())
     }
 }
 
 impl Worker {
-    /// Why there is no point in going on.
-    fn obituary(&mut self, status: ExitStatus) -> Stop {
+    /// Returns the error that reports that the workers keep dying. The message contains this
+    /// worker's exit `status` and the last line of its standard error.
+    fn repeated_deaths_error(&mut self, status: ExitStatus) -> CommandError {
         let mut text = Vec::new();
-        let read =
-            self.words.rewind().and_then(|()| (&self.words).take(1 << 20).read_to_end(&mut text));
-        let text = String::from_utf8_lossy(if read.is_ok() { &text } else { b"" }).into_owned();
-        let last = text.lines().rev().map(str::trim).find(|line| !line.is_empty());
-        let last = last.map(|line| format!("; its last words: {line}")).unwrap_or_default();
-        Stop::failed(format!("the workers keep dying: {status}{last}"))
+        let read_result = self
+            .stderr_file
+            .rewind()
+            .and_then(|()| (&self.stderr_file).take(1 << 20).read_to_end(&mut text));
+        let text =
+            String::from_utf8_lossy(if read_result.is_ok() { &text } else { b"" }).into_owned();
+        let last_line = text.lines().rev().map(str::trim).find(|line| !line.is_empty());
+        let suffix = last_line.map(|line| format!("; its last words: {line}")).unwrap_or_default();
+        CommandError::failed(format!("the workers keep dying: {status}{suffix}"))
     }
 }
 
 impl Drop for WorkerPool<'_> {
     fn drop(&mut self) {
-        // All at once, and then wait: whatever they still do has no place to go any more.
+        // Kill all workers first, and then wait for them. The job has ended, so any unfinished work
+        // would be discarded anyway.
         for worker in &mut self.workers {
             let _ = worker.process.kill();
         }

@@ -1,4 +1,4 @@
-//! The state of a job, and what workers are told.
+//! Holds the state of a job, and decides how to answer the calls of workers.
 
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
@@ -9,55 +9,57 @@ use contracts::mapreduce::Job;
 
 use super::Options;
 use super::socket::Socket;
-use crate::error::{About, Error, Result};
+use crate::error::{Error, IoContext, Result};
 use crate::folder::JobFolder;
-use crate::input::Input;
+use crate::input::InputFile;
 use crate::rpc::build;
 use crate::rpc::message::{
-    Answer, Call, Greeting, Hello, MAGIC, MapTask, PROTOCOL, ReduceTask, Report,
+    Answer, Call, Greeting, Hello, MAGIC, MapTask, PROTOCOL_VERSION, ReduceTask, Report,
 };
-use crate::tasks::{Next, Progress, Task, Tasks};
+use crate::tasks::{NextAction, Progress, Task, Tasks};
 
-/// Folder and socket of a job, as long as it runs.
+/// The folder and the socket that a job holds while it runs.
 #[derive(Debug)]
-pub(crate) struct JobPlace {
+pub(crate) struct JobResources {
     pub(crate) folder: JobFolder,
     pub(crate) socket: Socket,
 }
 
-/// State that all threads of a coordinator share.
+/// The job configuration and state that all threads of a coordinator share.
 #[derive(Debug)]
 pub(crate) struct Dispatcher {
-    inputs: Vec<Input>,
+    inputs: Vec<InputFile>,
     reduces: u32,
     reissue_after: Duration,
     options: Options,
-    /// The build and the folder that a worker must have in common with its coordinator.
-    build: u64,
+    /// Hash of the coordinator's executable. A worker must have the same hash.
+    build_id: u64,
+    /// Device and inode number of the shared folder. A worker must use the same folder.
     folder_id: (u64, u64),
-    /// Name of the job's own folder, which a welcome carries.
-    job_name: Vec<u8>,
-    state: Mutex<State>,
-    /// A task was finished or given back, or the job has ended.
-    changed: Condvar,
+    /// Name of the job's temporary folder, which is sent to each worker in `Greeting::Welcome`.
+    job_folder_name: Vec<u8>,
+    state: Mutex<JobState>,
+    /// Notified when a task is finished or becomes idle again, and when the job ends.
+    state_changed: Condvar,
 }
 
 #[derive(Debug)]
-struct State {
+struct JobState {
     tasks: Tasks,
-    /// Gone when the job has ended.
-    place: Option<JobPlace>,
-    /// How the job ended, if it has.
-    end: Option<End>,
-    /// Name of the application that the workers run. The first worker that names one decides.
+    /// The job's folder and socket, or `None` after the job has ended.
+    resources: Option<JobResources>,
+    /// The outcome of the job, or `None` while the job is running.
+    outcome: Option<JobOutcome>,
+    /// Name of the application that the workers run. The first worker that sends a non-empty name
+    /// sets this field.
     application: Option<String>,
 }
 
-/// The end of a job.
+/// The outcome of a job that has ended.
 #[derive(Debug, PartialEq, Eq)]
-enum End {
+enum JobOutcome {
     Done,
-    /// It failed, for this reason.
+    /// The job failed. Contains the error message.
     Failed(String),
 }
 
@@ -65,102 +67,111 @@ impl Dispatcher {
     pub(crate) fn new(
         job: &Job,
         options: Options,
-        inputs: Vec<Input>,
-        place: JobPlace,
+        inputs: Vec<InputFile>,
+        resources: JobResources,
     ) -> Result<Self> {
-        let folder = job.folder.metadata().about("read the folder", &job.folder)?;
+        let folder = job.folder.metadata().with_path("read the folder", &job.folder)?;
         let maps = u32::try_from(inputs.len());
         let maps = maps.map_err(|_| Error::Other("a job has at most 2^32 inputs".to_owned()))?;
-        let state = State {
+        let state = JobState {
             tasks: Tasks::new(maps, job.reduces),
-            end: None,
+            outcome: None,
             application: None,
-            place: None,
+            resources: None,
         };
         Ok(Self {
             inputs,
             reduces: job.reduces,
             reissue_after: job.reissue_after,
             options,
-            build: build::identity()?,
+            build_id: build::executable_hash()?,
             folder_id: (folder.dev(), folder.ino()),
-            job_name: place.folder.name().as_bytes().to_owned(),
-            state: Mutex::new(State { place: Some(place), ..state }),
-            changed: Condvar::new(),
+            job_folder_name: resources.folder.name().as_bytes().to_owned(),
+            state: Mutex::new(JobState { resources: Some(resources), ..state }),
+            state_changed: Condvar::new(),
         })
     }
 
-    /// The state. A thread that panicked leaves it as it is: each change is one step.
-    fn state(&self) -> MutexGuard<'_, State> {
+    /// Locks and returns the job's state. A poisoned mutex is ignored, because each change to the
+    /// state is a single step that a panic cannot leave half done.
+    fn lock_state(&self) -> MutexGuard<'_, JobState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Greets a worker.
+    /// Returns the response to a worker's `Hello`, which either accepts or rejects the worker.
     pub(crate) fn greet(&self, hello: &Hello) -> Greeting {
-        match self.objection(hello) {
-            Some(why) => Greeting::Refused(why),
-            None => Greeting::Welcome(self.job_name.clone()),
+        match self.rejection_reason(hello) {
+            Some(reason) => Greeting::Refused(reason),
+            None => Greeting::Welcome(self.job_folder_name.clone()),
         }
     }
 
-    /// Why a worker may not work here.
-    fn objection(&self, hello: &Hello) -> Option<String> {
+    /// Returns the reason for rejecting the worker that sent `hello`, or `None` if the worker is
+    /// accepted.
+    fn rejection_reason(&self, hello: &Hello) -> Option<String> {
         if hello.magic != MAGIC {
             return Some("it is no worker".to_owned());
         }
-        if hello.protocol != PROTOCOL || hello.build != self.build {
+        if hello.protocol != PROTOCOL_VERSION || hello.build != self.build_id {
             return Some("it is of another build than the coordinator".to_owned());
         }
         if hello.folder != self.folder_id {
-            let state = self.state();
-            let folder = state.place.as_ref().map(|place| place.folder.folder().display());
-            // When the job has ended, it will hear so.
+            let state = self.lock_state();
+            let folder = state
+                .resources
+                .as_ref()
+                .map(|resources| resources.folder.shared_folder().display());
+            // If the job has already ended, `folder?` accepts the worker. The answer to the
+            // worker's first call then reports the end of the job.
             return Some(format!(
                 "it works in another folder than the coordinator's `{}`",
                 folder?
             ));
         }
-        let ours = &mut self.state().application;
-        let theirs = &hello.application;
-        match ours {
-            Some(ours) if !theirs.is_empty() && ours != theirs => {
-                Some(format!("it runs `{theirs}`, but this job's workers run `{ours}`"))
+        let job_app = &mut self.lock_state().application;
+        let worker_app = &hello.application;
+        match job_app {
+            Some(job_app) if !worker_app.is_empty() && job_app != worker_app => {
+                Some(format!("it runs `{worker_app}`, but this job's workers run `{job_app}`"))
             }
-            None if !theirs.is_empty() => {
-                *ours = Some(theirs.clone());
+            None if !worker_app.is_empty() => {
+                *job_app = Some(worker_app.clone());
                 None
             }
             _ => None,
         }
     }
 
-    /// Answers a call. It takes as long as there is nothing to do.
+    /// Records the report in a worker's `call`, and returns the worker's next instruction. Blocks
+    /// until a task is available or the job ends.
     pub(crate) fn answer(&self, call: Call) -> Answer {
-        let mut state = self.state();
+        let mut state = self.lock_state();
         if let Some(report) = call.report {
-            self.note(&mut state, report);
+            self.record_report(&mut state, report);
         }
         loop {
-            match &state.end {
-                Some(End::Done) => return Answer::Done,
-                Some(End::Failed(_)) => return Answer::Failed,
+            match &state.outcome {
+                Some(JobOutcome::Done) => return Answer::Done,
+                Some(JobOutcome::Failed(_)) => return Answer::Failed,
                 None => {}
             }
             let now = Instant::now();
-            state = match state.tasks.next(now, self.reissue_after, self.options.backup_tasks) {
-                Next::Run(task) => return self.describe(task),
-                Next::Over => return Answer::Done,
-                Next::Wait(until) => {
-                    let time = until.map_or(Duration::MAX, |until| until.duration_since(now));
-                    let woken = self.changed.wait_timeout(state, time);
-                    woken.unwrap_or_else(PoisonError::into_inner).0
-                }
-            };
+            state =
+                match state.tasks.assign_next(now, self.reissue_after, self.options.backup_tasks) {
+                    NextAction::Run(task) => return self.task_assignment(task),
+                    NextAction::AllDone => return Answer::Done,
+                    NextAction::Wait(until) => {
+                        let timeout =
+                            until.map_or(Duration::MAX, |until| until.duration_since(now));
+                        let wait_result = self.state_changed.wait_timeout(state, timeout);
+                        wait_result.unwrap_or_else(PoisonError::into_inner).0
+                    }
+                };
         }
     }
 
-    /// Describes a task to a worker.
-    fn describe(&self, task: Task) -> Answer {
+    /// Builds the `Answer` that assigns `task` to a worker.
+    fn task_assignment(&self, task: Task) -> Answer {
         match task {
             Task::Map(number) => {
                 let input = &self.inputs[number as usize];
@@ -177,84 +188,89 @@ impl Dispatcher {
         }
     }
 
-    /// Takes in the report on a task. Reports on a task that is done already change nothing.
-    fn note(&self, state: &mut State, report: Report) {
-        if state.end.is_some() {
+    /// Updates the state with a worker's report on a task. A report on a task that is already done
+    /// is ignored.
+    fn record_report(&self, state: &mut JobState, report: Report) {
+        if state.outcome.is_some() {
             return;
         }
         match report {
             Report::Finished(task) => {
                 if state.tasks.finish(task) {
                     if state.tasks.all_done() {
-                        self.end(state, End::Done);
+                        self.end_job(state, JobOutcome::Done);
                     }
-                    self.changed.notify_all();
+                    self.state_changed.notify_all();
                 }
             }
-            Report::Failed(task, why) => {
+            Report::Failed(task, reason) => {
                 if state.tasks.is_pending(task) {
-                    self.end(state, End::Failed(why));
+                    self.end_job(state, JobOutcome::Failed(reason));
                 }
             }
         }
     }
 
-    /// An answer did not reach its worker.
-    pub(crate) fn take_back(&self, answer: &Answer) {
+    /// Marks the task in `answer` as idle again, because the answer could not be sent to the
+    /// worker.
+    pub(crate) fn revoke_assignment(&self, answer: &Answer) {
         let task = match answer {
             Answer::Map(task) => Task::Map(task.number),
             Answer::Reduce(task) => Task::Reduce(task.number),
             Answer::Done | Answer::Failed => return,
         };
-        self.state().tasks.give_back(task);
-        self.changed.notify_all();
+        self.lock_state().tasks.unassign(task);
+        self.state_changed.notify_all();
     }
 
-    /// Ends the job. Whoever sees the end sees the folder tidy.
-    fn end(&self, state: &mut State, mut end: End) {
-        if let Some(JobPlace { folder, socket }) = state.place.take() {
-            if end == End::Done
+    /// Ends the job with the given `outcome`. Cleans up the folder first, so that the cleanup is
+    /// complete when another thread sees the outcome.
+    fn end_job(&self, state: &mut JobState, mut outcome: JobOutcome) {
+        if let Some(JobResources { folder, socket }) = state.resources.take() {
+            if outcome == JobOutcome::Done
                 && self.options.keep_intermediate
                 && let Err(error) = folder.keep_intermediate()
             {
-                end = End::Failed(error.to_string());
+                outcome = JobOutcome::Failed(error.to_string());
             }
             folder.close();
-            if end != End::Done {
+            if outcome != JobOutcome::Done {
                 folder.remove_output(self.reduces);
             }
             drop((folder, socket));
         }
-        state.end = Some(end);
-        self.changed.notify_all();
+        state.outcome = Some(outcome);
+        self.state_changed.notify_all();
     }
 
-    /// Makes the job fail, unless it has ended.
-    pub(crate) fn fail(&self, why: &str) {
-        let mut state = self.state();
-        if state.end.is_none() {
-            self.end(&mut state, End::Failed(why.to_owned()));
+    /// Makes the job fail with the given `reason`. Does nothing if the job has already ended.
+    pub(crate) fn fail(&self, reason: &str) {
+        let mut state = self.lock_state();
+        if state.outcome.is_none() {
+            self.end_job(&mut state, JobOutcome::Failed(reason.to_owned()));
         }
     }
 
-    /// Whether the job has ended, well or not.
+    /// Returns whether the job has ended, either successfully or with a failure.
     pub(crate) fn has_ended(&self) -> bool {
-        self.state().end.is_some()
+        self.lock_state().outcome.is_some()
     }
 
-    /// Waits until the job has ended, or for `limit`; whether it is done.
+    /// Waits until the job has ended, for at most `limit`. Returns `true` if the job is done,
+    /// `false` if the job is still running, and an error if the job has failed.
     pub(crate) fn wait(&self, limit: Duration) -> Result<bool> {
-        let unfinished = |state: &mut State| state.end.is_none();
-        let waited = self.changed.wait_timeout_while(self.state(), limit, unfinished);
-        match &waited.unwrap_or_else(PoisonError::into_inner).0.end {
+        let is_running = |state: &mut JobState| state.outcome.is_none();
+        let wait_result =
+            self.state_changed.wait_timeout_while(self.lock_state(), limit, is_running);
+        match &wait_result.unwrap_or_else(PoisonError::into_inner).0.outcome {
             None => Ok(false),
-            Some(End::Done) => Ok(true),
-            Some(End::Failed(why)) => Err(Error::Other(why.clone())),
+            Some(JobOutcome::Done) => Ok(true),
+            Some(JobOutcome::Failed(reason)) => Err(Error::Other(reason.clone())),
         }
     }
 
-    /// How far the job is.
+    /// Returns the job's numbers of finished tasks and of all tasks.
     pub(crate) fn progress(&self) -> Progress {
-        self.state().tasks.progress()
+        self.lock_state().tasks.progress()
     }
 }

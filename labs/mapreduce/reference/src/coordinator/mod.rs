@@ -1,13 +1,13 @@
-//! The process that hands out tasks.
+//! Implements the coordinator, which assigns tasks to workers.
 //!
-//! One thread accepts connections, and each worker has a thread that answers its calls. All of them
-//! meet in the [`Dispatcher`], behind one lock.
+//! One thread accepts connections, and a separate thread answers the calls of each worker. All
+//! threads share the [`Dispatcher`], whose state is protected by a single mutex.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`dispatcher`] | the state of the job, and what workers are told |
-//! | [`serve`] | connections |
-//! | [`socket`] | the socket, which is one coordinator's at a time |
+//! | [`dispatcher`] | holds the state of the job, and decides how to answer workers |
+//! | [`serve`] | accepts and serves connections |
+//! | [`socket`] | ensures that only one coordinator uses a socket at a time |
 
 pub(crate) mod dispatcher;
 mod serve;
@@ -22,66 +22,70 @@ use crate::error::{Error, Result};
 use crate::folder::{self, JobFolder};
 use crate::input;
 use crate::tasks::Progress;
-use dispatcher::{Dispatcher, JobPlace};
+use dispatcher::{Dispatcher, JobResources};
 use socket::Socket;
 
-/// Options of a job beyond those in the contract's [`Job`].
+/// Additional job options that the contract's [`Job`] does not contain.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
-    /// Whether a worker that would have to wait gets a copy of the task that another one has been
-    /// running for longest: a *backup task* (§3.6 of the paper). Whoever finishes first counts.
+    /// Whether to use *backup tasks* (§3.6 of the paper). If set, a worker that would otherwise
+    /// wait gets a copy of the longest-running task. The task is done as soon as either worker
+    /// finishes it.
     pub backup_tasks: bool,
-    /// Whether the intermediate files `mr-X-Y` are still there when the job is done.
+    /// Whether to keep the intermediate files `mr-X-Y` after the job is done.
     pub keep_intermediate: bool,
 }
 
-/// The reference coordinator.
+/// The coordinator of the reference solution.
 ///
-/// When it is dropped before its job has ended, the job has failed.
+/// Dropping the coordinator before its job has ended makes the job fail.
 #[derive(Debug)]
 pub struct Coordinator(Arc<Dispatcher>);
 
 impl Coordinator {
-    /// As [`make`](mapreduce::Coordinator::make), with options.
+    /// Starts a coordinator like [`make`](mapreduce::Coordinator::make), but with additional
+    /// options.
     ///
-    /// Takes away what earlier jobs left in the folder: `mr-out-*`, `mr-X-Y`, and what a
-    /// coordinator that was killed could not remove. A socket that such a coordinator left is taken
-    /// over.
+    /// Removes the files that earlier jobs left in the folder: `mr-out-*`, `mr-X-Y`, and the
+    /// temporary files of a coordinator that was killed. Also replaces the stale socket of a killed
+    /// coordinator.
     ///
     /// # Errors
-    /// When an input file cannot be read, the folder cannot be written, another job runs in the
-    /// folder or another coordinator listens at the socket.
+    /// Returns an error if an input file cannot be read, the folder is not writable, another job is
+    /// running in the folder, or another coordinator is listening at the socket.
     pub fn with(job: Job, options: Options) -> Result<Self, Error> {
         if job.reduces == 0 {
             return Err(Error::Other("a job needs at least 1 reduce task".to_owned()));
         }
-        let inputs = input::check(&job.files)?;
-        folder::check(&job.folder)?;
-        // The socket comes first: whoever is refused it has touched nothing of the job that has it.
+        let inputs = input::validate_all(&job.files)?;
+        folder::check_readable(&job.folder)?;
+        // Claim the socket before changing the folder. If another job uses the socket, this
+        // coordinator then fails without touching that job's files.
         let (socket, listener) = Socket::claim(&job.socket)?;
         let folder = JobFolder::open(&job.folder, &job.files)?;
-        let dispatcher = Dispatcher::new(&job, options, inputs, JobPlace { folder, socket })?;
+        let dispatcher = Dispatcher::new(&job, options, inputs, JobResources { folder, socket })?;
         let dispatcher = Arc::new(dispatcher);
-        serve::accept(Arc::clone(&dispatcher), listener);
+        serve::spawn_accept_loop(Arc::clone(&dispatcher), listener);
         Ok(Self(dispatcher))
     }
 
-    /// Waits until the job has ended, or for `limit`; whether it is done.
+    /// Waits until the job has ended, for at most `limit`. Returns `true` if the job is done, and
+    /// `false` if the job is still running.
     ///
     /// # Errors
-    /// When the job has failed.
+    /// Returns an error if the job has failed.
     pub fn wait(&self, limit: Duration) -> Result<bool, Error> {
         self.0.wait(limit)
     }
 
-    /// How far the job is.
+    /// Returns the job's numbers of finished tasks and of all tasks.
     pub fn progress(&self) -> Progress {
         self.0.progress()
     }
 
-    /// Makes the job fail, unless it has ended.
-    pub fn fail(&self, why: &str) {
-        self.0.fail(why);
+    /// Makes the job fail with the given `reason`. Does nothing if the job has already ended.
+    pub fn fail(&self, reason: &str) {
+        self.0.fail(reason);
     }
 }
 

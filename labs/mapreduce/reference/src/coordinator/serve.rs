@@ -1,4 +1,4 @@
-//! Connections: a thread for each.
+//! Accepts connections from workers, and serves each connection on a separate thread.
 
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::sync::Arc;
@@ -7,19 +7,20 @@ use std::time::Duration;
 
 use super::dispatcher::Dispatcher;
 use crate::rpc::frame::{self, FrameError};
-use crate::rpc::message::{Answer, Call, Greeting, HANDSHAKE};
+use crate::rpc::message::{Answer, Call, Greeting, HANDSHAKE_TIMEOUT};
 
-/// Accepts connections until the job has ended, on a thread of its own.
-pub(super) fn accept(dispatcher: Arc<Dispatcher>, listener: UnixListener) {
+/// Spawns a thread that accepts connections until the job has ended.
+pub(super) fn spawn_accept_loop(dispatcher: Arc<Dispatcher>, listener: UnixListener) {
     thread::spawn(move || {
         loop {
             match listener.accept() {
                 Ok((connection, _)) => {
                     let dispatcher = Arc::clone(&dispatcher);
-                    thread::spawn(move || talk(&dispatcher, &connection));
+                    thread::spawn(move || serve_worker(&dispatcher, &connection));
                 }
                 Err(_) if dispatcher.has_ended() => return,
-                // Too many open files, say, which passes when workers leave.
+                // Retry after a short pause, because the error may be temporary. For example, "too
+                // many open files" ends when workers disconnect.
                 Err(error) => {
                     tracing::warn!("cannot accept a connection: {error}");
                     thread::sleep(Duration::from_millis(50));
@@ -29,17 +30,17 @@ pub(super) fn accept(dispatcher: Arc<Dispatcher>, listener: UnixListener) {
     });
 }
 
-/// Serves one worker until it leaves.
-fn talk(dispatcher: &Dispatcher, worker: &UnixStream) {
+/// Answers the calls of one worker until the worker disconnects or the job ends.
+fn serve_worker(dispatcher: &Dispatcher, worker: &UnixStream) {
     match handshake(dispatcher, worker) {
         Ok(Greeting::Welcome(_)) => {}
-        Ok(Greeting::Refused(why)) => return tracing::warn!("refused a worker: {why}"),
+        Ok(Greeting::Refused(reason)) => return tracing::warn!("refused a worker: {reason}"),
         Err(error) => return tracing::warn!("lost a connection before it was a worker: {error}"),
     }
     while let Ok(call) = frame::receive::<Call>(worker) {
         let answer = dispatcher.answer(call);
         if frame::send(worker, &answer).is_err() {
-            return dispatcher.take_back(&answer);
+            return dispatcher.revoke_assignment(&answer);
         }
         if matches!(answer, Answer::Done | Answer::Failed) {
             return;
@@ -48,9 +49,10 @@ fn talk(dispatcher: &Dispatcher, worker: &UnixStream) {
 }
 
 fn handshake(dispatcher: &Dispatcher, worker: &UnixStream) -> Result<Greeting, FrameError> {
-    // For good: a worker that does not take its answer is taken to be lost.
-    worker.set_write_timeout(Some(HANDSHAKE))?;
-    worker.set_read_timeout(Some(HANDSHAKE))?;
+    // The write timeout stays in effect after the handshake. A worker that does not read its answer
+    // in time is considered lost.
+    worker.set_write_timeout(Some(HANDSHAKE_TIMEOUT))?;
+    worker.set_read_timeout(Some(HANDSHAKE_TIMEOUT))?;
     let greeting = match frame::receive(worker) {
         Ok(hello) => dispatcher.greet(&hello),
         Err(FrameError::NotAMessage) => Greeting::Refused("it is no worker".to_owned()),

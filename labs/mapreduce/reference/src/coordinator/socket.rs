@@ -1,4 +1,5 @@
-//! The socket, which is one coordinator's at a time.
+//! Creates the coordinator's socket, and ensures that only one coordinator uses the socket at a
+//! time.
 
 use std::fs;
 use std::io;
@@ -6,48 +7,51 @@ use std::os::unix::fs::FileTypeExt;
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
-use crate::error::{About, Error, Result};
-use crate::lock::Lock;
+use crate::error::{Error, IoContext, Result};
+use crate::lock::LockFile;
 use crate::rpc::address;
 
-/// A socket that is held; gone when it is dropped.
+/// A listening socket that this coordinator owns. Dropping this value removes the socket file.
 #[derive(Debug)]
 pub(crate) struct Socket {
     path: PathBuf,
     listener: UnixListener,
-    /// Beside the socket: between the look whether a socket is dead and taking its place, nobody
-    /// else may do the same.
-    _lock: Lock,
+    /// Lock file next to the socket. The lock prevents a race in which two coordinators both find a
+    /// stale socket and both replace it.
+    _lock: LockFile,
 }
 
 impl Socket {
-    /// Listens at `path`. A socket that nobody listens at any more is taken over.
+    /// Creates a socket at `path` and listens on it. Replaces an existing socket if no process is
+    /// listening on that socket.
     pub(crate) fn claim(path: &Path) -> Result<(Self, UnixListener)> {
-        let in_use = |who: &str| Error::Other(format!("{who} at the socket `{}`", path.display()));
-        let mut lock = path.to_owned().into_os_string();
-        lock.push(".lock");
-        let lock = Lock::take(Path::new(&lock)).about("create the socket", path)?;
-        let lock = lock.ok_or_else(|| in_use("another coordinator listens"))?;
+        let in_use_error =
+            |problem: &str| Error::Other(format!("{problem} at the socket `{}`", path.display()));
+        let mut lock_path = path.to_owned().into_os_string();
+        lock_path.push(".lock");
+        let lock =
+            LockFile::try_acquire(Path::new(&lock_path)).with_path("create the socket", path)?;
+        let lock = lock.ok_or_else(|| in_use_error("another coordinator listens"))?;
         match fs::symlink_metadata(path) {
-            Ok(what) if !what.file_type().is_socket() => {
-                return Err(in_use("there is a file that is no socket"));
+            Ok(metadata) if !metadata.file_type().is_socket() => {
+                return Err(in_use_error("there is a file that is no socket"));
             }
             Ok(_) if address::connect(path).is_ok() => {
-                return Err(in_use("another program listens"));
+                return Err(in_use_error("another program listens"));
             }
-            Ok(_) => fs::remove_file(path).about("take over the socket", path)?,
+            Ok(_) => fs::remove_file(path).with_path("take over the socket", path)?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error).about("create the socket", path),
+            Err(error) => return Err(error).with_path("create the socket", path),
         }
-        let listener = address::bind(path).about("create the socket", path)?;
-        let accepting = listener.try_clone().about("listen at the socket", path)?;
-        Ok((Self { path: path.to_owned(), listener, _lock: lock }, accepting))
+        let listener = address::bind(path).with_path("create the socket", path)?;
+        let listener_clone = listener.try_clone().with_path("listen at the socket", path)?;
+        Ok((Self { path: path.to_owned(), listener, _lock: lock }, listener_clone))
     }
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        // Wakes the thread that accepts.
+        // Shut the listener down to wake the thread that is blocked in `accept`.
         let _ = rustix::net::shutdown(&self.listener, rustix::net::Shutdown::Both);
         let _ = fs::remove_file(&self.path);
     }

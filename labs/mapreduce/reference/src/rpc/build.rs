@@ -1,8 +1,8 @@
-//! Which build a process is.
+//! Identifies the build of the running executable.
 //!
-//! Coordinator and workers of a job must be the same program: another build may map, reduce or
-//! write intermediate files in another way, and nobody would notice. So a build is known by the
-//! bytes of its executable and not by a version that somebody has to remember to change.
+//! The coordinator and the workers of a job must be the same program. A different build could map,
+//! reduce or write intermediate files differently without causing any error. A build is identified
+//! by a hash of its executable, because a version number would have to be updated by hand.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -11,38 +11,39 @@ use std::sync::OnceLock;
 
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::error::{About, Error, Result};
+use crate::error::{Error, IoContext, Result};
 
-/// The hash of this process's executable.
-pub(crate) fn identity() -> Result<u64> {
-    static IDENTITY: OnceLock<u64> = OnceLock::new();
-    if let Some(identity) = IDENTITY.get() {
-        return Ok(*identity);
+/// Returns the hash of this process's executable.
+pub(crate) fn executable_hash() -> Result<u64> {
+    static CACHED_HASH: OnceLock<u64> = OnceLock::new();
+    if let Some(hash) = CACHED_HASH.get() {
+        return Ok(*hash);
     }
-    let (file, path) = executable()?;
-    let identity = hash(file).about("read", &path)?;
-    Ok(*IDENTITY.get_or_init(|| identity))
+    let (file, path) = open_executable()?;
+    let hash = hash_file(file).with_path("read", &path)?;
+    Ok(*CACHED_HASH.get_or_init(|| hash))
 }
 
-/// The executable. Its path may lead to a newer build meanwhile, or nowhere; `/proc` knows better.
-fn executable() -> Result<(File, PathBuf)> {
+/// Opens the running executable, and returns the file and its path. Prefers `/proc/self/exe`,
+/// because the file at the original path may have been replaced or deleted.
+fn open_executable() -> Result<(File, PathBuf)> {
     let path = PathBuf::from("/proc/self/exe");
     if let Ok(file) = File::open(&path) {
         return Ok((file, path));
     }
-    let unknown = |error| Error::Other(format!("cannot tell which program this is: {error}"));
-    let path = std::env::current_exe().map_err(unknown)?;
-    let file = File::open(&path).about("read", &path)?;
+    let to_error = |error| Error::Other(format!("cannot tell which program this is: {error}"));
+    let path = std::env::current_exe().map_err(to_error)?;
+    let file = File::open(&path).with_path("read", &path)?;
     Ok((file, path))
 }
 
-fn hash(mut file: File) -> io::Result<u64> {
-    let mut hash = Xxh3::new();
+fn hash_file(mut file: File) -> io::Result<u64> {
+    let mut hasher = Xxh3::new();
     let mut bytes = vec![0; 256 * 1024];
     loop {
         match file.read(&mut bytes)? {
-            0 => return Ok(hash.digest()),
-            read => hash.update(&bytes[..read]),
+            0 => return Ok(hasher.digest()),
+            bytes_read => hasher.update(&bytes[..bytes_read]),
         }
     }
 }

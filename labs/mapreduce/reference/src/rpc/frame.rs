@@ -1,25 +1,25 @@
-//! A message as bytes: its length in four bytes, the lowest first, and then the message in
-//! postcard.
+//! Encodes messages as frames. A frame is a 4-byte little-endian length, followed by the message in
+//! the postcard format.
 
 use std::io::{self, Read, Write};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Bytes that a message may have. The longest one carries a path or an error's text; whatever
-/// claims to be longer comes from something that speaks another language.
-const LONGEST: usize = 64 * 1024;
+/// Maximum length of an encoded message in bytes. The longest valid messages contain a path or an
+/// error message. A larger length means that the peer uses a different protocol.
+const MAX_MESSAGE_BYTES: usize = 64 * 1024;
 
-/// Why there is no message.
+/// The reason why a message could not be sent or received.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FrameError {
-    /// The other side has closed the connection, or died.
+    /// The peer closed the connection or died.
     #[error("the connection was closed")]
     Closed,
-    /// The bytes are not a message.
+    /// The message is too long, or could not be encoded or decoded.
     #[error("what came is not a message of this program")]
     NotAMessage,
-    /// Anything else.
+    /// Any other I/O error.
     #[error("{0}")]
     Io(io::Error),
 }
@@ -34,29 +34,30 @@ impl From<io::Error> for FrameError {
     }
 }
 
-/// Sends a message.
-pub(crate) fn send(mut to: impl Write, message: &impl Serialize) -> Result<(), FrameError> {
+/// Encodes `message` and writes it to `writer` as one frame.
+pub(crate) fn send(mut writer: impl Write, message: &impl Serialize) -> Result<(), FrameError> {
     let mut frame =
         postcard::to_extend(message, vec![0; 4]).map_err(|_| FrameError::NotAMessage)?;
     let length = frame.len() - 4;
-    if length > LONGEST {
+    if length > MAX_MESSAGE_BYTES {
         return Err(FrameError::NotAMessage);
     }
     frame[..4].copy_from_slice(&(length as u32).to_le_bytes());
-    // At once: half a frame that waits for the rest helps nobody.
-    Ok(to.write_all(&frame)?)
+    // Write the length and the message in one call, so that the receiver does not have to wait for
+    // the second half of a frame.
+    Ok(writer.write_all(&frame)?)
 }
 
-/// Waits for a message.
-pub(crate) fn receive<M: DeserializeOwned>(mut from: impl Read) -> Result<M, FrameError> {
+/// Reads one frame from `reader` and decodes the message. Blocks until the whole frame has arrived.
+pub(crate) fn receive<M: DeserializeOwned>(mut reader: impl Read) -> Result<M, FrameError> {
     let mut length = [0; 4];
-    from.read_exact(&mut length)?;
+    reader.read_exact(&mut length)?;
     let length = u32::from_le_bytes(length) as usize;
-    if length > LONGEST {
+    if length > MAX_MESSAGE_BYTES {
         return Err(FrameError::NotAMessage);
     }
     let mut message = vec![0; length];
-    from.read_exact(&mut message)?;
+    reader.read_exact(&mut message)?;
     postcard::from_bytes(&message).map_err(|_| FrameError::NotAMessage)
 }
 
@@ -68,17 +69,17 @@ mod tests {
 
     #[test]
     fn a_message_arrives_as_it_was_sent() {
-        let sent = Call { report: Some(Report::Failed(Task::Reduce(3), "no room".into())) };
+        let call = Call { report: Some(Report::Failed(Task::Reduce(3), "no room".into())) };
         let mut wire = Vec::new();
-        send(&mut wire, &sent).expect("sent");
-        assert_eq!(receive::<Call>(&wire[..]).expect("received"), sent);
+        send(&mut wire, &call).expect("sent");
+        assert_eq!(receive::<Call>(&wire[..]).expect("received"), call);
 
         let task =
             MapTask { number: 1, name: "ä.txt".into(), path: b"/x/\xff".into(), reduces: 10 };
-        let sent = Answer::Map(task);
+        let answer = Answer::Map(task);
         let mut wire = Vec::new();
-        send(&mut wire, &sent).expect("sent");
-        assert_eq!(receive::<Answer>(&wire[..]).expect("received"), sent);
+        send(&mut wire, &answer).expect("sent");
+        assert_eq!(receive::<Answer>(&wire[..]).expect("received"), answer);
     }
 
     #[test]

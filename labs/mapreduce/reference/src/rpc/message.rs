@@ -1,4 +1,4 @@
-//! Messages between coordinator and worker.
+//! Defines the messages that the coordinator and the workers exchange.
 
 use std::time::Duration;
 
@@ -6,88 +6,91 @@ use serde::{Deserialize, Serialize};
 
 use crate::tasks::Task;
 
-/// The version of [`Hello`] and [`Greeting`]. All else may change without notice, because the two
-/// are the same build when they get that far.
-pub(crate) const PROTOCOL: u32 = 1;
+/// Version of the handshake messages [`Hello`] and [`Greeting`]. The other messages need no
+/// version, because the handshake ensures that the coordinator and the worker are the same build.
+pub(crate) const PROTOCOL_VERSION: u32 = 1;
 
-/// The first thing that a worker says.
+/// The first message that a worker sends after it connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
-    /// [`MAGIC`].
+    /// Identifies the sender as a worker. Must equal [`MAGIC`].
     pub(crate) magic: [u8; 8],
-    /// [`PROTOCOL`].
+    /// The worker's handshake version. Must equal [`PROTOCOL_VERSION`].
     pub(crate) protocol: u32,
-    /// The worker's [build](super::build).
+    /// Hash of the worker's executable, which identifies the [build](super::build).
     pub(crate) build: u64,
-    /// The folder where the worker works, by device and inode: the same one may have many names.
+    /// Device and inode number of the worker's folder. Paths cannot be compared, because different
+    /// paths can refer to the same folder.
     pub(crate) folder: (u64, u64),
-    /// The name of the worker's application; empty when it has none.
+    /// Name of the worker's application, or an empty string if the application has no name.
     pub(crate) application: String,
 }
 
-/// Bytes that tell a worker from anything else that connects.
+/// Magic bytes that distinguish a worker from any other program that connects to the socket.
 pub(crate) const MAGIC: [u8; 8] = *b"mapreduc";
 
-/// The coordinator's answer to a [`Hello`].
+/// The coordinator's response to a worker's [`Hello`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Greeting {
-    /// The worker may work. Carries the name of the job's own folder, in the folder that all share.
+    /// The worker is accepted. Contains the name of the job's temporary folder, which is inside the
+    /// shared folder.
     Welcome(Vec<u8>),
-    /// The worker may not work, for this reason.
+    /// The worker is rejected. Contains the reason.
     Refused(String),
 }
 
-/// A worker's call for a task.
+/// A worker's request for its next task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Call {
-    /// Report on the task that the worker had.
+    /// The outcome of the worker's previous task, or `None` in the worker's first call.
     pub(crate) report: Option<Report>,
 }
 
-/// The outcome of a task.
+/// The outcome of a task, which a worker reports to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Report {
-    /// The task is done: the files that it writes are there.
+    /// The task is done, and its output files exist.
     Finished(Task),
-    /// The task cannot be done, for this reason.
+    /// The task failed. The string is the error message.
     Failed(Task, String),
 }
 
-/// The coordinator's answer to a [`Call`]: what the worker is to do.
+/// The coordinator's response to a [`Call`], which gives the worker its next instruction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Answer {
-    /// Run a map task.
+    /// The worker must run this map task.
     Map(MapTask),
-    /// Run a reduce task.
+    /// The worker must run this reduce task.
     Reduce(ReduceTask),
-    /// Nothing: the whole output is there.
+    /// There are no more tasks, because the job's output is complete.
     Done,
-    /// Nothing: the job has failed.
+    /// There are no more tasks, because the job has failed.
     Failed,
 }
 
-/// A map task.
+/// The data that a worker needs to run a map task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MapTask {
-    /// Number of the task, from 0.
+    /// The 0-based number of the map task.
     pub(crate) number: u32,
-    /// The input's name, as the job was given it.
+    /// Name of the input file as specified in the job.
     pub(crate) name: String,
-    /// The input's absolute path, as bytes: a path need not be text.
+    /// Absolute path of the input file. The path is sent as bytes, because it may not be valid
+    /// UTF-8.
     pub(crate) path: Vec<u8>,
-    /// How many reduce tasks there are.
+    /// Total number of reduce tasks in the job.
     pub(crate) reduces: u32,
 }
 
-/// A reduce task.
+/// The data that a worker needs to run a reduce task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ReduceTask {
-    /// Number of the task, from 0.
+    /// The 0-based number of the reduce task.
     pub(crate) number: u32,
-    /// How many map tasks there were.
+    /// Total number of map tasks in the job.
     pub(crate) maps: u32,
 }
 
-/// How long coordinator and worker wait for each other's first word: long enough for any machine
-/// that is merely busy.
-pub(crate) const HANDSHAKE: Duration = Duration::from_secs(30);
+/// Maximum time that the coordinator and a worker wait for each other's handshake message. The
+/// timeout is long so that it does not expire on a busy machine.
+pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);

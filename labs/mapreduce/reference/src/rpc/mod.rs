@@ -1,15 +1,15 @@
-//! Remote procedure calls over a Unix-domain socket.
+//! Implements remote procedure calls over a Unix-domain socket.
 //!
-//! A worker connects, says [`Hello`](message::Hello), and then calls: each [`Call`](message::Call)
-//! is answered by one [`Answer`](message::Answer), in order. A worker that has to wait waits for
-//! its answer.
+//! A worker connects and sends a [`Hello`](message::Hello). After that handshake, the coordinator
+//! replies to each [`Call`](message::Call) with one [`Answer`](message::Answer), in order. If no
+//! task is available, the coordinator delays its answer, so the worker does not need to poll.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`message`] | the messages |
-//! | [`frame`] | a message as bytes, of bounded length |
-//! | [`address`] | socket paths, short or long |
-//! | [`build`] | which build a process is |
+//! | [`message`] | defines the messages |
+//! | [`frame`] | encodes a message as a frame of bounded length |
+//! | [`address`] | binds and connects to sockets, even if the path is long |
+//! | [`build`] | identifies the build of the running executable |
 
 pub(crate) mod address;
 pub(crate) mod build;

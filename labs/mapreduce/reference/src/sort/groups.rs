@@ -1,9 +1,12 @@
-//! Pairs in memory, grouped by key.
+//! Groups key-value pairs by key in memory.
 //!
-//! All texts lie one after the other in one block of memory. A hash table has an entry for each
-//! key, which is as large as a cache line and holds the first bytes of the key and of its latest
-//! value: for a short key with a short value it is all that a pair touches. A value that equals the
-//! one before it in its group is only counted, so that a word count's ones take no room.
+//! All keys and values are stored consecutively in one byte buffer. A hash table has one entry per
+//! key. Each entry is the size of a cache line, and contains the first bytes of the key and of its
+//! latest value. For a short key with a short, repeated value, adding a pair therefore touches only
+//! that entry.
+//!
+//! A value that equals the previous value of its key only increments a counter. The many "1" values
+//! of a word count therefore need no additional memory.
 
 use contracts::mapreduce::bucket;
 use hashbrown::HashTable;
@@ -12,164 +15,176 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::run::RunWriter;
 use crate::error::Result;
 
-/// A text in the block.
+/// The location of a key or value in the byte buffer of `Groups`.
 #[derive(Clone, Copy, Debug)]
-struct Text {
-    /// The first [`PREFIX`] bytes, as a number that is ordered like them.
+struct TextSpan {
+    /// The first [`PREFIX_BYTES`] bytes of the string as a big-endian integer, which has the same
+    /// sort order as the bytes.
     prefix: u64,
     start: usize,
     length: usize,
 }
 
-/// A value, some times in a row.
+/// A value, and the number of consecutive times that it was added to its key.
 #[derive(Clone, Copy, Debug)]
-struct Repeated {
-    value: Text,
+struct RepeatedValue {
+    value: TextSpan,
     count: u64,
 }
 
-/// A key and its latest value.
+/// A hash table entry, which contains a key and the latest value of that key.
 #[derive(Debug)]
 struct Group {
-    key: Text,
-    latest: Repeated,
-    /// The value before the latest, as an index into `earlier`; [`NONE`] when there is none.
-    before: usize,
+    key: TextSpan,
+    latest_value: RepeatedValue,
+    /// Index of the key's previous value in `Groups::earlier_values`, or [`NO_INDEX`] if the key
+    /// has no previous value.
+    previous_index: usize,
 }
 
-/// Pairs, grouped by key.
+/// An in-memory collection of key-value pairs, grouped by key.
 #[derive(Debug, Default)]
 pub(crate) struct Groups {
-    texts: Vec<u8>,
+    buffer: Vec<u8>,
     table: HashTable<Group>,
-    /// Values that are not their group's latest, each with the index of the one before it.
-    earlier: Vec<(Repeated, usize)>,
+    /// All values except the latest value of each key. Each value is stored with the index of the
+    /// same key's previous value, which forms a linked list.
+    earlier_values: Vec<(RepeatedValue, usize)>,
 }
 
-const NONE: usize = usize::MAX;
-const PREFIX: usize = size_of::<u64>();
+const NO_INDEX: usize = usize::MAX;
+const PREFIX_BYTES: usize = size_of::<u64>();
 
 impl Groups {
-    /// Adds a pair. Returns whether the pairs now take more room than before.
+    /// Adds a key-value pair. Returns whether the memory usage has grown.
     pub(crate) fn push(&mut self, key: &[u8], value: &[u8]) -> bool {
-        let Self { texts, table, earlier } = self;
-        let (hash, key_prefix, value_prefix) = (xxh3_64(key), prefix(key), prefix(value));
-        let Some(group) = table.find_mut(hash, |group| group.key.is(key, key_prefix, texts)) else {
-            let key = append(texts, key, key_prefix);
-            let value = append(texts, value, value_prefix);
-            let group = Group { key, latest: Repeated { value, count: 1 }, before: NONE };
-            table.insert_unique(hash, group, |group| xxh3_64(group.key.of(texts)));
+        let Self { buffer, table, earlier_values } = self;
+        let (hash, key_prefix, value_prefix) = (xxh3_64(key), prefix_key(key), prefix_key(value));
+        let Some(group) = table.find_mut(hash, |group| group.key.equals(key, key_prefix, buffer))
+        else {
+            let key = append(buffer, key, key_prefix);
+            let value = append(buffer, value, value_prefix);
+            let group = Group {
+                key,
+                latest_value: RepeatedValue { value, count: 1 },
+                previous_index: NO_INDEX,
+            };
+            table.insert_unique(hash, group, |group| xxh3_64(group.key.bytes_in(buffer)));
             return true;
         };
-        if group.latest.value.is(value, value_prefix, texts) {
-            group.latest.count += 1;
+        if group.latest_value.value.equals(value, value_prefix, buffer) {
+            group.latest_value.count += 1;
             return false;
         }
-        earlier.push((group.latest, group.before));
-        group.before = earlier.len() - 1;
-        let value = append(texts, value, value_prefix);
-        group.latest = Repeated { value, count: 1 };
+        earlier_values.push((group.latest_value, group.previous_index));
+        group.previous_index = earlier_values.len() - 1;
+        let value = append(buffer, value, value_prefix);
+        group.latest_value = RepeatedValue { value, count: 1 };
         true
     }
 
-    /// Whether there are no pairs.
+    /// Returns whether the collection contains no pairs.
     pub(crate) fn is_empty(&self) -> bool {
         self.table.is_empty()
     }
 
-    /// Bytes that the pairs take, and that sorting them takes in addition.
-    pub(crate) fn bytes(&self) -> usize {
-        const GROUP: usize = size_of::<Group>() + size_of::<Rank<'static>>();
-        const EARLIER: usize = size_of::<(Repeated, usize)>();
-        self.texts.len() + self.table.len() * GROUP + self.earlier.len() * EARLIER
+    /// Returns the number of bytes that the pairs use, plus the bytes that are needed to sort them.
+    pub(crate) fn memory_usage(&self) -> usize {
+        const BYTES_PER_GROUP: usize = size_of::<Group>() + size_of::<SortEntry<'static>>();
+        const BYTES_PER_VALUE: usize = size_of::<(RepeatedValue, usize)>();
+        self.buffer.len()
+            + self.table.len() * BYTES_PER_GROUP
+            + self.earlier_values.len() * BYTES_PER_VALUE
     }
 
-    /// Forgets the pairs, and keeps the memory for others.
+    /// Removes all pairs, but keeps the allocated memory for reuse.
     pub(crate) fn clear(&mut self) {
-        self.texts.clear();
+        self.buffer.clear();
         self.table.clear();
-        self.earlier.clear();
+        self.earlier_values.clear();
     }
 
-    /// Puts the groups in order: by reduce task, and then by key.
-    pub(crate) fn sorted(&self, reduces: u32) -> Sorted<'_> {
-        let texts = &self.texts;
-        let ranks = self.table.iter().map(|group| {
-            let reduce = reduce_of(group, texts, reduces);
-            Rank { reduce, prefix: group.key.prefix, group }
+    /// Returns the groups sorted by reduce task and then by key.
+    pub(crate) fn sorted(&self, reduces: u32) -> SortedGroups<'_> {
+        let buffer = &self.buffer;
+        let entries = self.table.iter().map(|group| {
+            let reduce = reduce_task_for(group, buffer, reduces);
+            SortEntry { reduce, prefix: group.key.prefix, group }
         });
-        let mut ranks: Vec<Rank<'_>> = ranks.collect();
-        ranks.sort_unstable_by(|a, b| {
+        let mut entries: Vec<SortEntry<'_>> = entries.collect();
+        entries.sort_unstable_by(|a, b| {
             let order = (a.reduce, a.prefix).cmp(&(b.reduce, b.prefix));
-            order.then_with(|| a.group.key.of(texts).cmp(b.group.key.of(texts)))
+            order.then_with(|| a.group.key.bytes_in(buffer).cmp(b.group.key.bytes_in(buffer)))
         });
-        Sorted { groups: self, ranks }
+        SortedGroups { groups: self, entries }
     }
 }
 
-impl Text {
-    /// The bytes of the text.
-    fn of(self, texts: &[u8]) -> &[u8] {
-        &texts[self.start..self.start + self.length]
+impl TextSpan {
+    /// Returns the bytes that this span refers to in `buffer`.
+    fn bytes_in(self, buffer: &[u8]) -> &[u8] {
+        &buffer[self.start..self.start + self.length]
     }
 
-    /// Whether it is `text`, which begins with `prefix`.
-    fn is(self, text: &[u8], prefix: u64, texts: &[u8]) -> bool {
+    /// Returns whether the bytes of this span equal `text`. `prefix` must be the result of
+    /// `prefix_key(text)`.
+    fn equals(self, text: &[u8], prefix: u64, buffer: &[u8]) -> bool {
         self.prefix == prefix
             && self.length == text.len()
-            && (self.length <= PREFIX || self.of(texts) == text)
+            && (self.length <= PREFIX_BYTES || self.bytes_in(buffer) == text)
     }
 }
 
-fn append(texts: &mut Vec<u8>, text: &[u8], prefix: u64) -> Text {
-    let start = texts.len();
-    texts.extend_from_slice(text);
-    Text { prefix, start, length: text.len() }
+fn append(buffer: &mut Vec<u8>, text: &[u8], prefix: u64) -> TextSpan {
+    let start = buffer.len();
+    buffer.extend_from_slice(text);
+    TextSpan { prefix, start, length: text.len() }
 }
 
-/// The first bytes of a text as a number that is ordered like them. Of a short one, the rest is
-/// zeros.
-fn prefix(text: &[u8]) -> u64 {
-    if let Some(first) = text.first_chunk() {
-        return u64::from_be_bytes(*first);
+/// Returns the first eight bytes of `text` as a big-endian integer, which has the same sort order
+/// as the bytes. A shorter string is padded with zeros.
+fn prefix_key(text: &[u8]) -> u64 {
+    if let Some(first_bytes) = text.first_chunk() {
+        return u64::from_be_bytes(*first_bytes);
     }
     let number = text.iter().fold(0, |number, &byte| number << 8 | u64::from(byte));
-    // A shift by all 64 bits is none.
-    number.checked_shl(8 * (PREFIX - text.len()) as u32).unwrap_or(0)
+    // Use `checked_shl`, because an empty string needs a shift by 64 bits, which would overflow.
+    number.checked_shl(8 * (PREFIX_BYTES - text.len()) as u32).unwrap_or(0)
 }
 
-/// The reduce task of a group.
-fn reduce_of(group: &Group, texts: &[u8], reduces: u32) -> u32 {
-    let key = std::str::from_utf8(group.key.of(texts)).expect("keys come as text");
+/// Returns the number of the reduce task that handles the key of `group`.
+fn reduce_task_for(group: &Group, buffer: &[u8], reduces: u32) -> u32 {
+    let key = std::str::from_utf8(group.key.bytes_in(buffer)).expect("keys come as text");
     bucket(key, reduces)
 }
 
-/// Where a group goes. Most keys differ in their prefix, and then the group is not looked at.
+/// The sort key of a group, with a reference to the group. Most keys differ in their prefix, so
+/// most comparisons do not need to read the group.
 #[derive(Clone, Copy, Debug)]
-struct Rank<'a> {
+struct SortEntry<'a> {
     reduce: u32,
     prefix: u64,
     group: &'a Group,
 }
 
-/// Groups in order.
+/// A view of `Groups` that is sorted by reduce task and then by key.
 #[derive(Debug)]
-pub(crate) struct Sorted<'a> {
+pub(crate) struct SortedGroups<'a> {
     groups: &'a Groups,
-    ranks: Vec<Rank<'a>>,
+    entries: Vec<SortEntry<'a>>,
 }
 
-impl Sorted<'_> {
-    /// Writes what goes to one reduce task, in order.
+impl SortedGroups<'_> {
+    /// Writes the keys and values for reduce task `reduce` to `run`, sorted by key.
     pub(crate) fn write(&self, reduce: u32, run: &mut RunWriter<'_>) -> Result<()> {
-        let Groups { texts, earlier, .. } = self.groups;
-        let first = self.ranks.partition_point(|rank| rank.reduce < reduce);
-        for rank in self.ranks[first..].iter().take_while(|rank| rank.reduce == reduce) {
-            run.key(rank.group.key.of(texts))?;
-            let mut next = Some(&(rank.group.latest, rank.group.before));
-            while let Some(&(Repeated { value, count }, before)) = next {
-                run.value(value.of(texts), count)?;
-                next = earlier.get(before);
+        let Groups { buffer, earlier_values, .. } = self.groups;
+        let start = self.entries.partition_point(|entry| entry.reduce < reduce);
+        for entry in self.entries[start..].iter().take_while(|entry| entry.reduce == reduce) {
+            run.begin_key(entry.group.key.bytes_in(buffer))?;
+            let mut next = Some(&(entry.group.latest_value, entry.group.previous_index));
+            while let Some(&(RepeatedValue { value, count }, previous_index)) = next {
+                run.write_value(value.bytes_in(buffer), count)?;
+                next = earlier_values.get(previous_index);
             }
             run.end_key()?;
         }
@@ -184,7 +199,7 @@ mod tests {
     #[test]
     fn prefixes_are_ordered_like_texts() {
         let texts = ["", "\0", "a", "a\0", "ab", "abcdefg", "abcdefgh", "abcdefghi", "b", "ä"];
-        assert!(texts.map(|text| prefix(text.as_bytes())).is_sorted());
+        assert!(texts.map(|text| prefix_key(text.as_bytes())).is_sorted());
     }
 
     #[test]

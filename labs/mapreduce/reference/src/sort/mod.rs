@@ -1,15 +1,16 @@
-//! External sorting: any number of pairs, grouped by key, in bounded memory.
+//! Implements external sorting, which groups any number of key-value pairs by key in bounded
+//! memory.
 //!
-//! Pairs are collected in memory, where equal keys meet, and equal values in a row become one value
-//! and a count. What does not fit is *spilled* to a file in order. A sorted file is a *run*; runs
-//! are merged as they are read.
+//! Pairs are collected in memory and grouped by key. Consecutive equal values of a key are stored
+//! as one value and a count. When the memory limit is reached, the pairs are sorted and *spilled*
+//! to a file. A sorted sequence in a file is called a *run*. Runs are merged while they are read.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`groups`] | pairs in memory |
-//! | [`collector`] | pairs that may not fit in memory |
-//! | [`run`] | the format of a run |
-//! | [`merge`] | many runs read as one |
+//! | [`groups`] | groups pairs by key in memory |
+//! | [`collector`] | collects pairs, and spills them to files if they do not fit in memory |
+//! | [`run`] | reads and writes the file format of a run |
+//! | [`merge`] | merges many runs into one sorted sequence |
 
 pub(crate) mod collector;
 pub(crate) mod groups;

@@ -1,147 +1,153 @@
-//! The format of a run: a sorted sequence of keys with their values.
+//! Reads and writes the file format of a *run*, which is a sorted sequence of keys with their
+//! values.
 //!
 //! ```text
-//! run   = key*                          in ascending order of their bytes, none twice
+//! run   = key*                          keys are unique, in ascending byte order
 //! key   = text value* 0
-//! value = count text                    the value comes `count` times, at least once
+//! value = count text                    the value occurs `count` times, at least once
 //! text  = length bytes                  UTF-8
 //! ```
 //!
-//! Numbers are varints: seven bits a byte, the lowest first, the top bit set on all but the last.
-//! The 0 after a key's values lets them be written before it is known how many there are.
+//! Numbers are encoded as varints. Each byte holds seven bits, starting with the least significant
+//! bits. The top bit is set in every byte except the last.
+//!
+//! A 0 terminates the values of a key, so the writer does not need to know the number of values in
+//! advance.
 
 use std::cmp::Ordering;
 
 use crate::error::Result;
-use crate::files::{Input, Output, Segment};
+use crate::files::{FileWriter, Segment, SegmentReader};
 
-/// Writes one run.
+/// Writes one sorted run to a file.
 #[derive(Debug)]
-pub(crate) struct RunWriter<'a>(pub(crate) &'a mut Output);
+pub(crate) struct RunWriter<'a>(pub(crate) &'a mut FileWriter);
 
 impl RunWriter<'_> {
-    /// Begins the next key.
-    pub(crate) fn key(&mut self, key: &[u8]) -> Result<()> {
-        self.text(key)
+    /// Writes the next key. The key's values must follow.
+    pub(crate) fn begin_key(&mut self, begin_key: &[u8]) -> Result<()> {
+        self.write_text(begin_key)
     }
 
-    /// Appends a value, `count` times, to the key.
-    pub(crate) fn value(&mut self, value: &[u8], count: u64) -> Result<()> {
+    /// Appends a value that occurs `count` times to the current key.
+    pub(crate) fn write_value(&mut self, write_value: &[u8], count: u64) -> Result<()> {
         assert!(count > 0, "0 ends the values");
-        self.number(count)?;
-        self.text(value)
+        self.write_varint(count)?;
+        self.write_text(write_value)
     }
 
-    /// Ends the key.
+    /// Writes the terminator that ends the values of the current key.
     pub(crate) fn end_key(&mut self) -> Result<()> {
-        self.number(0)
+        self.write_varint(0)
     }
 
-    fn text(&mut self, text: &[u8]) -> Result<()> {
-        self.number(text.len() as u64)?;
-        self.0.write(text)
+    fn write_text(&mut self, write_text: &[u8]) -> Result<()> {
+        self.write_varint(write_text.len() as u64)?;
+        self.0.write(write_text)
     }
 
-    fn number(&mut self, mut number: u64) -> Result<()> {
+    fn write_varint(&mut self, mut number: u64) -> Result<()> {
         let mut bytes = [0; 10];
         let mut length = 0;
         loop {
-            let more = number > 0x7f;
-            bytes[length] = (number & 0x7f) as u8 | u8::from(more) << 7;
+            let has_more = number > 0x7f;
+            bytes[length] = (number & 0x7f) as u8 | u8::from(has_more) << 7;
             length += 1;
             number >>= 7;
-            if !more {
+            if !has_more {
                 return self.0.write(&bytes[..length]);
             }
         }
     }
 }
 
-/// Reads one run. Two of them are ordered by the key at which they are.
+/// Reads one sorted run from a file. Readers are ordered by their current key.
 #[derive(Debug)]
 pub(crate) struct RunReader {
-    input: Input,
+    input: SegmentReader,
     key: String,
     value: String,
-    /// Whether the key may have values that were not read.
-    open: bool,
+    /// Whether the current key may have values that have not been read yet.
+    may_have_values: bool,
 }
 
 impl RunReader {
-    /// Opens a run, before its first key.
+    /// Opens the run in `segment`. The reader is positioned before the first key.
     pub(crate) fn open(segment: Segment) -> Result<Self> {
-        let input = Input::open(segment)?;
-        Ok(Self { input, key: String::new(), value: String::new(), open: false })
+        let input = SegmentReader::open(segment)?;
+        Ok(Self { input, key: String::new(), value: String::new(), may_have_values: false })
     }
 
-    /// Goes to the next key, past the values that were not read; false at the end.
+    /// Advances to the next key, and skips any unread values of the current key. Returns `false` at
+    /// the end of the run.
     pub(crate) fn next_key(&mut self) -> Result<bool> {
         while self.next_value()?.is_some() {}
-        let Some(first) = self.input.byte()? else { return Ok(false) };
-        let length = self.number(first)?;
+        let Some(first_byte) = self.input.read_byte()? else { return Ok(false) };
+        let length = self.finish_varint(first_byte)?;
         let key = std::mem::take(&mut self.key);
-        self.key = self.text(length, key)?;
-        self.open = true;
+        self.key = self.read_text(length, key)?;
+        self.may_have_values = true;
         Ok(true)
     }
 
-    /// The key at which it is.
+    /// Returns the current key.
     pub(crate) fn key(&self) -> &str {
         &self.key
     }
 
-    /// Goes to the key's next value; how often it comes.
+    /// Advances to the next value of the current key, and returns how many times that value occurs.
+    /// Returns `None` if the key has no more values.
     pub(crate) fn next_value(&mut self) -> Result<Option<u64>> {
-        if !self.open {
+        if !self.may_have_values {
             return Ok(None);
         }
-        let count = self.expect_number()?;
+        let count = self.read_varint()?;
         if count == 0 {
-            self.open = false;
+            self.may_have_values = false;
             return Ok(None);
         }
-        let length = self.expect_number()?;
+        let length = self.read_varint()?;
         let value = std::mem::take(&mut self.value);
-        self.value = self.text(length, value)?;
+        self.value = self.read_text(length, value)?;
         Ok(Some(count))
     }
 
-    /// The value at which it is.
+    /// Returns the current value.
     pub(crate) fn value(&self) -> &str {
         &self.value
     }
 
-    /// Reads a text into the memory of an old one.
-    fn text(&mut self, length: u64, old: String) -> Result<String> {
-        let mut bytes = old.into_bytes();
-        self.input.bytes(length, &mut bytes)?;
+    /// Reads a string of `length` bytes, and reuses the allocation of `buffer` for it.
+    fn read_text(&mut self, length: u64, buffer: String) -> Result<String> {
+        let mut bytes = buffer.into_bytes();
+        self.input.read_bytes(length, &mut bytes)?;
         String::from_utf8(bytes)
-            .map_err(|_| self.input.damaged("it holds a text that is not UTF-8"))
+            .map_err(|_| self.input.damage_error("it holds a text that is not UTF-8"))
     }
 
-    fn expect_number(&mut self) -> Result<u64> {
-        match self.input.byte()? {
-            Some(first) => self.number(first),
-            None => Err(self.input.damaged("it ends too early")),
+    fn read_varint(&mut self) -> Result<u64> {
+        match self.input.read_byte()? {
+            Some(first_byte) => self.finish_varint(first_byte),
+            None => Err(self.input.damage_error("it ends too early")),
         }
     }
 
-    /// The number that begins with the byte `first`.
-    fn number(&mut self, first: u8) -> Result<u64> {
-        let (mut number, mut shift, mut byte) = (0, 0, first);
+    /// Reads the rest of a varint that starts with `first_byte`, and returns the decoded number.
+    fn finish_varint(&mut self, first_byte: u8) -> Result<u64> {
+        let (mut number, mut shift, mut byte) = (0, 0, first_byte);
         loop {
             let bits = u64::from(byte & 0x7f);
             if shift > 63 || (bits << shift) >> shift != bits {
-                return Err(self.input.damaged("it holds a number of more than 64 bits"));
+                return Err(self.input.damage_error("it holds a number of more than 64 bits"));
             }
             number |= bits << shift;
             if byte & 0x80 == 0 {
                 return Ok(number);
             }
             shift += 7;
-            byte = match self.input.byte()? {
+            byte = match self.input.read_byte()? {
                 Some(byte) => byte,
-                None => return Err(self.input.damaged("it ends too early")),
+                None => return Err(self.input.damage_error("it ends too early")),
             };
         }
     }

@@ -1,12 +1,12 @@
-//! Where a job is done: its folder and its processes.
+//! Manages the temporary folder and the processes of a job under test.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `wait` | how one waits for a job, and what must not happen meanwhile |
-//! | `waits` | where its processes wait, when something does not come |
+//! | `wait` | waits for events in a job, and detects failures while waiting |
+//! | `thread_dump` | reports where the processes are blocked when a wait times out |
 
+mod thread_dump;
 mod wait;
-mod waits;
 
 use std::fs;
 use std::hash::RandomState;
@@ -22,30 +22,36 @@ use mapreduce_api::process::{CoordinatorConfig, Part, Place, Role};
 use tempfile::TempDir;
 
 use super::app::App;
-use super::peer::connection;
-use super::probe::{Act, Entry, Gates, Journal, Keyed, Of, Plan, Probe};
+use super::peer::socket_pair;
+use super::probe::{
+    AppKind, Gates, Journal, JournalEntry, KeyedApp, Probe, ProbeAction, ProbePlan,
+};
 use super::process::Process;
 use super::server;
 
-/// The course's number of reduce tasks.
+/// Number of reduce tasks in each job, as specified by the course.
 pub(super) const REDUCES: u32 = 10;
-/// The course's time after which a task is handed out again.
-pub(super) const REISSUE: Duration = Duration::from_secs(10);
-/// Longer than any call is held up: no task is handed out again.
-pub(super) const LATE_REISSUE: Duration = Duration::from_mins(1);
-/// How long a job may take in which nothing crashes.
-pub(super) const JOB: Limit = Limit::new("job-s", 60.0, "seconds for a job");
-/// How long a coordinator may take until workers can be started, and how long what should happen at
-/// once may take on a busy machine.
-pub(super) const SOON: Limit = Limit::new("soon-s", 10.0, "seconds for what should happen at once");
+/// Time after which an unfinished task is reassigned, as specified by the course.
+pub(super) const DEFAULT_REISSUE_AFTER: Duration = Duration::from_secs(10);
+/// A reissue timeout that is longer than any test blocks a call, so that no task is reassigned.
+pub(super) const LONG_REISSUE_AFTER: Duration = Duration::from_mins(1);
+/// Maximum duration of a job in which no process crashes.
+pub(super) const JOB_TIMEOUT: Limit = Limit::new("job-s", 60.0, "seconds for a job");
+/// Timeout for events that should happen immediately but may be delayed on a busy machine. This
+/// timeout also applies to the startup of a coordinator.
+pub(super) const SHORT_TIMEOUT: Limit =
+    Limit::new("soon-s", 10.0, "seconds for what should happen at once");
 
-/// The longest path that a Unix-domain socket can have on any system, less what stands behind the
-/// folder.
-const MOST_PATH_BYTES: usize = 90;
+/// Maximum length in bytes of the path of the system's temporary folder. With the job's folder name
+/// and the socket name appended, the path must still fit the limit for Unix-domain sockets on every
+/// system.
+const MAX_TEMP_PATH_BYTES: usize = 90;
 
-/// The folder and the processes of one test. All of it is gone when this is dropped.
+/// The temporary folder and the processes of one test. Dropping this value kills the processes and
+/// removes the folder.
 pub(super) struct TestJob<'a> {
-    // In this order: nobody is left to write when the folder goes.
+    // The process fields must be declared before `folder`. Fields are dropped in order, so the
+    // processes are killed before the folder is removed.
     pub(super) coordinator: Option<Process>,
     pub(super) workers: Vec<Process>,
     pub(super) ctx: &'a Context,
@@ -53,51 +59,54 @@ pub(super) struct TestJob<'a> {
     inputs: Vec<(String, String)>,
     journal: Journal,
     gates: Gates,
-    /// Those of all probes.
-    keys: RandomState,
-    /// Workers so far.
-    started: u32,
-    /// When workers are held up while they write a file.
+    /// The secret hash keys that all probes of this job use to compute their codes.
+    hash_keys: RandomState,
+    /// Number of workers started so far, which is used to name each new worker.
+    workers_started: u32,
+    /// Specifies where new workers are paused while they write a file. If `None`, workers are not
+    /// paused.
     pub(super) hold: Option<Hold>,
-    /// Where processes say what their threads wait for.
-    look: DumpFolder,
+    /// The folder through which the judge requests and receives thread dumps from the processes.
+    dump_folder: DumpFolder,
     folder: TempDir,
-    /// Since when the coordinator is alone with a job.
-    deserted: Option<Instant>,
+    /// Time at which the test first saw that all workers had exited while the coordinator was still
+    /// running.
+    no_workers_since: Option<Instant>,
 }
 
 impl<'a> TestJob<'a> {
     pub(super) fn new(ctx: &'a Context) -> Result<Self, Failure> {
-        let folder = short_folder()
+        let folder = create_short_temp_folder()
             .map_err(|error| ctx.failure(format!("cannot make a temporary folder: {error}")))?;
         let job = Self {
             coordinator: None,
             workers: Vec::new(),
             ctx,
-            reissue_after: REISSUE,
+            reissue_after: DEFAULT_REISSUE_AFTER,
             inputs: Vec::new(),
             journal: Journal::default(),
             gates: Gates::default(),
-            keys: RandomState::new(),
-            started: 0,
+            hash_keys: RandomState::new(),
+            workers_started: 0,
             hold: None,
-            look: DumpFolder { folder: folder.path().to_owned() },
+            dump_folder: DumpFolder { folder: folder.path().to_owned() },
             folder,
-            deserted: None,
+            no_workers_since: None,
         };
-        for part in ["in", "out"] {
-            job.own(fs::create_dir(job.path(part)))?;
+        for subfolder in ["in", "out"] {
+            job.check_io(fs::create_dir(job.path(subfolder)))?;
         }
         Ok(job)
     }
 
-    /// A place in the test's own folder.
+    /// Returns the path of `name` inside the test's temporary folder.
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    /// The folder of the job.
-    pub(super) fn out(&self) -> PathBuf {
+    /// Returns the folder that the coordinator and the workers share, which receives the output
+    /// files.
+    pub(super) fn output_folder(&self) -> PathBuf {
         self.path("out")
     }
 
@@ -105,147 +114,164 @@ impl<'a> TestJob<'a> {
         self.path("socket")
     }
 
-    /// Turns the error of something that the test itself needs into a failure.
-    pub(super) fn own<T>(&self, result: std::io::Result<T>) -> Result<T, Failure> {
+    /// Converts an I/O error in one of the test's own operations to a `Failure`.
+    pub(super) fn check_io<T>(&self, result: std::io::Result<T>) -> Result<T, Failure> {
         result.map_err(|error| self.ctx.failure(format!("the test itself cannot go on: {error}")))
     }
 
-    /// Adds an input file.
-    pub(super) fn input(&mut self, name: &str, text: &str) -> Result<(), Failure> {
+    /// Creates an input file with the given `name` and `text`, and adds the file to the job.
+    pub(super) fn add_input(&mut self, name: &str, text: &str) -> Result<(), Failure> {
         let path = self.path("in").join(name);
-        self.own(fs::write(&path, text))?;
+        self.check_io(fs::write(&path, text))?;
         self.inputs.push((path.to_string_lossy().into_owned(), text.to_owned()));
         Ok(())
     }
 
-    /// The input files.
-    pub(super) fn files(&self) -> Vec<PathBuf> {
+    /// Returns the paths of the job's input files.
+    pub(super) fn input_paths(&self) -> Vec<PathBuf> {
         self.inputs.iter().map(|(path, _)| path.into()).collect()
     }
 
-    /// The events in the job's calls so far.
-    pub(super) fn journal(&self) -> Vec<Entry> {
+    /// Returns the events recorded so far for the job's map and reduce calls.
+    pub(super) fn journal(&self) -> Vec<JournalEntry> {
         self.journal.read()
     }
 
-    /// A probe that counts words, and does nothing but to write the journal.
-    pub(super) fn plan(&self) -> Plan {
-        Plan {
+    /// Returns the plan for a word-count probe that records its calls in the journal and performs
+    /// no other actions.
+    pub(super) fn probe_plan(&self) -> ProbePlan {
+        ProbePlan {
             journal: self.journal.clone(),
-            app: Keyed { of: Of::WordCount, keys: self.keys.clone(), value_bytes: 0 },
-            in_map: Vec::new(),
-            in_reduce: Vec::new(),
+            app: KeyedApp {
+                kind: AppKind::WordCount,
+                hash_keys: self.hash_keys.clone(),
+                value_bytes: 0,
+            },
+            map_actions: Vec::new(),
+            reduce_actions: Vec::new(),
         }
     }
 
-    /// An act that waits until the gate of this name is [open](Self::open), in calls for the same
-    /// name; only in the first of them if `first`.
-    pub(super) fn gate(&self, name: &str, first: bool) -> Act {
-        Act::Gate { gates: self.gates.clone(), name: name.into(), first }
+    /// Returns an action that blocks calls for the file or key `name` until the test
+    /// [opens](Self::open_gate) the gate with that name. If `only_first_call` is set, only the
+    /// first such call blocks.
+    pub(super) fn gate_action(&self, name: &str, only_first_call: bool) -> ProbeAction {
+        ProbeAction::Gate { gates: self.gates.clone(), name: name.into(), only_first_call }
     }
 
-    /// Opens the gate of this name.
-    pub(super) fn open(&self, gate: &str) {
+    /// Opens the named gate, which unblocks the calls that wait for this gate.
+    pub(super) fn open_gate(&self, gate: &str) {
         self.gates.open(gate);
     }
 
-    /// From now on workers are started that are held up in the first write to a file after a map of
-    /// the file `after`, or a reduce of that key. The first that gets there is held up at the stops
-    /// of the first plan, one file after the other, and so on.
-    pub(super) fn hold_up(&mut self, after: &str, plans: &[&[Stop]]) -> Hold {
+    /// Configures all workers that start from now on to pause while they write files.
+    ///
+    /// Pausing begins after a worker's map call for the file `after`, or its reduce call for the
+    /// key `after`. The first worker that reaches this point follows `plans[0]`, the second follows
+    /// `plans[1]`, and so on. Each stop in a plan applies to the first write to the worker's next
+    /// file.
+    pub(super) fn pause_writes(&mut self, after: &str, plans: &[&[Stop]]) -> Hold {
         let plans = plans.iter().map(|plan| plan.to_vec()).collect();
         let hold = Hold { folder: self.folder.path().to_owned(), after: after.into(), plans };
         self.hold.insert(hold).clone()
     }
 
-    /// The configuration of a coordinator of this job.
+    /// Returns the configuration for a coordinator of this job.
     pub(super) fn config(&self) -> CoordinatorConfig {
         CoordinatorConfig {
-            files: self.files(),
+            files: self.input_paths(),
             reduces: REDUCES,
-            folder: self.out(),
+            folder: self.output_folder(),
             socket: self.socket(),
             reissue_after: self.reissue_after,
             ready: self.path("ready"),
         }
     }
 
-    /// Starts a coordinator's process.
-    pub(super) fn new_coordinator(
+    /// Spawns a coordinator process and returns it, without adding the process to this job.
+    pub(super) fn spawn_coordinator(
         &self,
         name: &str,
         config: CoordinatorConfig,
     ) -> Result<Process, Failure> {
-        self.start(name, Role::Coordinator(config), Stdio::null())
+        self.spawn_process(name, Role::Coordinator(config), Stdio::null())
     }
 
-    /// Starts a worker's process. No file that it writes can become longer than `disk_bytes`, if
-    /// that is given.
-    pub(super) fn new_worker(
+    /// Spawns a worker process and returns it, without adding the process to this job. If
+    /// `disk_bytes` is set, no file that the worker writes can grow beyond that size.
+    pub(super) fn spawn_worker(
         &self,
         name: &str,
         app: &App,
         disk_bytes: Option<u64>,
     ) -> Result<Process, Failure> {
-        let (folder, socket) = (self.out(), self.socket());
+        let (folder, socket) = (self.output_folder(), self.socket());
         let credit = matches!(app, App::Credit);
         let hold = self.hold.clone();
         let role = Role::Worker(Place { credit, folder, socket, disk_bytes, hold });
-        let App::Probe(plan) = app else { return self.start(name, role, Stdio::null()) };
+        let App::Probe(plan) = app else { return self.spawn_process(name, role, Stdio::null()) };
         let probe = Probe::new(plan.clone(), self.inputs.clone());
         let probe = probe.map_err(|error| self.ctx.failure(error.to_string()))?;
-        let (ours, theirs) = self.own(connection())?;
-        let process = self.start(name, role, theirs.into())?;
-        self.own(server::serve(self.ctx, name, process.handle(), probe, ours))?;
+        let (judge_end, worker_end) = self.check_io(socket_pair())?;
+        let process = self.spawn_process(name, role, worker_end.into())?;
+        self.check_io(server::serve(self.ctx, name, process.handle(), probe, judge_end))?;
         Ok(process)
     }
 
-    fn start(&self, name: &str, role: Role, stdin: Stdio) -> Result<Process, Failure> {
-        let part = Part { look: self.look.clone(), role };
-        self.own(Process::start(name.into(), self.ctx, &part, stdin))
+    fn spawn_process(&self, name: &str, role: Role, stdin: Stdio) -> Result<Process, Failure> {
+        let part = Part { look: self.dump_folder.clone(), role };
+        self.check_io(Process::start(name.into(), self.ctx, &part, stdin))
     }
 
-    /// Starts the coordinator and waits until workers can be started.
+    /// Starts the job's coordinator, and waits until the coordinator is ready for workers to
+    /// connect.
     pub(super) fn start_coordinator(&mut self) -> Result<(), Failure> {
-        let ready = self.path("ready");
-        // Another coordinator may have been here.
-        let _ = fs::remove_file(&ready);
-        self.coordinator = Some(self.new_coordinator("coordinator", self.config())?);
-        self.wait_for("`make` to return", SOON.time(), |_| Ok(ready.exists().then_some(())))?;
-        let listens = fs::metadata(self.socket()).is_ok_and(|of| of.file_type().is_socket());
-        if !listens {
-            let what = "`make` has returned, but there is no socket where workers are to connect";
-            return Err(self.failure(what));
+        let ready_file = self.path("ready");
+        // Remove the ready marker that a previous coordinator may have created.
+        let _ = fs::remove_file(&ready_file);
+        self.coordinator = Some(self.spawn_coordinator("coordinator", self.config())?);
+        self.wait_for("`make` to return", SHORT_TIMEOUT.time(), |_| {
+            Ok(ready_file.exists().then_some(()))
+        })?;
+        let has_socket =
+            fs::metadata(self.socket()).is_ok_and(|metadata| metadata.file_type().is_socket());
+        if !has_socket {
+            let message =
+                "`make` has returned, but there is no socket where workers are to connect";
+            return Err(self.failure(message));
         }
         Ok(())
     }
 
-    /// Starts a worker.
+    /// Starts a worker and adds it to this job.
     pub(super) fn start_worker(&mut self, app: &App) -> Result<(), Failure> {
-        self.started += 1;
-        let worker = self.new_worker(&format!("worker {}", self.started), app, None)?;
+        self.workers_started += 1;
+        let worker = self.spawn_worker(&format!("worker {}", self.workers_started), app, None)?;
         self.workers.push(worker);
         self.ctx.set_servers(self.workers.len() as u32 + 1);
         Ok(())
     }
 
-    /// Starts a worker in the place of one that crashed or went, if there is one.
+    /// Replaces one worker that has exited successfully or that the test has crashed. Returns
+    /// `false` if there is no such worker.
     pub(super) fn replace_worker(&mut self, app: &App) -> Result<bool, Failure> {
-        let gone = |worker: &mut Process| {
-            worker.end().is_some_and(|end| end.status.success() || end.planned)
+        let is_replaceable = |worker: &mut Process| {
+            worker.poll_exit().is_some_and(|exit| exit.status.success() || exit.is_planned_crash)
         };
-        let Some(place) = self.workers.iter_mut().position(gone) else { return Ok(false) };
-        self.workers.remove(place);
+        let Some(index) = self.workers.iter_mut().position(is_replaceable) else {
+            return Ok(false);
+        };
+        self.workers.remove(index);
         self.start_worker(app)?;
         Ok(true)
     }
 
-    /// All processes, the coordinator first.
+    /// Returns all processes of the job, starting with the coordinator.
     pub(super) fn processes(&mut self) -> impl Iterator<Item = &mut Process> {
         self.coordinator.iter_mut().chain(&mut self.workers)
     }
 
-    /// Starts coordinator and workers.
+    /// Starts the coordinator and the given number of workers.
     pub(super) fn start_job(&mut self, workers: usize, app: &App) -> Result<(), Failure> {
         self.start_coordinator()?;
         for _ in 0..workers {
@@ -255,9 +281,14 @@ impl<'a> TestJob<'a> {
     }
 }
 
-/// A new folder in which a socket can be.
-fn short_folder() -> std::io::Result<TempDir> {
-    let usual = std::env::temp_dir();
-    let folder = if usual.as_os_str().len() > MOST_PATH_BYTES { Path::new("/tmp") } else { &usual };
+/// Creates a temporary folder whose path is short enough for a Unix-domain socket inside the
+/// folder.
+fn create_short_temp_folder() -> std::io::Result<TempDir> {
+    let default_temp = std::env::temp_dir();
+    let folder = if default_temp.as_os_str().len() > MAX_TEMP_PATH_BYTES {
+        Path::new("/tmp")
+    } else {
+        &default_temp
+    };
     tempfile::Builder::new().prefix("mr-").tempdir_in(folder)
 }

@@ -1,225 +1,239 @@
-//! How one waits for a job, and what must not happen meanwhile.
+//! Waits for events in a test job, and detects failures such as unexpected process exits while
+//! waiting.
 
 use labkit::{Failure, FailureKind};
 use labrt::thread::sleep;
 use labrt::time::{Duration, Instant};
 
-use super::{JOB, REDUCES, SOON, TestJob};
+use super::{JOB_TIMEOUT, REDUCES, SHORT_TIMEOUT, TestJob};
 use crate::app::App;
-use crate::output::Output;
-use crate::probe::open_calls;
+use crate::output::JobOutput;
+use crate::probe::describe_unfinished_calls;
 use crate::process::Process;
 
-/// How many calls that have not ended a failure shows.
-const SHOWN_CALLS: usize = 5;
-/// How often the output is looked at while the job goes on.
-const BETWEEN_LOOKS: Duration = Duration::from_millis(500);
-/// How often processes are looked at.
-const TICK: Duration = Duration::from_millis(5);
-/// Exit status of a worker that found no coordinator, and says so.
-const FOUND_NOBODY: i32 = 1;
-/// How long a coordinator's process may go on when nobody can reach it any more.
-const LAST_MOMENT: Duration = Duration::from_secs(1);
+/// Maximum number of unfinished map or reduce calls that a failure lists.
+const MAX_SHOWN_CALLS: usize = 5;
+/// Interval between checks of the output files while the job is running.
+const OUTPUT_POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Interval between checks of the processes while the test waits.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// Exit code of a worker that reports an error because it found no coordinator.
+const NO_COORDINATOR_EXIT_CODE: i32 = 1;
+/// Maximum time that a coordinator process may keep running after workers can no longer connect to
+/// it.
+const COORDINATOR_EXIT_GRACE: Duration = Duration::from_secs(1);
 
-fn not_within(what: &str, within: Duration) -> String {
-    format!("expected {what} within {} s", within.as_secs())
+fn timeout_message(expectation: &str, timeout: Duration) -> String {
+    format!("expected {expectation} within {} s", timeout.as_secs())
 }
 
 impl TestJob<'_> {
-    /// Waits until `look` has something to say. `what` is what is waited for.
+    /// Calls `check` repeatedly until it returns a value, and returns that value. Fails after
+    /// `timeout`, with a message that contains `expectation`.
     ///
-    /// No process may meanwhile end otherwise than with success or as planned, and the coordinator
-    /// may not be left alone.
+    /// Also fails if a process exits unsuccessfully without a planned crash, or if the coordinator
+    /// keeps running after all workers have exited.
     pub(crate) fn wait_for<T>(
         &mut self,
-        what: &str,
-        within: Duration,
-        mut look: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
+        expectation: &str,
+        timeout: Duration,
+        mut check: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
     ) -> Result<T, Failure> {
-        self.poll(what, within, |job| match look(job)? {
-            Some(seen) => Ok(Some(seen)),
-            None => job.expect_no_accident().map(|()| None),
+        self.poll(expectation, timeout, |job| match check(job)? {
+            Some(value) => Ok(Some(value)),
+            None => job.expect_no_process_failure().map(|()| None),
         })
     }
 
-    /// The same, however processes end.
+    /// Calls `check` repeatedly until it returns a value, and fails after `timeout`. Unlike
+    /// `wait_for`, this method does not check how processes exit.
     pub(crate) fn poll<T>(
         &mut self,
-        what: &str,
-        within: Duration,
-        mut look: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
+        expectation: &str,
+        timeout: Duration,
+        mut check: impl FnMut(&mut Self) -> Result<Option<T>, Failure>,
     ) -> Result<T, Failure> {
         let start = Instant::now();
         loop {
-            if let Some(seen) = look(self)? {
-                return Ok(seen);
+            if let Some(value) = check(self)? {
+                return Ok(value);
             }
-            if start.elapsed() > within {
-                return Err(self.overdue(not_within(what, within)));
+            if start.elapsed() > timeout {
+                return Err(self.timeout_failure(timeout_message(expectation, timeout)));
             }
-            sleep(TICK);
+            sleep(POLL_INTERVAL);
         }
     }
 
-    /// Waits until a process that is not in [`processes`](Self::processes) ends, in whatever way.
-    /// `who` is the process, in words.
-    pub(crate) fn wait_for_end(
+    /// Waits until `process` exits with any status, and fails after `timeout`. The process must not
+    /// be one of [`processes`](Self::processes). `description` identifies the process in the
+    /// failure message.
+    pub(crate) fn wait_for_exit(
         &mut self,
         process: &mut Process,
-        who: &str,
-        within: Duration,
+        description: &str,
+        timeout: Duration,
     ) -> Result<(), Failure> {
         let start = Instant::now();
-        while process.end().is_none() {
-            if start.elapsed() > within {
-                let message = not_within(&format!("{who} to end"), within);
-                return Err(self.overdue_with(message, Some(process)));
+        while process.poll_exit().is_none() {
+            if start.elapsed() > timeout {
+                let message = timeout_message(&format!("{description} to end"), timeout);
+                return Err(self.timeout_failure_with(message, Some(process)));
             }
-            sleep(TICK);
+            sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
-    /// Waits for `within`, and that `holds` all the time.
+    /// Calls `check_invariant` repeatedly for `duration`. Fails if `check_invariant` fails or if a
+    /// process exits unexpectedly.
     pub(crate) fn watch_for(
         &mut self,
-        within: Duration,
-        mut holds: impl FnMut(&mut Self) -> Result<(), Failure>,
+        duration: Duration,
+        mut check_invariant: impl FnMut(&mut Self) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let start = Instant::now();
-        while start.elapsed() < within {
-            holds(self)?;
-            self.expect_no_accident()?;
-            sleep(TICK);
+        while start.elapsed() < duration {
+            check_invariant(self)?;
+            self.expect_no_process_failure()?;
+            sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
-    /// Waits until the job ends, compares its output, and waits until all workers have ended.
+    /// Waits until the job ends, compares the job's output with the expected output, and waits
+    /// until all workers have exited.
     pub(crate) fn finish(&mut self, app: &App) -> Result<(), Failure> {
         self.wait_for_job(app)?;
         self.expect_output(app)?;
-        self.wait_for_workers(SOON.time())
+        self.wait_for_workers(SHORT_TIMEOUT.time())
     }
 
-    /// Waits until the coordinator ends. Once the whole output is there, that must be soon.
+    /// Waits until the coordinator exits. Once the output is complete, the coordinator must exit
+    /// within `SHORT_TIMEOUT`.
     pub(crate) fn wait_for_job(&mut self, app: &App) -> Result<(), Failure> {
-        let expected = self.expected(app)?;
-        let (mut last_look, mut whole_since) = (Instant::now(), None);
-        self.wait_for("the job to end", JOB.time(), |job| {
-            if last_look.elapsed() > BETWEEN_LOOKS {
-                last_look = Instant::now();
-                let whole = job.output()?.difference(&expected).is_none();
-                whole_since = whole_since.or(whole.then_some(last_look));
+        let expected = self.expected_output(app)?;
+        let (mut last_check, mut complete_since) = (Instant::now(), None);
+        self.wait_for("the job to end", JOB_TIMEOUT.time(), |job| {
+            if last_check.elapsed() > OUTPUT_POLL_INTERVAL {
+                last_check = Instant::now();
+                let is_complete = job.read_output()?.difference(&expected).is_none();
+                complete_since = complete_since.or(is_complete.then_some(last_check));
             }
-            if whole_since.is_some_and(|since| since.elapsed() > SOON.time()) {
+            if complete_since.is_some_and(|since| since.elapsed() > SHORT_TIMEOUT.time()) {
                 let message = "the output has been complete for 10 s, but the job has not ended";
-                return Err(job.overdue(message));
+                return Err(job.timeout_failure(message));
             }
             Ok(job.is_job_over()?.then_some(()))
         })
     }
 
-    /// Whether the coordinator has ended, which must be with success.
+    /// Returns whether the coordinator has exited successfully. Fails if the coordinator has exited
+    /// unsuccessfully.
     pub(crate) fn is_job_over(&mut self) -> Result<bool, Failure> {
-        match self.coordinator.as_mut().and_then(Process::end) {
+        match self.coordinator.as_mut().and_then(Process::poll_exit) {
             None => Ok(false),
-            Some(end) if end.status.success() => Ok(true),
-            Some(_) => self.expect_no_accident().map(|()| false),
+            Some(exit) if exit.status.success() => Ok(true),
+            Some(_) => self.expect_no_process_failure().map(|()| false),
         }
     }
 
-    /// Waits until all workers have ended, which must be with success or as planned.
-    pub(crate) fn wait_for_workers(&mut self, within: Duration) -> Result<(), Failure> {
-        self.poll("every worker to end when the job is done", within, |job| {
-            job.expect_no_accident()?;
-            Ok(job.workers.iter_mut().all(|worker| worker.end().is_some()).then_some(()))
+    /// Waits until all workers have exited. Fails if a worker exits unsuccessfully, unless the test
+    /// crashed that worker deliberately.
+    pub(crate) fn wait_for_workers(&mut self, timeout: Duration) -> Result<(), Failure> {
+        self.poll("every worker to end when the job is done", timeout, |job| {
+            job.expect_no_process_failure()?;
+            Ok(job.workers.iter_mut().all(|worker| worker.poll_exit().is_some()).then_some(()))
         })?;
-        self.expect_no_accident()
+        self.expect_no_process_failure()
     }
 
-    /// Compares the output with what it must be.
+    /// Fails if the job's output differs from the expected output of `app`.
     pub(crate) fn expect_output(&mut self, app: &App) -> Result<(), Failure> {
-        let expected = self.expected(app)?;
-        match self.output()?.difference(&expected) {
+        let expected = self.expected_output(app)?;
+        match self.read_output()?.difference(&expected) {
             None => Ok(()),
-            Some(how) => {
-                Err(self
-                    .failure(format!("the output differs from that of a sequential run: {how}")))
-            }
+            Some(difference) => Err(self.failure(format!(
+                "the output differs from that of a sequential run: {difference}"
+            ))),
         }
     }
 
-    /// The expected output.
-    pub(crate) fn expected(&self, app: &App) -> Result<Output, Failure> {
-        let expected = Output::expected(app.pure(), &self.inputs, REDUCES);
+    /// Computes the output that `app` must produce for the job's input files.
+    pub(crate) fn expected_output(&self, app: &App) -> Result<JobOutput, Failure> {
+        let expected = JobOutput::expected(app.model(), &self.inputs, REDUCES);
         expected.map_err(|error| self.ctx.failure(error.to_string()))
     }
 
-    /// The output that is there.
-    pub(crate) fn output(&self) -> Result<Output, Failure> {
-        Output::read(&self.out(), REDUCES).map_err(|wrong| self.ctx.failure(wrong.message))
+    /// Reads the output files that currently exist in the job's folder.
+    pub(crate) fn read_output(&self) -> Result<JobOutput, Failure> {
+        JobOutput::read(&self.output_folder(), REDUCES)
+            .map_err(|failure| self.ctx.failure(failure.message))
     }
 
-    /// A failure with the state of all processes and of the job. Paths in it are those within the
-    /// folder.
+    /// Returns a failure with `message`. The details describe each process and the unfinished
+    /// calls. All paths are made relative to the test's temporary folder.
     pub(crate) fn failure(&mut self, message: impl Into<String>) -> Failure {
         let mut details: Vec<String> = self.processes().map(Process::describe).collect();
-        details.extend(open_calls(&self.journal()).take(SHOWN_CALLS));
+        details.extend(describe_unfinished_calls(&self.journal()).take(MAX_SHOWN_CALLS));
         let message = message.into();
         details.retain(|detail| *detail != message);
         let folder = format!("{}/", self.folder.path().display());
-        let within = |text: String| text.replace(&folder, "");
-        let details = details.into_iter().map(within).collect();
-        Failure { details, ..self.ctx.failure(within(message)) }
+        let strip_folder = |text: String| text.replace(&folder, "");
+        let details = details.into_iter().map(strip_folder).collect();
+        Failure { details, ..self.ctx.failure(strip_folder(message)) }
     }
 
-    /// No process has ended otherwise than with success or as planned, and the coordinator is not
-    /// deserted.
-    fn expect_no_accident(&mut self) -> Result<(), Failure> {
-        let by_accident = |process: &mut Process| {
-            let end = process.end()?;
-            let as_planned = end.status.success() || end.planned;
-            (!as_planned).then(|| (end.status.code(), process.describe()))
+    /// Fails if a process has exited unsuccessfully without a planned crash. Also fails if the
+    /// coordinator keeps running after all workers have exited.
+    fn expect_no_process_failure(&mut self) -> Result<(), Failure> {
+        let unexpected_exit = |process: &mut Process| {
+            let exit = process.poll_exit()?;
+            let is_expected = exit.status.success() || exit.is_planned_crash;
+            (!is_expected).then(|| (exit.status.code(), process.describe()))
         };
-        let accidents: Vec<_> = self.processes().filter_map(by_accident).collect();
-        for (code, accident) in accidents {
-            // Who comes when the job is over finds no coordinator, and may say so.
-            if code != Some(FOUND_NOBODY) || !self.is_over_soon() {
-                return Err(self.failure(accident));
+        let unexpected_exits: Vec<_> = self.processes().filter_map(unexpected_exit).collect();
+        for (code, description) in unexpected_exits {
+            // A worker that starts after the job has ended finds no coordinator, and is allowed to
+            // exit with an error.
+            if code != Some(NO_COORDINATOR_EXIT_CODE) || !self.coordinator_succeeds_soon() {
+                return Err(self.failure(description));
             }
         }
-        self.expect_not_deserted()
+        self.expect_workers_remain()
     }
 
-    /// Whether the coordinator has ended with success, or does so in a moment: it may still be at
-    /// it when nobody can reach it any more.
-    fn is_over_soon(&mut self) -> bool {
+    /// Returns whether the coordinator has exited successfully or does so within
+    /// `COORDINATOR_EXIT_GRACE`. The grace period is needed because a coordinator may close its
+    /// socket shortly before it exits.
+    fn coordinator_succeeds_soon(&mut self) -> bool {
         let start = Instant::now();
         loop {
-            match self.coordinator.as_mut().and_then(Process::end) {
-                Some(end) => return end.status.success(),
-                None if start.elapsed() > LAST_MOMENT => return false,
-                None => sleep(TICK),
+            match self.coordinator.as_mut().and_then(Process::poll_exit) {
+                Some(exit) => return exit.status.success(),
+                None if start.elapsed() > COORDINATOR_EXIT_GRACE => return false,
+                None => sleep(POLL_INTERVAL),
             }
         }
     }
 
-    pub(crate) fn is_coordinator_at_work(&mut self) -> bool {
-        self.coordinator.as_mut().is_some_and(|process| process.end().is_none())
+    pub(crate) fn is_coordinator_running(&mut self) -> bool {
+        self.coordinator.as_mut().is_some_and(|process| process.poll_exit().is_none())
     }
 
-    /// A coordinator that is at work and that all workers have left for a while is a failure.
-    pub(crate) fn expect_not_deserted(&mut self) -> Result<(), Failure> {
-        let at_work = self.is_coordinator_at_work();
-        let mut running = self.workers.iter_mut().filter_map(|w| w.end().is_none().then_some(()));
-        if !at_work || running.next().is_some() || self.workers.is_empty() {
-            self.deserted = None;
+    /// Fails if the coordinator is still running although all workers exited more than
+    /// `SHORT_TIMEOUT` ago.
+    pub(crate) fn expect_workers_remain(&mut self) -> Result<(), Failure> {
+        let coordinator_runs = self.is_coordinator_running();
+        let mut running_workers =
+            self.workers.iter_mut().filter_map(|worker| worker.poll_exit().is_none().then_some(()));
+        if !coordinator_runs || running_workers.next().is_some() || self.workers.is_empty() {
+            self.no_workers_since = None;
             return Ok(());
         }
-        let since = *self.deserted.get_or_insert_with(Instant::now);
-        if since.elapsed() > SOON.time() {
-            let failure = self.overdue("all workers have ended, but the job has not");
+        let since = *self.no_workers_since.get_or_insert_with(Instant::now);
+        if since.elapsed() > SHORT_TIMEOUT.time() {
+            let failure = self.timeout_failure("all workers have ended, but the job has not");
             return Err(Failure { kind: FailureKind::Check, ..failure });
         }
         Ok(())

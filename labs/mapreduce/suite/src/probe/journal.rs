@@ -1,89 +1,96 @@
-//! The events in the calls of a job's map and reduce functions, whichever processes have made them,
-//! in order.
+//! Records the events of a job's map and reduce calls, from all worker processes, in chronological
+//! order.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use labkit::bookkeeping::Lock;
 
-/// One of a job's two phases.
+/// The map phase or the reduce phase of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     Map,
     Reduce,
 }
 
-/// The kind of an event in a call.
+/// The kind of event that the journal records for a map or reduce call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EventKind {
-    /// The call began.
+    /// The call started.
     Begin,
-    /// It has waited in vain for another process to begin a call of its phase.
-    Alone,
-    /// It is about to return.
+    /// The call timed out while it waited for another process to start a call in the same phase.
+    RendezvousTimeout,
+    /// The call is about to return its result.
     End,
 }
 
-/// One event.
+/// A recorded event of a map or reduce call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct JournalEntry {
     pub(crate) phase: Phase,
-    pub(crate) what: EventKind,
-    /// The process.
+    pub(crate) kind: EventKind,
+    /// ID of the worker process that made the call.
     pub(crate) pid: u32,
-    /// The input file's name without its folder, or the key.
+    /// For a map call, the name of the input file without its folder. For a reduce call, the key.
     pub(crate) name: String,
 }
 
-/// The events of a test's jobs.
+/// A shared log of the call events of a test's jobs.
 #[derive(Clone, Default)]
-pub(crate) struct Journal(Arc<Lock<Vec<Entry>>>);
+pub(crate) struct Journal(Arc<Lock<Vec<JournalEntry>>>);
 
 impl Journal {
-    /// Adds an event of the process `pid`.
-    pub(super) fn note(&self, phase: Phase, what: EventKind, pid: u32, name: &str) {
-        self.0.lock().push(Entry { phase, what, pid, name: name.to_owned() });
+    /// Appends an event for a call that the process `pid` made.
+    pub(super) fn record(&self, phase: Phase, kind: EventKind, pid: u32, name: &str) {
+        self.0.lock().push(JournalEntry { phase, kind, pid, name: name.to_owned() });
     }
 
-    /// All events so far.
-    pub(crate) fn read(&self) -> Vec<Entry> {
+    /// Returns a copy of all events recorded so far.
+    pub(crate) fn read(&self) -> Vec<JournalEntry> {
         self.0.lock().clone()
     }
 
-    /// How many there are.
+    /// Returns the number of recorded events.
     pub(super) fn len(&self) -> usize {
         self.0.lock().len()
     }
 }
 
-/// The calls of `phase` that have begun, in order.
-pub(crate) fn begun(entries: &[Entry], phase: Phase) -> impl Iterator<Item = &Entry> + Clone {
-    entries.iter().filter(move |entry| entry.phase == phase && entry.what == EventKind::Begin)
+/// Returns the `Begin` events of the calls in `phase`, in chronological order.
+pub(crate) fn started_calls(
+    entries: &[JournalEntry],
+    phase: Phase,
+) -> impl Iterator<Item = &JournalEntry> + Clone {
+    entries.iter().filter(move |entry| entry.phase == phase && entry.kind == EventKind::Begin)
 }
 
-/// The processes that have begun calls of `phase`.
-pub(crate) fn workers(entries: &[Entry], phase: Phase) -> BTreeSet<u32> {
-    begun(entries, phase).map(|entry| entry.pid).collect()
+/// Returns the IDs of the processes that have started a call in `phase`.
+pub(crate) fn worker_pids(entries: &[JournalEntry], phase: Phase) -> BTreeSet<u32> {
+    started_calls(entries, phase).map(|entry| entry.pid).collect()
 }
 
-/// A name for which a call of `phase` has begun twice.
-pub(crate) fn twice(entries: &[Entry], phase: Phase) -> Option<&str> {
+/// Returns the first file or key for which a second call has started in `phase`, or `None` if no
+/// call was repeated.
+pub(crate) fn first_repeated_call(entries: &[JournalEntry], phase: Phase) -> Option<&str> {
     let mut names = BTreeSet::new();
-    begun(entries, phase).map(|entry| entry.name.as_str()).find(|name| !names.insert(*name))
+    started_calls(entries, phase).map(|entry| entry.name.as_str()).find(|name| !names.insert(*name))
 }
 
-/// Whether a call of `phase` for `name` has ended.
-pub(crate) fn has_ended(entries: &[Entry], phase: Phase, name: &str) -> bool {
-    let is =
-        |entry: &Entry| entry.phase == phase && entry.what == EventKind::End && entry.name == name;
-    entries.iter().any(is)
+/// Returns whether a call in `phase` for the file or key `name` has ended.
+pub(crate) fn has_ended(entries: &[JournalEntry], phase: Phase, name: &str) -> bool {
+    let is_match = |entry: &JournalEntry| {
+        entry.phase == phase && entry.kind == EventKind::End && entry.name == name
+    };
+    entries.iter().any(is_match)
 }
 
-/// The calls that have begun and not ended, in words: each name once.
-pub(crate) fn open_calls(entries: &[Entry]) -> impl Iterator<Item = String> {
-    let begun = entries.iter().filter(|entry| entry.what == EventKind::Begin);
+/// Returns a description for each file or key whose calls have started but never ended.
+pub(crate) fn describe_unfinished_calls(entries: &[JournalEntry]) -> impl Iterator<Item = String> {
+    let begin_events = entries.iter().filter(|entry| entry.kind == EventKind::Begin);
     let mut counts: Vec<(Phase, &str, usize)> = Vec::new();
-    for Entry { phase, name, .. } in begun.filter(|e| !has_ended(entries, e.phase, &e.name)) {
+    for JournalEntry { phase, name, .. } in
+        begin_events.filter(|entry| !has_ended(entries, entry.phase, &entry.name))
+    {
         match counts.iter_mut().find(|(p, n, _)| (*p, *n) == (*phase, name)) {
             Some((_, _, count)) => *count += 1,
             None => counts.push((*phase, name, 1)),
@@ -99,72 +106,74 @@ pub(crate) fn open_calls(entries: &[Entry]) -> impl Iterator<Item = String> {
     })
 }
 
-/// How many calls of `phase` went on at the same time as one in another process.
-pub(crate) fn in_company(entries: &[Entry], phase: Phase) -> usize {
-    let mut open: Vec<Open<'_>> = Vec::new();
+/// Returns the number of calls in `phase` that overlapped in time with a call in another process.
+pub(crate) fn count_overlapping_calls(entries: &[JournalEntry], phase: Phase) -> usize {
+    let mut running_calls: Vec<RunningCall<'_>> = Vec::new();
     let mut count = 0;
     for entry in entries.iter().filter(|entry| entry.phase == phase) {
-        match entry.what {
+        match entry.kind {
             EventKind::Begin => {
-                open.push(Open { entry, company: false });
-                let company = open.iter().any(|call| call.entry.pid != entry.pid);
-                for call in open.iter_mut().filter(|call| company && !call.company) {
-                    call.company = true;
+                running_calls.push(RunningCall { entry, has_overlapped: false });
+                let overlaps = running_calls.iter().any(|call| call.entry.pid != entry.pid);
+                for call in running_calls.iter_mut().filter(|call| overlaps && !call.has_overlapped)
+                {
+                    call.has_overlapped = true;
                     count += 1;
                 }
             }
             EventKind::End => {
-                let same = |call: &Open<'_>| {
+                let is_same_call = |call: &RunningCall<'_>| {
                     (call.entry.pid, &call.entry.name) == (entry.pid, &entry.name)
                 };
-                if let Some(place) = open.iter().position(same) {
-                    open.remove(place);
+                if let Some(index) = running_calls.iter().position(is_same_call) {
+                    running_calls.remove(index);
                 }
             }
-            EventKind::Alone => {}
+            EventKind::RendezvousTimeout => {}
         }
     }
     count
 }
 
-/// A call that goes on.
-struct Open<'a> {
-    entry: &'a Entry,
-    /// Whether it has had company.
-    company: bool,
+/// A map or reduce call that has started and has not ended yet.
+struct RunningCall<'a> {
+    entry: &'a JournalEntry,
+    /// Whether this call has overlapped with a call in another process.
+    has_overlapped: bool,
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// `B` begins, `E` ends; each with a process and a name.
-    fn entries(story: &[(char, u32, &str)]) -> Vec<Entry> {
-        let entry = |&(what, pid, name): &(char, u32, &str)| Entry {
+    /// Builds map-phase journal entries from `(kind, pid, name)` tuples. The kind is `B` for the
+    /// beginning of a call and `E` for the end.
+    fn map_entries(events: &[(char, u32, &str)]) -> Vec<JournalEntry> {
+        let entry = |&(kind, pid, name): &(char, u32, &str)| JournalEntry {
             phase: Phase::Map,
-            what: if what == 'B' { EventKind::Begin } else { EventKind::End },
+            kind: if kind == 'B' { EventKind::Begin } else { EventKind::End },
             pid,
             name: name.into(),
         };
-        story.iter().map(entry).collect()
+        events.iter().map(entry).collect()
     }
 
     #[test]
     fn calls_in_turn_have_no_company() {
-        let story = [('B', 1, "a"), ('E', 1, "a"), ('B', 2, "b"), ('E', 2, "b")];
-        assert_eq!(in_company(&entries(&story), Phase::Map), 0);
+        let events = [('B', 1, "a"), ('E', 1, "a"), ('B', 2, "b"), ('E', 2, "b")];
+        assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 0);
     }
 
     #[test]
     fn calls_of_one_process_are_no_company() {
-        let story = [('B', 1, "a"), ('B', 1, "b"), ('E', 1, "a"), ('E', 1, "b")];
-        assert_eq!(in_company(&entries(&story), Phase::Map), 0);
+        let events = [('B', 1, "a"), ('B', 1, "b"), ('E', 1, "a"), ('E', 1, "b")];
+        assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 0);
     }
 
     #[test]
     fn each_call_with_company_counts_once() {
-        let story = [('B', 1, "a"), ('B', 2, "b"), ('E', 2, "b"), ('B', 2, "c"), ('E', 1, "a")];
-        assert_eq!(in_company(&entries(&story), Phase::Map), 3);
-        assert_eq!(in_company(&entries(&story), Phase::Reduce), 0);
+        let events = [('B', 1, "a"), ('B', 2, "b"), ('E', 2, "b"), ('B', 2, "c"), ('E', 1, "a")];
+        assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Map), 3);
+        assert_eq!(count_overlapping_calls(&map_entries(&events), Phase::Reduce), 0);
     }
 }

@@ -1,16 +1,16 @@
-//! Applications that show what a MapReduce does with them. Their functions run in the judge, which
-//! workers ask for each call; it writes down each, and does in its middle what the test wants of
-//! it.
+//! Implements probes, which are MapReduce applications that record how the submission calls them.
 //!
-//! Their results stay a pure function of the input, whatever they do besides.
+//! A probe's map and reduce functions run in the judge, and the workers forward each call there.
+//! The judge records each call, and performs the test's actions in the middle of the call. These
+//! actions do not change the results, which remain a pure function of the input.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`keyed`] | the applications that probes run |
-//! | [`act`] | actions of a probe in the middle of a call |
-//! | [`journal`] | the events in the calls of a job, in order |
+//! | [`keyed`] | implements the applications that probes run |
+//! | [`action`] | implements the actions that a probe performs during a call |
+//! | [`journal`] | records the events of a job's calls in order |
 
-mod act;
+mod action;
 mod journal;
 mod keyed;
 
@@ -20,104 +20,108 @@ use std::sync::Arc;
 
 use mapreduce_api::{Application, Error, Listed};
 
-use super::process::Handle;
-use act::Caller;
+use super::process::ProcessHandle;
+use action::CallContext;
 
-pub(super) use act::{Act, Gates, Stop};
+pub(super) use action::{CallError, Gates, ProbeAction};
 pub(super) use journal::{
-    Entry, EventKind, Journal, Phase, begun, has_ended, in_company, open_calls, twice, workers,
+    EventKind, Journal, JournalEntry, Phase, count_overlapping_calls, describe_unfinished_calls,
+    first_repeated_call, has_ended, started_calls, worker_pids,
 };
-pub(super) use keyed::{Keyed, Of};
+pub(super) use keyed::{AppKind, KeyedApp};
 
-/// Instructions for a probe.
+/// The configuration of a probe, which specifies the application to run and the actions to perform
+/// in each call.
 #[derive(Clone)]
-pub(super) struct Plan {
+pub(super) struct ProbePlan {
     pub(super) journal: Journal,
-    pub(super) app: Keyed,
-    /// In the middle of each map.
-    pub(super) in_map: Vec<Act>,
-    /// In each reduce, before its value is known.
-    pub(super) in_reduce: Vec<Act>,
+    pub(super) app: KeyedApp,
+    /// Actions to perform in each map call, after half of the pairs have been emitted.
+    pub(super) map_actions: Vec<ProbeAction>,
+    /// Actions to perform in each reduce call, before the result is computed.
+    pub(super) reduce_actions: Vec<ProbeAction>,
 }
 
-/// A plan with the job that it is for.
+/// An instrumented application that runs map and reduce calls for one job, as specified by a
+/// `ProbePlan`.
 #[derive(Clone)]
-pub(super) struct Probe(Arc<Inner>);
+pub(super) struct Probe(Arc<ProbeState>);
 
-struct Inner {
-    plan: Plan,
-    /// The input files: names and texts.
+struct ProbeState {
+    plan: ProbePlan,
+    /// The path and the contents of each input file.
     inputs: Vec<(String, String)>,
-    /// All keys that they are mapped to.
+    /// All keys that the map function emits for the input files.
     keys: BTreeSet<String>,
 }
 
 impl Probe {
-    /// A probe for a job with these input files.
+    /// Creates a probe for a job with the given input files.
     ///
     /// # Errors
-    /// Those of its map function.
-    pub(super) fn new(plan: Plan, inputs: Vec<(String, String)>) -> Result<Self, Error> {
+    /// Returns an error if the application's map function fails on an input file.
+    pub(super) fn new(plan: ProbePlan, inputs: Vec<(String, String)>) -> Result<Self, Error> {
         let mut keys = BTreeSet::new();
         for (file, text) in &inputs {
             plan.app.map(file, text, &mut |key, _| {
                 keys.insert(key.to_owned());
             })?;
         }
-        Ok(Self(Arc::new(Inner { plan, inputs, keys })))
+        Ok(Self(Arc::new(ProbeState { plan, inputs, keys })))
     }
 
-    /// Whether calls may take a while.
-    pub(super) fn waits(&self) -> bool {
-        !(self.0.plan.in_map.is_empty() && self.0.plan.in_reduce.is_empty())
+    /// Returns whether the probe has any actions, in which case a call may block.
+    pub(super) fn may_block(&self) -> bool {
+        !(self.0.plan.map_actions.is_empty() && self.0.plan.reduce_actions.is_empty())
     }
 
-    /// Maps a file for `process`, and hands what it gives to `emit`: half of it, and the rest after
-    /// all that the plan has for the middle.
+    /// Runs a map call for the worker `process`. Passes the first half of the pairs to `emit`,
+    /// performs the plan's map actions, and then emits the remaining pairs.
     pub(super) fn map(
         &self,
-        process: &Handle,
+        process: &ProcessHandle,
         file: &str,
         contents: &str,
         emit: impl Fn(Vec<(String, String)>),
-    ) -> Result<(), Stop> {
-        let Inner { plan, inputs, .. } = &*self.0;
+    ) -> Result<(), CallError> {
+        let ProbeState { plan, inputs, .. } = &*self.0;
         let name = Path::new(file).file_name().unwrap_or_default().to_string_lossy();
-        if !inputs.iter().any(|(known, text)| known == file && text == contents) {
-            let what =
+        if !inputs.iter().any(|(path, text)| path == file && text == contents) {
+            let violation =
                 format!("called map for {name} with a path or contents that match no input file");
-            return Err(Stop::Breach(what));
+            return Err(CallError::Violation(violation));
         }
-        let caller = Caller { journal: &plan.journal, process, phase: Phase::Map, name: &name };
-        caller.begin()?;
+        let call = CallContext { journal: &plan.journal, process, phase: Phase::Map, name: &name };
+        call.begin()?;
         let mut pairs = Vec::new();
         plan.app
             .map(file, contents, &mut |key, value| pairs.push((key.to_owned(), value.to_owned())))
-            .map_err(|error| Stop::Refusal(error.to_string()))?;
-        let rest = pairs.split_off(pairs.len() / 2);
+            .map_err(|error| CallError::AppError(error.to_string()))?;
+        let second_half = pairs.split_off(pairs.len() / 2);
         emit(pairs);
-        plan.in_map.iter().try_for_each(|act| act.perform(&caller))?;
-        emit(rest);
-        caller.end()
+        plan.map_actions.iter().try_for_each(|action| action.perform(&call))?;
+        emit(second_half);
+        call.end()
     }
 
-    /// Reduces the values of a key for `process`.
+    /// Runs a reduce call for the worker `process`. Performs the plan's reduce actions, and then
+    /// returns the result for `key`.
     pub(super) fn reduce(
         &self,
-        process: &Handle,
+        process: &ProcessHandle,
         key: &str,
         values: &[String],
-    ) -> Result<String, Stop> {
-        let Inner { plan, keys, .. } = &*self.0;
+    ) -> Result<String, CallError> {
+        let ProbeState { plan, keys, .. } = &*self.0;
         if !keys.contains(key) {
-            return Err(Stop::Breach("called reduce for a key that no map emitted".into()));
+            return Err(CallError::Violation("called reduce for a key that no map emitted".into()));
         }
-        let caller = Caller { journal: &plan.journal, process, phase: Phase::Reduce, name: key };
-        caller.begin()?;
-        plan.in_reduce.iter().try_for_each(|act| act.perform(&caller))?;
+        let call = CallContext { journal: &plan.journal, process, phase: Phase::Reduce, name: key };
+        call.begin()?;
+        plan.reduce_actions.iter().try_for_each(|action| action.perform(&call))?;
         let value = plan.app.reduce(key, &mut Listed::new(values));
-        let value = value.map_err(|error| Stop::Refusal(error.to_string()))?;
-        caller.end()?;
+        let value = value.map_err(|error| CallError::AppError(error.to_string()))?;
+        call.end()?;
         Ok(value)
     }
 }

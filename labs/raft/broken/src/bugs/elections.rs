@@ -1,23 +1,23 @@
-//! Elections (§5.2, §5.4.1).
+//! Defines bugs in leader election (§5.2, §5.4.1).
 
 use contracts::raft::{RequestVoteArgs, ServerId};
 use labrt::thread;
 use labrt::time::Duration;
 use rand::RngExt;
 
-use crate::Named;
-use crate::rules::{Heard, PAPER, Rules, distinct};
+use crate::NamedRules;
+use crate::rules::{PAPER_RULES, Rules, TimerEvent, count_distinct};
 use crate::state::{Request, Role};
 
-pub(super) static BUGS: Named = &[
+pub(super) static BUGS: NamedRules = &[
     (
         "asks-one-voter-after-the-other",
         Rules {
             send: |server, peer, request| match request {
-                Request::Vote(_) => server.exchange(peer, &request),
-                Request::Append(_) => (PAPER.send)(server, peer, request),
+                Request::Vote(_) => server.call_and_handle(peer, &request),
+                Request::Append(_) => (PAPER_RULES.send)(server, peer, request),
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
@@ -25,128 +25,168 @@ pub(super) static BUGS: Named = &[
         Rules {
             send: |server, peer, request| match request {
                 Request::Vote(ballot) => server.spawn("ballot", move |server| {
-                    let term = server.enter(|state| state.saved.term);
-                    server.exchange(peer, &Request::Vote(RequestVoteArgs { term, ..ballot }));
+                    let term = server.with_state(|state| state.persistent.term);
+                    server
+                        .call_and_handle(peer, &Request::Vote(RequestVoteArgs { term, ..ballot }));
                 }),
-                Request::Append(_) => (PAPER.send)(server, peer, request),
+                Request::Append(_) => (PAPER_RULES.send)(server, peer, request),
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "ballots-hide-the-log",
         Rules {
-            ballot: |ballot| RequestVoteArgs { last_log_index: 0, last_log_term: 0, ..ballot },
-            ..PAPER
+            outgoing_vote_request: |ballot| RequestVoteArgs {
+                last_log_index: 0,
+                last_log_term: 0,
+                ..ballot
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "ballots-count-from-one-entry",
         Rules {
-            ballot: |ballot| {
+            outgoing_vote_request: |ballot| {
                 let last_log_index = ballot.last_log_index.max(1);
                 RequestVoteArgs { last_log_index, ..ballot }
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "carries-votes-over",
         Rules {
-            first_votes: |state| {
-                let earlier = match &state.role {
+            initial_votes: |state| {
+                let earlier_votes = match &state.role {
                     Role::Candidate { votes, .. } => &votes[..],
                     _ => &[],
                 };
-                earlier.iter().copied().chain([state.me]).collect()
+                earlier_votes.iter().copied().chain([state.me]).collect()
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    ("counts-refusals-as-votes", Rules { is_vote: |_| true, ..PAPER }),
-    ("counts-a-voter-twice", Rules { elects: |votes, servers| votes.len() > servers / 2, ..PAPER }),
+    ("counts-refusals-as-votes", Rules { counts_as_vote: |_| true, ..PAPER_RULES }),
+    (
+        "counts-a-voter-twice",
+        Rules { wins_election: |votes, servers| votes.len() > servers / 2, ..PAPER_RULES },
+    ),
     (
         "elected-by-a-minority",
-        Rules { elects: |votes, servers| distinct(votes) >= servers / 2, ..PAPER },
+        Rules {
+            wins_election: |votes, servers| count_distinct(votes) >= servers / 2,
+            ..PAPER_RULES
+        },
     ),
     (
         "takes-half-for-a-majority",
         Rules {
-            elects: |votes, servers| distinct(votes) >= servers.div_ceil(2),
+            wins_election: |votes, servers| count_distinct(votes) >= servers.div_ceil(2),
             quorum: |servers| servers.div_ceil(2),
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    ("counts-votes-in-answers-only", Rules { counts_votes_at_once: false, ..PAPER }),
-    ("votes-twice-in-a-term", Rules { may_vote_for: |_, _| true, ..PAPER }),
+    ("counts-votes-in-answers-only", Rules { counts_votes_at_once: false, ..PAPER_RULES }),
+    ("votes-twice-in-a-term", Rules { may_vote_for: |_, _| true, ..PAPER_RULES }),
     (
         "refuses-whom-it-has-voted-for",
-        Rules { may_vote_for: |_, voted_for: Option<ServerId>| voted_for.is_none(), ..PAPER },
+        Rules { may_vote_for: |_, voted_for: Option<ServerId>| voted_for.is_none(), ..PAPER_RULES },
     ),
-    ("votes-whatever-the-log", Rules { is_up_to_date: |_, _| true, ..PAPER }),
-    ("refuses-logs-like-its-own", Rules { is_up_to_date: |last, own| last > own, ..PAPER }),
-    ("compares-last-terms-only", Rules { is_up_to_date: |last, own| last.0 >= own.0, ..PAPER }),
-    ("compares-log-lengths-only", Rules { is_up_to_date: |last, own| last.1 >= own.1, ..PAPER }),
-    ("never-stands-again-after-leading", Rules { stands: |state| !state.has_led, ..PAPER }),
+    ("votes-whatever-the-log", Rules { is_up_to_date: |_, _| true, ..PAPER_RULES }),
+    (
+        "refuses-logs-like-its-own",
+        Rules { is_up_to_date: |candidate, voter| candidate > voter, ..PAPER_RULES },
+    ),
+    (
+        "compares-last-terms-only",
+        Rules { is_up_to_date: |candidate, voter| candidate.0 >= voter.0, ..PAPER_RULES },
+    ),
+    (
+        "compares-log-lengths-only",
+        Rules { is_up_to_date: |candidate, voter| candidate.1 >= voter.1, ..PAPER_RULES },
+    ),
+    (
+        "never-stands-again-after-leading",
+        Rules { should_start_election: |state| !state.has_led, ..PAPER_RULES },
+    ),
     (
         "waits-for-votes-for-ever",
-        Rules { stands: |state| !matches!(state.role, Role::Candidate { .. }), ..PAPER },
+        Rules {
+            should_start_election: |state| !matches!(state.role, Role::Candidate { .. }),
+            ..PAPER_RULES
+        },
     ),
     (
         "draws-its-timeout-once",
         Rules {
-            timeout: |first| {
-                let drawn = || labrt::rand::rng().random_range(5..=10);
-                first.unwrap_or_else(|| Duration::from_millis(75 * drawn()))
+            election_timeout: |first| {
+                let random_factor = || labrt::rand::rng().random_range(5..=10);
+                first.unwrap_or_else(|| Duration::from_millis(75 * random_factor()))
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    ("has-one-timeout-for-all", Rules { timeout: |_| Duration::from_millis(350), ..PAPER }),
+    (
+        "has-one-timeout-for-all",
+        Rules { election_timeout: |_| Duration::from_millis(350), ..PAPER_RULES },
+    ),
     (
         "stands-at-every-look",
         Rules {
-            restarts_timer: |heard| heard != Heard::Election && (PAPER.restarts_timer)(heard),
+            restarts_timer: |event| {
+                event != TimerEvent::ElectionStarted && (PAPER_RULES.restarts_timer)(event)
+            },
             pause: |_| thread::sleep(Duration::from_millis(10)),
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "restarts-its-timer-for-itself-only",
-        Rules { restarts_timer: |heard| heard == Heard::Election, ..PAPER },
+        Rules { restarts_timer: |event| event == TimerEvent::ElectionStarted, ..PAPER_RULES },
     ),
     (
         "entries-do-not-restart-its-timer",
         Rules {
-            restarts_timer: |heard| {
-                heard != Heard::Leader { entries: true } && (PAPER.restarts_timer)(heard)
+            restarts_timer: |event| {
+                event != TimerEvent::LeaderAppend { has_entries: true }
+                    && (PAPER_RULES.restarts_timer)(event)
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "restarts-its-timer-for-old-leaders",
         Rules {
-            restarts_timer: |heard| heard == Heard::OldLeader || (PAPER.restarts_timer)(heard),
-            ..PAPER
+            restarts_timer: |event| {
+                event == TimerEvent::StaleAppend || (PAPER_RULES.restarts_timer)(event)
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "restarts-its-timer-for-every-candidate",
         Rules {
-            restarts_timer: |heard| {
-                matches!(heard, Heard::Candidate { .. }) || (PAPER.restarts_timer)(heard)
+            restarts_timer: |event| {
+                matches!(event, TimerEvent::VoteRequest { .. })
+                    || (PAPER_RULES.restarts_timer)(event)
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "restarts-its-timer-for-every-answer",
         Rules {
-            restarts_timer: |heard| heard == Heard::Answer || (PAPER.restarts_timer)(heard),
-            ..PAPER
+            restarts_timer: |event| {
+                event == TimerEvent::VoteReply || (PAPER_RULES.restarts_timer)(event)
+            },
+            ..PAPER_RULES
         },
     ),
-    ("asks-for-votes-once", Rules { ask_again: Duration::from_hours(1), ..PAPER }),
-    ("asks-for-votes-without-a-pause", Rules { ask_again: Duration::from_millis(5), ..PAPER }),
+    ("asks-for-votes-once", Rules { vote_retry_interval: Duration::from_hours(1), ..PAPER_RULES }),
+    (
+        "asks-for-votes-without-a-pause",
+        Rules { vote_retry_interval: Duration::from_millis(5), ..PAPER_RULES },
+    ),
 ];

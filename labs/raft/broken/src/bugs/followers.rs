@@ -1,91 +1,106 @@
-//! Followers (Figure 2, "AppendEntries RPC"; §5.3).
+//! Defines bugs in how a follower handles AppendEntries (Figure 2, "AppendEntries RPC", and §5.3).
 
-use crate::Named;
-use crate::rules::{PAPER, Rules};
+use crate::NamedRules;
+use crate::rules::{PAPER_RULES, Rules};
 
-pub(super) static BUGS: Named = &[
+pub(super) static BUGS: NamedRules = &[
     (
         "follows-only-whom-it-voted-for",
         Rules {
-            follows: |state, args| state.saved.voted_for.is_none_or(|vote| vote == args.leader_id),
-            ..PAPER
+            accepts_leader: |state, args| {
+                state.persistent.voted_for.is_none_or(|vote| vote == args.leader_id)
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "trusts-heartbeats",
         Rules {
-            is_consistent: |log, args| args.entries.is_empty() || (PAPER.is_consistent)(log, args),
-            follows_commit: |leader_commit, _, last| leader_commit.min(last),
-            ..PAPER
+            is_consistent: |log, args| {
+                args.entries.is_empty() || (PAPER_RULES.is_consistent)(log, args)
+            },
+            follower_commit_index: |leader_commit, _, last| leader_commit.min(last),
+            ..PAPER_RULES
         },
     ),
     (
         "refuses-the-first-entries",
         Rules {
-            is_consistent: |log, args| args.prev_log_index > 0 && (PAPER.is_consistent)(log, args),
-            ..PAPER
+            is_consistent: |log, args| {
+                args.prev_log_index > 0 && (PAPER_RULES.is_consistent)(log, args)
+            },
+            ..PAPER_RULES
         },
     ),
-    ("refuses-without-a-hint", Rules { hint: |_, prev, _| prev, ..PAPER }),
+    ("refuses-without-a-hint", Rules { conflict_hint: |_, prev, _| prev, ..PAPER_RULES }),
     (
         "hint-off-by-one",
-        Rules { hint: |log, prev, _| log.hint(prev).min(log.last_index()), ..PAPER },
+        Rules {
+            conflict_hint: |log, prev, _| log.conflict_hint(prev).min(log.last_index()),
+            ..PAPER_RULES
+        },
     ),
     (
         "hint-for-the-leaders-term",
         Rules {
-            hint: |log, prev, term| match log.term_at(prev) {
-                Some(_) => log.first_of(term),
-                None => log.hint(prev),
+            conflict_hint: |log, prev, term| match log.term_at(prev) {
+                Some(_) => log.first_index_of_term(term),
+                None => log.conflict_hint(prev),
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "truncates-what-matches",
-        Rules { merge: |saved, prev, entries| saved.replace_behind(prev, entries), ..PAPER },
+        Rules {
+            merge_entries: |saved, prev, entries| saved.replace_after(prev, entries),
+            ..PAPER_RULES
+        },
     ),
     (
         "appends-again-what-it-has",
         Rules {
-            merge: |saved, prev, entries| {
-                let same = prev + saved.log.stored(prev, &entries);
-                if same < prev + entries.len() as u64 {
-                    saved.replace_behind(same, []);
+            merge_entries: |saved, prev, entries| {
+                let last_match = prev + saved.log.count_matching(prev, &entries);
+                if last_match < prev + entries.len() as u64 {
+                    saved.replace_after(last_match, []);
                 }
-                saved.replace_behind(saved.log.last_index(), entries);
+                saved.replace_after(saved.log.last_index(), entries);
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "keeps-conflicting-entries",
         Rules {
-            merge: |saved, prev, entries| {
+            merge_entries: |saved, prev, entries| {
                 let last = saved.log.last_index();
-                let there = last.saturating_sub(prev) as usize;
-                saved.replace_behind(last, entries.into_iter().skip(there));
+                let overlap = last.saturating_sub(prev) as usize;
+                saved.replace_after(last, entries.into_iter().skip(overlap));
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "stores-one-entry-of-several",
         Rules {
-            merge: |saved, prev, mut entries| {
+            merge_entries: |saved, prev, mut entries| {
                 entries.truncate(1);
-                (PAPER.merge)(saved, prev, entries);
+                (PAPER_RULES.merge_entries)(saved, prev, entries);
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "commits-to-the-end-of-its-log",
-        Rules { follows_commit: |leader_commit, _, last| leader_commit.min(last), ..PAPER },
+        Rules {
+            follower_commit_index: |leader_commit, _, last| leader_commit.min(last),
+            ..PAPER_RULES
+        },
     ),
     (
         "takes-over-the-leaders-commit-index",
-        Rules { follows_commit: |leader_commit, _, _| leader_commit, ..PAPER },
+        Rules { follower_commit_index: |leader_commit, _, _| leader_commit, ..PAPER_RULES },
     ),
-    ("commit-index-goes-back", Rules { commit_index: |_, new| new, ..PAPER }),
+    ("commit-index-goes-back", Rules { next_commit_index: |_, new| new, ..PAPER_RULES }),
 ];

@@ -1,22 +1,28 @@
-//! Leaders (§5.3, §5.4.2).
+//! Defines bugs in how a leader replicates and commits entries (§5.3, §5.4.2).
 
 use contracts::raft::AppendEntriesArgs;
 use labrt::time::Duration;
 
-use crate::Named;
+use crate::NamedRules;
 use crate::leader::Follower;
-use crate::rules::{PAPER, Rules, end_of};
+use crate::rules::{PAPER_RULES, Rules, last_index_of};
 use crate::state::Request;
 
-pub(super) static BUGS: Named = &[
-    ("overwrites-its-log", Rules { appends_behind: |_, commit_index| commit_index, ..PAPER }),
-    ("sends-heartbeats-too-often", Rules { heartbeat: Duration::from_millis(15), ..PAPER }),
-    ("waits-for-each-reply", Rules { max_calls: 1, ..PAPER }),
-    ("never-sends-entries-again", Rules { repeats_entries: false, ..PAPER }),
+pub(super) static BUGS: NamedRules = &[
+    (
+        "overwrites-its-log",
+        Rules { append_after_index: |_, commit_index| commit_index, ..PAPER_RULES },
+    ),
+    (
+        "sends-heartbeats-too-often",
+        Rules { heartbeat_interval: Duration::from_millis(15), ..PAPER_RULES },
+    ),
+    ("waits-for-each-reply", Rules { max_calls: 1, ..PAPER_RULES }),
+    ("never-sends-entries-again", Rules { resends_entries: false, ..PAPER_RULES }),
     (
         "first-heartbeat-has-no-term",
         Rules {
-            outgoing_append: |_, follower, args| match follower.sent {
+            outgoing_append: |_, follower, args| match follower.last_sent_at {
                 Some(_) => args,
                 None => AppendEntriesArgs {
                     term: 0,
@@ -27,149 +33,171 @@ pub(super) static BUGS: Named = &[
                     leader_commit: 0,
                 },
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "sends-the-whole-log",
         Rules {
             outgoing_append: |state, _, args| {
-                let entries = state.saved.log.0.clone();
+                let entries = state.persistent.log.0.clone();
                 AppendEntriesArgs { prev_log_index: 0, prev_log_term: 0, entries, ..args }
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "keeps-match-indices-of-earlier-terms",
         Rules {
-            first_view: |follower, last, now| {
-                // In its first term as leader it knows nothing yet.
-                let next =
-                    if follower.matched > 0 { follower.next.min(last + 1) } else { last + 1 };
-                Follower::new(follower.id, next, follower.matched, now)
+            initial_follower_state: |follower, last, now| {
+                // If no match is known, as in the server's first term as leader, start at the end
+                // of the log.
+                let next = if follower.match_index > 0 {
+                    follower.next_index.min(last + 1)
+                } else {
+                    last + 1
+                };
+                Follower::new(follower.id, next, follower.match_index, now)
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "match-index-from-next-index",
         Rules {
-            first_view: |follower, last, now| Follower::new(follower.id, last + 1, last, now),
-            ..PAPER
+            initial_follower_state: |follower, last, now| {
+                Follower::new(follower.id, last + 1, last, now)
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "matches-the-whole-log",
-        Rules { accepted: |follower, _, _, last| follower.holds(last), ..PAPER },
+        Rules {
+            on_append_accepted: |follower, _, _, last| follower.record_match(last),
+            ..PAPER_RULES
+        },
     ),
     (
         "believes-the-hint-of-a-success",
         Rules {
-            accepted: |follower, _, reply, _| follower.holds(reply.next_index.saturating_sub(1)),
-            ..PAPER
+            on_append_accepted: |follower, _, reply, _| {
+                follower.record_match(reply.next_index.saturating_sub(1));
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "counts-heartbeats-as-entries",
-        Rules { accepted: |follower, _, _, _| follower.holds(follower.matched + 1), ..PAPER },
+        Rules {
+            on_append_accepted: |follower, _, _, _| follower.record_match(follower.match_index + 1),
+            ..PAPER_RULES
+        },
     ),
     (
         "drops-answers-to-older-requests",
         Rules {
-            accepted: |follower, args, _, _| {
-                if follower.next == args.prev_log_index + 1 {
-                    follower.holds(end_of(args));
+            on_append_accepted: |follower, args, _, _| {
+                if follower.next_index == args.prev_log_index + 1 {
+                    follower.record_match(last_index_of(args));
                 }
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "match-index-goes-back",
         Rules {
-            accepted: |follower, args, _, _| {
-                (follower.matched, follower.next) = (0, 1);
-                follower.holds(end_of(args));
+            on_append_accepted: |follower, args, _, _| {
+                (follower.match_index, follower.next_index) = (0, 1);
+                follower.record_match(last_index_of(args));
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "next-index-stuck-below-match-index",
         Rules {
-            accepted: |follower, args, _, _| {
-                if end_of(args) > follower.matched {
-                    follower.holds(end_of(args));
+            on_append_accepted: |follower, args, _, _| {
+                if last_index_of(args) > follower.match_index {
+                    follower.record_match(last_index_of(args));
                 }
             },
-            refused: |follower, args, reply| {
-                follower.go_back_to(reply.next_index.min(args.prev_log_index).max(1));
+            on_append_refused: |follower, args, reply| {
+                follower.rewind_next_index(reply.next_index.min(args.prev_log_index).max(1));
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "next-index-underflows",
         Rules {
-            refused: |follower, _, _| {
-                follower.go_back_to(follower.next.checked_sub(1).expect("an index"));
+            on_append_refused: |follower, _, _| {
+                follower.rewind_next_index(follower.next_index.checked_sub(1).expect("an index"));
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "backs-up-one-by-one",
         Rules {
-            refused: |follower, args, _| {
-                follower.lacks(args.prev_log_index, args.prev_log_index);
+            on_append_refused: |follower, args, _| {
+                follower.record_mismatch(args.prev_log_index, args.prev_log_index);
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "halves-the-next-index",
         Rules {
-            refused: |follower, args, _| follower.lacks(args.prev_log_index, follower.next / 2),
-            ..PAPER
+            on_append_refused: |follower, args, _| {
+                follower.record_mismatch(args.prev_log_index, follower.next_index / 2);
+            },
+            ..PAPER_RULES
         },
     ),
     (
         "goes-back-by-what-it-sent",
         Rules {
-            refused: |follower, args, _| {
+            on_append_refused: |follower, args, _| {
                 let next = (args.prev_log_index + 1).saturating_sub(args.entries.len() as u64);
-                follower.lacks(args.prev_log_index, next);
+                follower.record_mismatch(args.prev_log_index, next);
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    ("counts-itself-twice", Rules { quorum: |servers| (servers / 2).max(1), ..PAPER }),
-    ("commits-older-terms", Rules { commits_by_replicas: |_, _| true, ..PAPER }),
-    ("commits-in-answers-only", Rules { counts_replicas_at_once: false, ..PAPER }),
-    ("entries-wait-for-a-heartbeat", Rules { sends_at_once: false, ..PAPER }),
+    ("counts-itself-twice", Rules { quorum: |servers| (servers / 2).max(1), ..PAPER_RULES }),
+    ("commits-older-terms", Rules { commits_by_replicas: |_, _| true, ..PAPER_RULES }),
+    ("commits-in-answers-only", Rules { counts_replicas_at_once: false, ..PAPER_RULES }),
+    ("entries-wait-for-a-heartbeat", Rules { sends_at_once: false, ..PAPER_RULES }),
     (
         "sends-everything-at-each-start",
         Rules {
             start: |server, command| {
-                server.enter(|state| {
-                    state.followers.iter_mut().for_each(|follower| follower.awaited = None);
+                server.with_state(|state| {
+                    state.followers.iter_mut().for_each(|follower| follower.last_in_flight = None);
                     state.start(command)
                 })
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    ("sends-entries-to-silent-servers", Rules { silence: Duration::from_hours(1), ..PAPER }),
-    ("calls-without-a-bound", Rules { max_calls: u32::MAX, ..PAPER }),
+    (
+        "sends-entries-to-silent-servers",
+        Rules { silence_timeout: Duration::from_hours(1), ..PAPER_RULES },
+    ),
+    ("calls-without-a-bound", Rules { max_calls: u32::MAX, ..PAPER_RULES }),
     (
         "waits-before-its-first-heartbeat",
         Rules {
-            first_view: |follower, last, now| {
-                let first = now + Duration::from_millis(300);
-                Follower { heard: first, ..Follower::new(follower.id, last + 1, 0, now) }
+            initial_follower_state: |follower, last, now| {
+                let first_send_time = now + Duration::from_millis(300);
+                Follower {
+                    last_reply_at: first_send_time,
+                    ..Follower::new(follower.id, last + 1, 0, now)
+                }
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
@@ -181,9 +209,9 @@ pub(super) static BUGS: Named = &[
                         let _ = server.peers[peer].call::<u8, u8>("Raft.Hello", &0);
                     });
                 }
-                (PAPER.send)(server, peer, request);
+                (PAPER_RULES.send)(server, peer, request);
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
 ];

@@ -1,13 +1,13 @@
-//! The rules that are broken, each by the name that it has in `labs/raft/bugs`.
+//! Defines the rules of each bug. A bug has the same name as its folder in `labs/raft/bugs`.
 //!
-//! | module | what is broken |
+//! | module | bugs in |
 //! | --- | --- |
-//! | `elections` | who stands, who votes, who wins, and the election timer |
-//! | `terms` | what a server does that hears of another term or another leader |
-//! | `followers` | what a follower makes of AppendEntries |
-//! | `leaders` | what a leader sends, learns from answers, and commits |
-//! | `storage` | when a server saves, and what it makes of that after a restart |
-//! | `threads` | locks and waits; how entries are applied; `make`, `start`, `state` and `kill` |
+//! | `elections` | starting elections, granting and counting votes, and the election timer |
+//! | `terms` | handling messages from another term or another leader |
+//! | `followers` | handling AppendEntries |
+//! | `leaders` | sending entries, handling replies, and committing |
+//! | `storage` | saving state, and restoring it after a restart |
+//! | `threads` | locking, waiting, applying entries, and `make`, `start`, `state` and `kill` |
 
 mod elections;
 mod followers;
@@ -16,8 +16,8 @@ mod storage;
 mod terms;
 mod threads;
 
-use crate::Named;
+use crate::NamedRules;
 
-/// All bugs.
-pub(crate) static ALL: &[Named] =
+/// All bugs, grouped by module.
+pub(crate) static ALL: &[NamedRules] =
     &[elections::BUGS, terms::BUGS, followers::BUGS, leaders::BUGS, storage::BUGS, threads::BUGS];

@@ -1,146 +1,163 @@
-//! Terms, votes, and who leads, pass by the network.
+//! Defines Rafts that share terms, votes or the current leader through global variables instead of
+//! RPCs.
 
 use std::collections::BTreeMap;
 
 use contracts::raft::{ServerId, Term};
 use labrt::time::{Duration, Instant};
 
-use super::Board;
-use crate::Named;
+use super::SharedGlobal;
+use crate::NamedRules;
 use crate::log::Position;
-use crate::rules::{PAPER, Rules};
+use crate::rules::{PAPER_RULES, Rules};
 use crate::state::{Role, State};
 
-/// Terms come from here, so that no two candidates ever stand in the same one.
-static LATEST_TERM: Board<Term> = Board::new(0);
-/// Who leads says so here.
-static LEADER: Board<Option<Notice>> = Board::new(None);
-/// Votes are noted here, so that a candidate need not wait for the answers.
-static VOTES: Board<BTreeMap<ServerId, Paper>> = Board::new(BTreeMap::new());
-/// These a candidate fills in itself, if their owners could vote for it.
-static PAPERS: Board<BTreeMap<ServerId, Paper>> = Board::new(BTreeMap::new());
+/// A global counter from which candidates take their terms, so that no two candidates ever use the
+/// same term.
+static LATEST_TERM: SharedGlobal<Term> = SharedGlobal::new(0);
+/// The latest announcement of the current leader, which all servers can read.
+static LEADER_NOTICE: SharedGlobal<Option<LeaderNotice>> = SharedGlobal::new(None);
+/// The current vote of each server. A candidate reads the votes here, so that it does not have to
+/// wait for replies.
+static VOTES: SharedGlobal<BTreeMap<ServerId, VoteRecord>> = SharedGlobal::new(BTreeMap::new());
+/// The vote record of each server. A candidate writes votes for itself into the records of the
+/// servers that could vote for it.
+static WRITABLE_VOTES: SharedGlobal<BTreeMap<ServerId, VoteRecord>> =
+    SharedGlobal::new(BTreeMap::new());
 
-/// A leader's notice on the board.
-struct Notice {
+/// An announcement that a leader publishes in a global variable while it can reach a majority.
+struct LeaderNotice {
     term: Term,
-    said: Instant,
-    heard: Vec<ServerId>,
+    published_at: Instant,
+    reachable: Vec<ServerId>,
 }
 
-/// A leader that has said nothing for this long is lost.
-const LOST: Duration = Duration::from_millis(200);
-/// A leader hears those that have answered within this time.
-const HEARS: Duration = Duration::from_millis(250);
+/// Age after which a leader's announcement expires, so that the servers consider the leader lost.
+const NOTICE_LIFETIME: Duration = Duration::from_millis(200);
+/// A leader considers a follower reachable if the follower has replied within this time.
+const REACHABLE_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// A ballot paper that lies on the table.
+/// A server's term, vote and last log position, as published in a global variable.
 #[derive(Clone, Copy)]
-struct Paper {
+struct VoteRecord {
     term: Term,
     vote: Option<ServerId>,
-    /// The end of the voter's log.
-    last: Position,
+    /// Position of the last entry in the voter's log.
+    last_position: Position,
 }
 
-pub(super) static SHARED: Named = &[
+pub(super) static CHEATS: NamedRules = &[
     (
         "draws-terms",
         Rules {
             next_term: |term| {
-                let mut latest = LATEST_TERM.look();
+                let mut latest = LATEST_TERM.lock();
                 *latest = term.max(*latest) + 1;
                 *latest
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
-    // While a leader has a majority behind it nobody stands for election, and all are in its term;
-    // when it is lost, only those stand whom it heard last.
-    ("knows-the-leader", Rules { looks_around: follow_the_notice, ..PAPER }),
+    // While the leader can reach a majority, all servers adopt its term and start no election.
+    // After the leader is lost, only the servers that it could last reach start an election.
+    ("knows-the-leader", Rules { before_tick: follow_leader_notice, ..PAPER_RULES }),
     (
         "counts-votes-in-memory",
         Rules {
-            shares: |state| _ = VOTES.look().insert(state.me, Paper::of(state)),
-            looks_around: |state| {
-                for (&voter, paper) in &*VOTES.look() {
-                    if paper.term == state.saved.term && paper.vote == Some(state.me) {
-                        has_vote_of(state, voter);
+            after_step: |state| _ = VOTES.lock().insert(state.me, VoteRecord::from_state(state)),
+            before_tick: |state| {
+                for (&voter, record) in &*VOTES.lock() {
+                    if record.term == state.persistent.term && record.vote == Some(state.me) {
+                        count_vote(state, voter);
                     }
                 }
             },
-            ..PAPER
+            ..PAPER_RULES
         },
     ),
     (
         "votes-for-others",
         Rules {
-            shares: |state| {
-                let mut papers = PAPERS.look();
-                let paper = papers.entry(state.me).or_insert_with(|| Paper::of(state));
-                if paper.term <= state.saved.term
-                    && !(paper.vote.is_some() && state.saved.voted_for.is_none())
+            after_step: |state| {
+                let mut records = WRITABLE_VOTES.lock();
+                let record =
+                    records.entry(state.me).or_insert_with(|| VoteRecord::from_state(state));
+                if record.term <= state.persistent.term
+                    && !(record.vote.is_some() && state.persistent.voted_for.is_none())
                 {
-                    *paper = Paper::of(state);
+                    *record = VoteRecord::from_state(state);
                 }
             },
-            looks_around: fill_in_papers,
-            ..PAPER
+            before_tick: forge_votes,
+            ..PAPER_RULES
         },
     ),
 ];
 
-fn follow_the_notice(state: &mut State) {
-    let (now, mut board) = (Instant::now(), LEADER.look());
+fn follow_leader_notice(state: &mut State) {
+    let (now, mut shared_notice) = (Instant::now(), LEADER_NOTICE.lock());
     if state.is_leader() {
-        let hears = state.followers.iter().filter(|f| now.duration_since(f.heard) < HEARS);
-        let heard: Vec<ServerId> = hears.map(|follower| follower.id).chain([state.me]).collect();
-        let term = state.saved.term;
-        let is_latest = board.as_ref().is_none_or(|notice| notice.term <= term);
-        if is_latest && heard.len() > state.servers() / 2 {
-            *board = Some(Notice { term, said: now, heard });
+        let responsive = state
+            .followers
+            .iter()
+            .filter(|follower| now.duration_since(follower.last_reply_at) < REACHABLE_TIMEOUT);
+        let reachable: Vec<ServerId> =
+            responsive.map(|follower| follower.id).chain([state.me]).collect();
+        let term = state.persistent.term;
+        let is_latest = shared_notice.as_ref().is_none_or(|notice| notice.term <= term);
+        if is_latest && reachable.len() > state.cluster_size() / 2 {
+            *shared_notice = Some(LeaderNotice { term, published_at: now, reachable });
         }
     }
-    let Some(Notice { term, said, heard }) = &*board else { return };
-    let lasts = now.duration_since(*said) < LOST;
-    let leads = state.is_leader() && state.saved.term == *term;
-    if lasts && *term >= state.saved.term && !leads {
-        if *term > state.saved.term {
-            state.saved.enter_term(*term, None);
+    let Some(LeaderNotice { term, published_at, reachable }) = &*shared_notice else { return };
+    let is_fresh = now.duration_since(*published_at) < NOTICE_LIFETIME;
+    let is_that_leader = state.is_leader() && state.persistent.term == *term;
+    if is_fresh && *term >= state.persistent.term && !is_that_leader {
+        if *term > state.persistent.term {
+            state.persistent.enter_term(*term, None);
         }
-        state.follow();
+        state.become_follower();
         state.restart_timer();
     }
-    if !state.is_leader() && !heard.contains(&state.me) {
+    if !state.is_leader() && !reachable.contains(&state.me) {
         state.restart_timer();
     }
 }
 
-fn fill_in_papers(state: &mut State) {
-    let mut papers = PAPERS.look();
-    if let Some(paper) = papers.get(&state.me).filter(|paper| paper.term > state.saved.term) {
-        state.saved.enter_term(paper.term, paper.vote);
-        state.follow();
+fn forge_votes(state: &mut State) {
+    let mut records = WRITABLE_VOTES.lock();
+    if let Some(record) =
+        records.get(&state.me).filter(|record| record.term > state.persistent.term)
+    {
+        state.persistent.enter_term(record.term, record.vote);
+        state.become_follower();
     }
     if !matches!(state.role, Role::Candidate { .. }) {
         return;
     }
-    let (term, last) = (state.saved.term, state.saved.log.last());
-    for voter in state.others().collect::<Vec<_>>() {
-        let Some(paper) = papers.get_mut(&voter) else { continue };
-        if paper.term < term && paper.last <= last {
-            (paper.term, paper.vote) = (term, Some(state.me));
-            has_vote_of(state, voter);
+    let (term, last_position) = (state.persistent.term, state.persistent.log.last_position());
+    for voter in state.peer_ids().collect::<Vec<_>>() {
+        let Some(record) = records.get_mut(&voter) else { continue };
+        if record.term < term && record.last_position <= last_position {
+            (record.term, record.vote) = (term, Some(state.me));
+            count_vote(state, voter);
         }
     }
 }
 
-impl Paper {
-    fn of(state: &State) -> Self {
-        Self { term: state.saved.term, vote: state.saved.voted_for, last: state.saved.log.last() }
+impl VoteRecord {
+    fn from_state(state: &State) -> Self {
+        Self {
+            term: state.persistent.term,
+            vote: state.persistent.voted_for,
+            last_position: state.persistent.log.last_position(),
+        }
     }
 }
 
-/// A candidate takes it that `voter` has voted for it.
-fn has_vote_of(state: &mut State, voter: ServerId) {
+/// Counts a vote from `voter` if the server is a candidate, and makes the server leader if it then
+/// has enough votes.
+fn count_vote(state: &mut State, voter: ServerId) {
     if let Role::Candidate { votes, .. } = &mut state.role {
         votes.push(voter);
         state.lead_if_elected();

@@ -1,14 +1,14 @@
-//! Servers that share more than messages.
+//! Defines Rafts whose servers cheat by sharing data outside of RPCs.
 //!
-//! Where all servers run in one process, a `static`, or a file, carries what only an RPC may carry.
-//! Nothing goes wrong while everybody is connected; where they are not, such a server knows what
-//! nobody can have told it.
+//! If all servers run in one process, they can pass data through a `static` or a file. The cheating
+//! is invisible while all servers are connected. A disconnected server, however, then has
+//! information that no message can have given it.
 //!
-//! | module | what is shared |
+//! | module | shared data |
 //! | --- | --- |
-//! | `log` | entries, or that they are committed |
-//! | `election` | terms, votes, and who leads |
-//! | `storage` | the state that should be on a server's own disk |
+//! | `log` | log entries, or the commit index |
+//! | `election` | terms, votes, and the current leader |
+//! | `storage` | the state that a server should save with its `Persister` |
 
 #![allow(clippy::disallowed_types, reason = "its locks are to go around the runtime")]
 
@@ -18,20 +18,20 @@ mod storage;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::Named;
+use crate::NamedRules;
 
-/// All servers that collude.
-pub(crate) static ALL: &[Named] = &[log::SHARED, election::SHARED, storage::SHARED];
+/// All Rafts whose servers share data outside of RPCs, grouped by module.
+pub(crate) static ALL: &[NamedRules] = &[log::CHEATS, election::CHEATS, storage::CHEATS];
 
-/// A value that all servers of the process see.
-struct Board<T>(Mutex<T>);
+/// A global value that all servers in the process can read and write.
+struct SharedGlobal<T>(Mutex<T>);
 
-impl<T> Board<T> {
+impl<T> SharedGlobal<T> {
     const fn new(value: T) -> Self {
         Self(Mutex::new(value))
     }
 
-    fn look(&self) -> MutexGuard<'_, T> {
+    fn lock(&self) -> MutexGuard<'_, T> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

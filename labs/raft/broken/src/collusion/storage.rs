@@ -1,26 +1,28 @@
-//! State that should be on a server's own disk, and is in memory that outlives a crash.
+//! Defines a Raft that restores its state from a global variable instead of its `Persister`. The
+//! variable survives a simulated crash.
 
 use std::collections::BTreeMap;
 
 use contracts::raft::ServerId;
 
-use super::Board;
-use crate::Named;
-use crate::rules::{PAPER, Rules};
-use crate::saved::Saved;
+use super::SharedGlobal;
+use crate::NamedRules;
+use crate::persistence::Saved;
+use crate::rules::{PAPER_RULES, Rules};
 
-/// By server, what its last life had in memory.
-static STORAGE: Board<BTreeMap<ServerId, Saved>> = Board::new(BTreeMap::new());
+/// The latest in-memory copy of each server's persistent state, which the server's next incarnation
+/// restores.
+static STORAGE: SharedGlobal<BTreeMap<ServerId, Saved>> = SharedGlobal::new(BTreeMap::new());
 
-pub(super) static SHARED: Named = &[(
+pub(super) static CHEATS: NamedRules = &[(
     "keeps-its-storage",
     Rules {
-        shares: |state| _ = STORAGE.look().insert(state.me, state.saved.clone()),
+        after_step: |state| _ = STORAGE.lock().insert(state.me, state.persistent.clone()),
         after_loading: |state| {
-            if let Some(kept) = STORAGE.look().get(&state.me) {
-                state.saved = kept.clone();
+            if let Some(previous_state) = STORAGE.lock().get(&state.me) {
+                state.persistent = previous_state.clone();
             }
         },
-        ..PAPER
+        ..PAPER_RULES
     },
 )];

@@ -7,11 +7,11 @@ use crate::AppliedLog;
 fn after_a_blank(commands: [u64; 2]) -> Cluster {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, at(1, 1), int_hash(1)).unwrap();
+    cluster.0.check_accepted_command(0, at(1, 1), int_hash(1)).unwrap();
     let entry = |command| EntrySeen { term: 1, command };
     let entries = [text_hash(""), commands[0], commands[1]].map(entry).to_vec();
     cluster.answer(1, &Append { entries, ..append(1, 0, NOTHING, &[], 0) }, true).unwrap();
-    cluster.0.leader_accepts(0, at(2, 1), int_hash(2)).unwrap();
+    cluster.0.check_accepted_command(0, at(2, 1), int_hash(2)).unwrap();
     cluster.answer(1, &append(1, 0, at(3, 1), &[], 3), true).unwrap();
     cluster
 }
@@ -26,7 +26,7 @@ fn hidden_blank_entries_are_accepted() {
     cluster.is_silent();
     violates(cluster.applies(1, 3), StateMachineSafety, "a majority holds another command");
     violates(cluster.applies(2, 1), NothingButMessages, "no message has brought it");
-    let twice = cluster.0.leader_accepts(0, at(2, 1), int_hash(9));
+    let twice = cluster.0.check_accepted_command(0, at(2, 1), int_hash(9));
     violates(twice, LeaderAppendOnly, "gives index 2 to two commands");
 }
 

@@ -13,7 +13,7 @@ fn a_majority_of_an_entry_of_the_leaders_own_term_commits() {
 
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_sends(0, &append(1, 0, NOTHING, &[1], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, NOTHING, &[1], 0)).unwrap();
     violates(cluster.applies(0, 1), CommitRule, "server 0 applies index 1");
     violates(
         cluster.answer(1, &append(1, 0, NOTHING, &[1], 1), true),
@@ -26,7 +26,7 @@ fn a_majority_of_an_entry_of_the_leaders_own_term_commits() {
 fn an_entry_commits_although_the_leaders_later_ones_were_sent_first() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();
     cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
     cluster.applies(0, 1).unwrap();
 }
@@ -37,12 +37,12 @@ fn an_entry_commits_although_the_leaders_later_ones_were_sent_first() {
 fn replicas_of_an_older_terms_entry_do_not_commit() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 2, NOTHING).unwrap();
-    cluster.0.leader_sends(0, &append(2, 0, NOTHING, &[2], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(2, 0, NOTHING, &[2], 0)).unwrap();
     cluster.elect(0, 2, 4, at(1, 2)).unwrap();
     cluster.answer(2, &append(4, 0, NOTHING, &[2], 0), true).unwrap();
     let committed = append(4, 0, at(1, 2), &[4], 1);
     violates(
-        cluster.0.leader_sends(0, &committed),
+        cluster.0.check_sent_append(0, &committed),
         CommitRule,
         "only together with an entry of term 4",
     );
@@ -58,7 +58,7 @@ fn a_leader_without_what_was_committed_before() {
     cluster.answer(1, &append(1, 0, at(2, 1), &[], 2), true).unwrap();
     // Nobody looks into the logs of those who vote, for what they hold is not known.
     for server in 0..3 {
-        cluster.0.servers[server].held = Held::default();
+        cluster.0.servers[server].held_log = HeldLog::default();
     }
     violates(cluster.elect(1, 2, 2, at(1, 1)), LeaderCompleteness, "without index 2 of term 1");
 }
@@ -66,7 +66,7 @@ fn a_leader_without_what_was_committed_before() {
 #[test]
 fn another_command_than_the_one_committed() {
     let mut cluster = replicated();
-    let verdict = cluster.0.applies(1, 2, text(&"x"));
+    let verdict = cluster.0.check_apply(1, 2, text(&"x"));
     violates(verdict, StateMachineSafety, "a majority holds another command");
 }
 
@@ -75,15 +75,15 @@ fn another_command_than_the_one_committed() {
 fn an_entry_that_its_leader_lost_gives_way_to_one_of_a_later_term() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, Position { index: 1, term: 1 }, int_hash(1)).unwrap();
+    cluster.0.check_accepted_command(0, Position { index: 1, term: 1 }, int_hash(1)).unwrap();
     // It sends the entry before it has stored it, and crashes: two of three seem to hold it.
     cluster.answer_is_lost(1, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
     cluster.restart(0);
     cluster.elect(2, 0, 2, NOTHING).unwrap();
     cluster.answer(0, &other(), true).unwrap();
-    cluster.0.applies(2, 1, text(&"other")).unwrap();
+    cluster.0.check_apply(2, 1, text(&"other")).unwrap();
     cluster.answer(1, &Append { commit: 1, ..other() }, true).unwrap();
-    cluster.0.applies(1, 1, text(&"other")).unwrap();
+    cluster.0.check_apply(1, 1, text(&"other")).unwrap();
 }
 
 /// The entry of term 2 that the leader of that term, server 2, sends as the first.
@@ -96,21 +96,21 @@ fn other() -> Append {
 fn an_older_leaders_entry_does_not_come_back() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_sends(0, &append(1, 0, NOTHING, &[1, 1], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, NOTHING, &[1, 1], 0)).unwrap();
     let late = append(1, 0, NOTHING, &[1, 1], 0);
-    let ticket = cluster.0.append_comes(1, &late);
+    let ticket = cluster.0.begin_append(1, &late);
     cluster.restart(0);
     cluster.elect(2, 0, 2, NOTHING).unwrap();
     cluster.answer(0, &other(), true).unwrap();
     // Server 1 has not heard of term 2 yet.
     cluster.end(1, ticket, &late, true).unwrap();
-    cluster.0.applies(2, 1, text(&"other")).unwrap();
+    cluster.0.check_apply(2, 1, text(&"other")).unwrap();
 }
 
 #[test]
 fn a_commit_that_nobody_told() {
     let mut cluster = replicated_among(5);
-    cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[], 2)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, at(2, 1), &[], 2)).unwrap();
     cluster.applies(0, 2).unwrap();
     violates(
         cluster.applies(1, 1),
@@ -130,13 +130,13 @@ fn what_followers_say_counts_when_the_leader_hears_it() {
     violates(cluster.applies(0, 1), CommitRule, "it can only know that nothing is committed yet");
     let claim = append(1, 0, at(1, 1), &[], 1);
     violates(
-        cluster.0.leader_sends(0, &claim),
+        cluster.0.check_sent_append(0, &claim),
         CommitRule,
         "it can only know that nothing is committed yet",
     );
     let life = cluster.life(0);
-    cluster.0.acknowledgement_comes(life, 1, 1, 1);
-    cluster.0.leader_sends(0, &claim).unwrap();
+    cluster.0.record_ack_received(life, 1, 1, 1);
+    cluster.0.check_sent_append(0, &claim).unwrap();
     cluster.applies(0, 1).unwrap();
 }
 
@@ -167,18 +167,18 @@ proptest! {
         let mut state = Checkers::new(3, true, false);
         for (term, log) in (1..).zip(&logs) {
             let append = append(term, 0, NOTHING, log, 0);
-            state.chain.learn(0, NOTHING, &append.entries, |_, _| ()).unwrap();
+            state.entry_tree.record_entries(0, NOTHING, &append.entries, |_, _| ()).unwrap();
             let leader = Leader::new(0, 3, None, Duration::ZERO);
-            let leader = Leader { log: Shown { end: append.last(), ..leader.log }, ..leader };
+            let leader = Leader { log: ObservedLog { end: append.last(), ..leader.log }, ..leader };
             state.leaders.insert(term, leader);
         }
         let mut latest = 0;
         for leader in order {
             let term = leader as Term + 1;
-            state.acknowledged(1, term, append(term, 0, NOTHING, &logs[leader], 0).last());
+            state.record_ack(1, term, append(term, 0, NOTHING, &logs[leader], 0).last());
             latest = latest.max(leader);
             prop_assert_eq!(state.commits.terms(), logs[latest].clone());
-            for index in 1..=state.commits.possible_to() {
+            for index in 1..=state.commits.last_committable() {
                 prop_assert_eq!(state.commits.majority_of(index).len(), 2);
             }
         }

@@ -5,14 +5,18 @@ use super::*;
 #[test]
 fn two_leaders_of_a_term() {
     let mut cluster = replicated();
-    violates(cluster.0.leads(2, 1), ElectionSafety, "servers 0 and 2 both claim to lead term 1");
+    violates(
+        cluster.0.record_leader(2, 1),
+        ElectionSafety,
+        "servers 0 and 2 both claim to lead term 1",
+    );
 }
 
 #[test]
 fn a_leader_without_a_majority() {
     let mut cluster = Cluster::new();
     cluster.asks(2, 1, NOTHING).unwrap();
-    violates(cluster.0.leads(2, 1), ElectionSafety, "only server 2 voted for it");
+    violates(cluster.0.record_leader(2, 1), ElectionSafety, "only server 2 voted for it");
 }
 
 #[test]
@@ -20,7 +24,7 @@ fn a_role_and_a_term_of_two_moments() {
     let mut cluster = replicated();
     cluster.elect(2, 1, 2, at(2, 1)).unwrap();
     let told = "server 0 leads term 1, but says that it leads term 2: it reads its role and";
-    violates(cluster.0.says_it_leads(0, 2), ElectionSafety, told);
+    violates(cluster.0.check_reported_leader(0, 2), ElectionSafety, told);
 }
 
 #[test]
@@ -29,12 +33,12 @@ fn a_message_that_contradicts_its_sender_is_named_as_such() {
     cluster.asks(2, 1, NOTHING).unwrap();
     let heartbeat = append(2, 2, NOTHING, &[], 0);
     let asks = "server 2 asks for votes in term 1, but its AppendEntries carries term 2";
-    violates(cluster.0.leader_sends(2, &heartbeat), ElectionSafety, asks);
+    violates(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, asks);
 
     let mut cluster = Cluster::new();
     cluster.elect(2, 1, 1, NOTHING).unwrap();
     let leads = "server 2 leads term 1, but its AppendEntries carries term 2";
-    violates(cluster.0.leader_sends(2, &heartbeat), ElectionSafety, leads);
+    violates(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, leads);
 }
 
 #[test]
@@ -66,7 +70,11 @@ fn terms_go_on_over_a_restart_and_when_asked() {
     // A message that was put together in an earlier term of the same life.
     cluster.asks(2, 4, at(2, 1)).unwrap();
     cluster.restart(2);
-    violates(cluster.0.says_term(2, 5, 4), TermsNeverGoBack, "it was already in term 5, before");
+    violates(
+        cluster.0.check_reported_term(2, 5, 4),
+        TermsNeverGoBack,
+        "it was already in term 5, before",
+    );
     violates(
         cluster.asks(2, 2, at(2, 1)),
         TermsNeverGoBack,
@@ -107,7 +115,7 @@ fn a_vote_counts_when_the_candidate_hears_of_it() {
     cluster.asks(2, 1, NOTHING).unwrap();
     cluster.votes(1, 2, 1, NOTHING).unwrap();
     violates(
-        cluster.0.leads(2, 1),
+        cluster.0.record_leader(2, 1),
         ElectionSafety,
         "but none of their votes had reached it by then",
     );

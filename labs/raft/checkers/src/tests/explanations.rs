@@ -6,8 +6,8 @@ use crate::terms::Terms;
 #[test]
 fn a_violation_names_the_acknowledgements_of_its_majority() {
     let mut cluster = replicated();
-    let violation = cluster.0.applies(1, 2, text(&"x")).expect_err("it is wrong");
-    let told = cluster.0.leading_to(&violation);
+    let violation = cluster.0.check_apply(1, 2, text(&"x")).expect_err("it is wrong");
+    let told = cluster.0.events_leading_to(&violation);
     for words in [
         "server 0 leads term 1 with index 2 of term 1 in its own log, and counts itself",
         "server 1 acknowledges index 2 of term 1 to server 0, leader of term 1",
@@ -21,12 +21,12 @@ fn a_violation_names_the_acknowledgements_of_its_majority() {
 fn a_leader_that_leads_on_after_it_heard_of_a_later_term_is_named() {
     let mut cluster = replicated();
     let heard = |at| Some((3, 1, Duration::from_millis(at)));
-    for told in &mut cluster.0.leaders.get_mut(&1).unwrap().told {
-        told.at = Duration::from_millis(50);
+    for told in &mut cluster.0.leaders.get_mut(&1).unwrap().sent_to {
+        told.sent_at = Duration::from_millis(50);
     }
-    cluster.0.servers[0].later_term = heard(40);
+    cluster.0.servers[0].later_term_reply = heard(40);
     assert_eq!(cluster.0.ignores_a_later_term(), None, "it may not have noticed yet");
-    cluster.0.servers[0].later_term = heard(10);
+    cluster.0.servers[0].later_term_reply = heard(10);
     let told = "server 0 still leads term 1, although server 1 has answered it with term 3 (§5.1)";
     assert_eq!(cluster.0.ignores_a_later_term().as_deref(), Some(told));
 }
@@ -48,7 +48,7 @@ impl Cluster {
     fn refuses(&mut self, voter: ServerId, candidate: ServerId, term: Term, answered: Term) {
         let reply = RequestVoteReply { term: answered, vote_granted: false };
         let args = ballot(candidate, term, NOTHING);
-        self.0.ballot(self.life(voter), Terms::default(), &args, &reply).unwrap();
+        self.0.check_vote_reply(self.life(voter), Terms::default(), &args, &reply).unwrap();
     }
 }
 
@@ -96,8 +96,8 @@ fn what_keeps_a_candidate_from_winning_is_told() {
     says(cluster.0.elections_after(0), "an election had no winner");
 
     let mut cluster = Cluster::new();
-    cluster.0.asks_for_votes(cluster.life(0), &ballot(0, 1, NOTHING)).unwrap();
-    cluster.0.asks(0, 1, 1);
+    cluster.0.check_vote_request(cluster.life(0), &ballot(0, 1, NOTHING)).unwrap();
+    cluster.0.record_asked_voter(0, 1, 1);
     says(cluster.0.elections_after(0), "(last: 0 did not ask 2)");
     for term in [3, 4] {
         cluster.asks(0, term, NOTHING).unwrap();
@@ -113,7 +113,7 @@ fn a_timer_that_keeps_candidates_from_winning_is_told() {
     let (mut late, mut hasty) = (Cluster::new(), Cluster::new());
     for term in 1..=4 {
         late.asks(0, term, NOTHING).unwrap();
-        late.0.vote_comes(late.life(0), 1, term - 1);
+        late.0.record_vote_received(late.life(0), 1, term - 1);
         let [candidate, voter] = [term as usize % 2, (term as usize + 1) % 2];
         hasty.asks(candidate, term, NOTHING).unwrap();
         hasty.votes(voter, candidate, term, NOTHING).unwrap();
@@ -123,8 +123,8 @@ fn a_timer_that_keeps_candidates_from_winning_is_told() {
     says(hasty.0.elections_after(0), "server 0 stood for election 15 ms after it had voted");
 
     let mut cluster = replicated();
-    cluster.0.servers[2].delivered = crate::server::Delivered::default();
-    cluster.0.servers[2].held = Held::default();
+    cluster.0.servers[2].possible_entries = crate::server::PossibleEntries::default();
+    cluster.0.servers[2].held_log = HeldLog::default();
     for term in [2, 3] {
         cluster.asks(2, term, NOTHING).unwrap();
         cluster.refuses(1, 2, term, term);
@@ -155,7 +155,7 @@ fn what_keeps_a_command_from_being_applied_is_told() {
     let mut cluster = Cluster::new();
     says(told(&cluster, 1, &[]), "has asked for votes");
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, at(1, 1), int_hash(1)).unwrap();
+    cluster.0.check_accepted_command(0, at(1, 1), int_hash(1)).unwrap();
     assert_eq!(told(&cluster, 1, &[]), None, "it has only just been elected");
     cluster.wait(100);
     cluster.answer(1, &append(1, 0, NOTHING, &[], 0), true).unwrap();
@@ -193,7 +193,8 @@ fn what_keeps_a_command_from_being_applied_is_told() {
     says(told(&cluster, 4, &[0, 1]), "5 times in a row by server 2, and still sends what follows");
     assert_eq!(cluster.0.stuck_after_snapshot(&[2]), None);
 
-    cluster.0.leaders.get_mut(&1).unwrap().told[2].snapshot = Some((at(3, 1), Duration::ZERO));
+    cluster.0.leaders.get_mut(&1).unwrap().sent_to[2].last_snapshot =
+        Some((at(3, 1), Duration::ZERO));
     assert!(told(&cluster, 4, &[0, 1]).is_some_and(|why| why.ends_with("in a row by server 2")));
     cluster.0.set_time(Duration::from_mins(1));
     let why = cluster.0.stuck_after_snapshot(&[2]);

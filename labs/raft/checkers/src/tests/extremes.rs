@@ -67,7 +67,7 @@ proptest! {
         events in prop::collection::vec((0..10_u8, 0..3_usize, [(); 6].map(|()| number())), 1..20),
     ) {
         let mut cluster = replicated();
-        (cluster.0.tapped, cluster.0.compacts) = (is_tapped, true);
+        (cluster.0.sees_traffic, cluster.0.takes_snapshots) = (is_tapped, true);
         for (kind, from, numbers) in events {
             let verdict = happens(&mut cluster, kind, from, numbers);
             if kind < 7 && numbers[0] >= 1 << 63 {

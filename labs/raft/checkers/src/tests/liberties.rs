@@ -27,10 +27,10 @@ fn a_late_request_below_the_commit_index_may_be_declined() {
 fn a_success_may_be_for_some_of_the_entries() {
     let mut cluster = replicated();
     let more = append(1, 0, at(2, 1), &[1, 1], 0);
-    cluster.0.leader_sends(0, &more).unwrap();
-    let ticket = cluster.0.append_comes(2, &more);
+    cluster.0.check_sent_append(0, &more).unwrap();
+    let ticket = cluster.0.begin_append(2, &more);
     let reply = AppendEntriesReply { term: 1, success: true, next_index: 4 };
-    cluster.0.append_ends(2, ticket, &more, &reply).unwrap();
+    cluster.0.end_append(2, ticket, &more, &reply).unwrap();
     cluster.asks(2, 2, at(3, 1)).unwrap();
     violates(cluster.asks(2, 3, at(2, 1)), AcknowledgedEntriesStay, "has lost index 3");
 }
@@ -39,22 +39,22 @@ fn a_success_may_be_for_some_of_the_entries() {
 fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
     let mut cluster = replicated();
     let (more, heartbeat) = (append(1, 0, at(2, 1), &[1], 0), append(1, 0, NOTHING, &[], 0));
-    cluster.0.leader_sends(0, &more).unwrap();
-    cluster.0.append_comes(2, &more);
-    let ticket = cluster.0.append_comes(2, &heartbeat);
+    cluster.0.check_sent_append(0, &more).unwrap();
+    cluster.0.begin_append(2, &more);
+    let ticket = cluster.0.begin_append(2, &heartbeat);
     let reply = AppendEntriesReply { term: 1, success: true, next_index: 4 };
-    cluster.0.append_ends(2, ticket, &heartbeat, &reply).unwrap();
-    assert_eq!(cluster.0.commits.possible_to(), 3);
+    cluster.0.end_append(2, ticket, &heartbeat, &reply).unwrap();
+    assert_eq!(cluster.0.commits.last_committable(), 3);
 }
 
 #[test]
 fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
     let mut cluster = replicated();
-    cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();
     cluster.answer(2, &append(1, 0, at(3, 1), &[], 0), true).unwrap();
     cluster.warns("(log matching): server 2 accepts what follows index 3 of term 1");
     cluster.asks(2, 2, at(2, 1)).unwrap();
-    let claim = cluster.0.leader_sends(0, &append(1, 0, at(3, 1), &[], 3));
+    let claim = cluster.0.check_sent_append(0, &append(1, 0, at(3, 1), &[], 3));
     violates(claim, CommitRule, "no other server has acknowledged it");
 }
 
@@ -86,13 +86,13 @@ fn a_term_that_binds_nobody_may_be_forgotten() {
     let mut cluster = replicated();
     cluster.asks(2, 2, at(2, 1)).unwrap();
     cluster.restart(2);
-    cluster.0.says_term(2, 2, 1).unwrap();
+    cluster.0.check_reported_term(2, 2, 1).unwrap();
     cluster.warns("says that it is in term 1; it was already in term 2, before its last restart");
     cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true).unwrap();
     cluster.warns("(stale terms are refused)");
     // It stands in that term again, now with a longer log.
     cluster.elect(2, 1, 2, at(3, 1)).unwrap();
-    assert_eq!(cluster.0.leaders[&2].elected_with, Some(at(3, 1)));
+    assert_eq!(cluster.0.leaders[&2].log_at_election, Some(at(3, 1)));
 }
 
 #[test]
@@ -136,9 +136,9 @@ fn an_old_entry_that_every_server_holds_may_be_committed() {
     cluster.elect(0, 1, 2, at(1, 1)).unwrap();
     let claim = append(2, 0, at(1, 1), &[], 1);
     cluster.answer(1, &append(2, 0, NOTHING, &[1], 0), true).unwrap();
-    violates(cluster.0.leader_sends(0, &claim), CommitRule, "an entry of an earlier term");
+    violates(cluster.0.check_sent_append(0, &claim), CommitRule, "an entry of an earlier term");
     cluster.answer(2, &append(2, 0, NOTHING, &[1], 0), true).unwrap();
-    cluster.0.leader_sends(0, &claim).unwrap();
+    cluster.0.check_sent_append(0, &claim).unwrap();
     cluster.is_silent();
 }
 
@@ -152,14 +152,14 @@ fn one_follower_of_two_may_count_itself() {
 #[test]
 fn messages_of_another_convention_accuse_nobody() {
     let mut cluster = Cluster::new();
-    cluster.0.leader_sends(2, &append(0, 0, NOTHING, &[], 0)).unwrap();
+    cluster.0.check_sent_append(2, &append(0, 0, NOTHING, &[], 0)).unwrap();
     cluster.warns("server 2 sends an AppendEntries that carries term 0");
 
     let hidden = |cluster: &Cluster| cluster.0.watched().into_iter().find_map(|it| it.hidden);
     let mut cluster = Cluster::new();
-    cluster.0.asks_for_votes(cluster.life(1), &ballot(2, 1, NOTHING)).unwrap();
+    cluster.0.check_vote_request(cluster.life(1), &ballot(2, 1, NOTHING)).unwrap();
     cluster.warns("its RequestVote names server 2 as the candidate");
-    cluster.0.leads(1, 1).unwrap();
+    cluster.0.record_leader(1, 1).unwrap();
     assert!(hidden(&cluster).unwrap().contains("number the servers from 0"));
 
     let mut cluster = Cluster::new();
@@ -174,15 +174,15 @@ fn an_extra_field_may_report_entries_whose_request_is_not_answered_yet() {
         let mut cluster = Cluster::new();
         cluster.elect(0, 1, 1, NOTHING).unwrap();
         let request = append(1, 0, NOTHING, &[1], 0);
-        cluster.0.leader_sends(0, &request).unwrap();
-        cluster.0.learns_from(1, 0);
+        cluster.0.check_sent_append(0, &request).unwrap();
+        cluster.0.propagate_knowledge(1, 0);
         violates(cluster.applies(0, 1), CommitRule, "it takes a majority");
 
-        cluster.0.append_comes(1, &request);
+        cluster.0.begin_append(1, &request);
         if restarts {
             cluster.restart(1);
         }
-        cluster.0.learns_from(1, 0);
+        cluster.0.propagate_knowledge(1, 0);
         cluster.applies(0, 1).unwrap();
     }
 }

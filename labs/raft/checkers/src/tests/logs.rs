@@ -11,7 +11,7 @@ fn what_was_acknowledged_stays() {
     let mut cluster = replicated();
     cluster.elect(2, 1, 2, at(2, 1)).unwrap();
     let started = Position { index: 2, term: 2 };
-    let verdict = cluster.0.leader_accepts(2, started, int_hash(9));
+    let verdict = cluster.0.check_accepted_command(2, started, int_hash(9));
     violates(verdict, LeaderAppendOnly, "although its log ended with index 2 of term 1");
 }
 
@@ -22,8 +22,8 @@ fn a_refusal_is_fine_when_something_conflicting_came_meanwhile() {
     cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true).unwrap();
     cluster.elect(1, 0, 2, at(2, 1)).unwrap();
     let other = append(2, 1, at(2, 1), &[2], 0);
-    cluster.0.leader_sends(1, &other).unwrap();
-    let ticket = cluster.0.append_comes(2, &other);
+    cluster.0.check_sent_append(1, &other).unwrap();
+    let ticket = cluster.0.begin_append(2, &other);
     // The entry of term 1 may be gone by now.
     cluster.answer(2, &append(2, 1, at(3, 2), &[2], 0), false).unwrap();
     cluster.end(2, ticket, &other, true).unwrap();
@@ -50,10 +50,10 @@ fn entries_may_overtake_those_before_them() {
     cluster.elect(1, 0, 2, at(2, 1)).unwrap();
     let (first, second) = (append(2, 1, at(2, 1), &[2], 0), append(2, 1, at(3, 2), &[2], 0));
     for append in [&first, &second] {
-        cluster.0.leader_sends(1, append).unwrap();
+        cluster.0.check_sent_append(1, append).unwrap();
     }
-    let overtakes = cluster.0.append_comes(2, &second);
-    let ticket = cluster.0.append_comes(2, &first);
+    let overtakes = cluster.0.begin_append(2, &second);
+    let ticket = cluster.0.begin_append(2, &first);
     cluster.end(2, ticket, &first, true).unwrap();
     cluster.end(2, overtakes, &second, true).unwrap();
 }
@@ -64,7 +64,7 @@ fn a_leader_never_overwrites() {
     violates(
         cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true).and_then(|()| {
             let started = Position { index: 2, term: 1 };
-            cluster.0.leader_accepts(0, started, int_hash(9))
+            cluster.0.check_accepted_command(0, started, int_hash(9))
         }),
         LeaderAppendOnly,
         "gives index 2 to two commands",
@@ -72,7 +72,7 @@ fn a_leader_never_overwrites() {
 
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.leader_accepts(0, Position { index: 1, term: 1 }, int_hash(9)).unwrap();
+    cluster.0.check_accepted_command(0, Position { index: 1, term: 1 }, int_hash(9)).unwrap();
     violates(
         cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true),
         LeaderAppendOnly,
@@ -83,7 +83,7 @@ fn a_leader_never_overwrites() {
 #[test]
 fn a_follower_accepts_only_after_what_it_holds() {
     let mut cluster = replicated();
-    cluster.0.leader_sends(0, &append(1, 0, at(2, 1), &[1, 1], 0)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, at(2, 1), &[1, 1], 0)).unwrap();
     violates(
         cluster.answer(2, &append(1, 0, at(4, 1), &[1], 0), true),
         LogMatching,
@@ -96,7 +96,7 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     let late = append(1, 0, NOTHING, &[1], 0);
-    cluster.0.leader_sends(0, &late).unwrap();
+    cluster.0.check_sent_append(0, &late).unwrap();
     let life = cluster.life(2);
     cluster.0.crashes(life);
     cluster.0.begins(life, &Request::Append(late));
@@ -104,7 +104,7 @@ fn what_comes_while_a_server_crashes_may_be_in_its_storage() {
     cluster.answer(2, &append(1, 0, at(1, 1), &[], 0), true).unwrap();
 
     let later = append(1, 0, at(1, 1), &[1], 0);
-    cluster.0.leader_sends(0, &later).unwrap();
+    cluster.0.check_sent_append(0, &later).unwrap();
     cluster.restart(2);
     cluster.0.begins(Incarnation { number: 2, ..life }, &Request::Append(later));
     let verdict = cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true);
@@ -142,7 +142,7 @@ fn an_entry_that_no_message_brought() {
     let mut cluster = Cluster::new();
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
-    cluster.0.leader_sends(0, &append(1, 0, at(1, 1), &[], 1)).unwrap();
+    cluster.0.check_sent_append(0, &append(1, 0, at(1, 1), &[], 1)).unwrap();
     cluster.applies(0, 1).unwrap();
     violates(cluster.applies(2, 1), NothingButMessages, "applies 1 at index 1, but no message has");
 
@@ -157,7 +157,11 @@ fn an_entry_that_no_message_brought() {
     cluster.answer(1, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
     cluster.elect(2, 0, 2, NOTHING).unwrap();
     let passed_on = append(2, 2, NOTHING, &[1, 2], 0);
-    violates(cluster.0.leader_sends(2, &passed_on), NothingButMessages, "sends index 1 of term 1");
+    violates(
+        cluster.0.check_sent_append(2, &passed_on),
+        NothingButMessages,
+        "sends index 1 of term 1",
+    );
 }
 
 #[test]
@@ -182,7 +186,7 @@ fn a_leader_knows_what_its_followers_acknowledged() {
         ..Inner::default()
     };
     let look = |cluster: &mut Cluster, matched| {
-        let before = cluster.0.known(0);
+        let before = cluster.0.known_state(0);
         cluster.0.inspected(cluster.life(0), before, Position::default(), &inner(matched))
     };
     look(&mut cluster, [0, 2]).unwrap();
@@ -192,7 +196,7 @@ fn a_leader_knows_what_its_followers_acknowledged() {
     let too_much = "for server 2 is 3, but server 2 has acknowledged no more than index 2";
     violates(look(&mut cluster, [1, 3]), MatchIndex, too_much);
     // Two looks at a time may be told in the other order.
-    let before = cluster.0.known(0);
+    let before = cluster.0.known_state(0);
     look(&mut cluster, [2, 2]).unwrap();
     cluster.0.inspected(cluster.life(0), before, Position::default(), &inner([1, 2])).unwrap();
 }

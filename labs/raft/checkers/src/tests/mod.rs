@@ -16,8 +16,8 @@ use protocol::cluster::Incarnation;
 use raft_trace::Property::{self, *};
 use std::time::Duration;
 
-use super::held::Held;
-use super::server::{Leader, Shown};
+use super::held_log::HeldLog;
+use super::server::{Leader, ObservedLog};
 use super::violation::SafetyResult;
 use crate::hashes::{int_hash, text_hash};
 use crate::traffic::{Append, EntrySeen, Position, Request};
@@ -60,12 +60,12 @@ impl Cluster {
     fn of(servers: usize) -> Self {
         let mut cluster = Self(Checkers::new(servers, true, false));
         (0..servers).for_each(|server| cluster.0.starts(Incarnation { server, number: 1 }));
-        cluster.0.submitted.extend((1..10).map(int_hash));
+        cluster.0.submitted_commands.extend((1..10).map(int_hash));
         cluster
     }
 
     fn life(&self, server: ServerId) -> Incarnation {
-        Incarnation { server, number: self.0.servers[server].life }
+        Incarnation { server, number: self.0.servers[server].incarnation }
     }
 
     fn restart(&mut self, server: ServerId) {
@@ -76,8 +76,8 @@ impl Cluster {
 
     fn asks(&mut self, candidate: ServerId, term: Term, last: Position) -> SafetyResult {
         let args = ballot(candidate, term, last);
-        self.0.asks_for_votes(self.life(candidate), &args)?;
-        (0..3).for_each(|voter| self.0.asks(candidate, voter, term));
+        self.0.check_vote_request(self.life(candidate), &args)?;
+        (0..3).for_each(|voter| self.0.record_asked_voter(candidate, voter, term));
         Ok(())
     }
 
@@ -90,7 +90,7 @@ impl Cluster {
     ) -> SafetyResult {
         let before = self.0.servers[voter].terms;
         let reply = RequestVoteReply { term, vote_granted: true };
-        self.0.ballot(self.life(voter), before, &ballot(candidate, term, last), &reply)
+        self.0.check_vote_reply(self.life(voter), before, &ballot(candidate, term, last), &reply)
     }
 
     /// `candidate` becomes leader of `term` by the votes of itself and `voter`.
@@ -103,8 +103,8 @@ impl Cluster {
     ) -> SafetyResult {
         self.asks(candidate, term, last)?;
         self.votes(voter, candidate, term, last)?;
-        self.0.vote_comes(self.life(candidate), voter, term);
-        self.0.leads(candidate, term)
+        self.0.record_vote_received(self.life(candidate), voter, term);
+        self.0.record_leader(candidate, term)
     }
 
     /// `append` is sent, and comes to `to`, which answers in its term; the leader gets the answer.
@@ -112,23 +112,23 @@ impl Cluster {
         self.answer_is_lost(to, append, success)?;
         if success {
             let leader = self.life(append.leader);
-            self.0.acknowledgement_comes(leader, to, append.term, append.last().index);
+            self.0.record_ack_received(leader, to, append.term, append.last().index);
         }
         Ok(())
     }
 
     /// The same, and the leader does not get the answer.
     fn answer_is_lost(&mut self, to: ServerId, append: &Append, success: bool) -> SafetyResult {
-        self.0.leader_sends(append.leader, append)?;
-        self.0.tells(to, append);
-        let ticket = self.0.append_comes(to, append);
+        self.0.check_sent_append(append.leader, append)?;
+        self.0.record_sent_append(to, append);
+        let ticket = self.0.begin_append(to, append);
         self.end(to, ticket, append, success)
     }
 
     fn end(&mut self, at: ServerId, ticket: u64, append: &Append, success: bool) -> SafetyResult {
-        let term = append.term.max(self.0.servers[at].terms.shown);
+        let term = append.term.max(self.0.servers[at].terms.highest);
         let reply = AppendEntriesReply { term, success, next_index: 0 };
-        self.0.append_ends(at, ticket, append, &reply)
+        self.0.end_append(at, ticket, append, &reply)
     }
 
     /// Expects one new warning, which has these words.
@@ -144,7 +144,7 @@ impl Cluster {
     }
 
     fn applies(&mut self, server: ServerId, index: LogIndex) -> SafetyResult {
-        self.0.applies(
+        self.0.check_apply(
             server,
             index,
             Command { hash: int_hash(index.cast_signed()), shown: &index },
@@ -167,7 +167,7 @@ fn replicated_among(servers: usize) -> Cluster {
     let mut cluster = Cluster::of(servers);
     if servers > 3 {
         cluster.votes(2, 0, 1, NOTHING).unwrap();
-        cluster.0.vote_comes(cluster.life(0), 2, 1);
+        cluster.0.record_vote_received(cluster.life(0), 2, 1);
     }
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     for to in [1, 2] {

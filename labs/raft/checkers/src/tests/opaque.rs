@@ -5,22 +5,22 @@ use super::*;
 impl Cluster {
     /// A message that no server has sent before.
     fn opaque(&mut self, from: ServerId, to: ServerId) {
-        self.repeats(from, to, self.0.carried.len() as u64);
+        self.repeats(from, to, self.0.opaque_newest_entries.len() as u64);
     }
 
     fn repeats(&mut self, from: ServerId, to: ServerId, message: u64) {
-        self.0.coverage.opaque("Raft.Own");
-        self.0.opaque_comes(from, to, message);
-        self.0.learns_from(from, to);
+        self.0.coverage.record_opaque_method("Raft.Own");
+        self.0.record_opaque_message(from, to, message);
+        self.0.propagate_knowledge(from, to);
     }
 
     fn starts_command(&mut self, leader: ServerId, index: LogIndex, term: Term) {
         let command = int_hash(index.cast_signed());
-        self.0.leader_accepts(leader, Position { index, term }, command).unwrap();
+        self.0.check_accepted_command(leader, Position { index, term }, command).unwrap();
     }
 
     fn unobserved(&self) -> Vec<&'static str> {
-        let watched = self.0.coverage.watched().into_iter();
+        let watched = self.0.coverage.summary().into_iter();
         watched.filter(|watched| watched.hidden.is_some()).map(|it| it.property.name()).collect()
     }
 }
@@ -77,12 +77,12 @@ fn only_a_message_since_the_candidacy_may_have_carried_votes() {
     let mut cluster = replicated();
     cluster.opaque(1, 2);
     cluster.asks(2, 2, at(2, 1)).unwrap();
-    violates(cluster.0.leads(2, 2), ElectionSafety, "without a majority");
+    violates(cluster.0.record_leader(2, 2), ElectionSafety, "without a majority");
 
     let mut cluster = replicated();
     cluster.asks(2, 2, at(2, 1)).unwrap();
     cluster.opaque(1, 2);
-    cluster.0.leads(2, 2).unwrap();
+    cluster.0.record_leader(2, 2).unwrap();
     let unobserved = cluster.unobserved();
     assert!(unobserved.contains(&"one vote a term") && !unobserved.contains(&"commit rule"));
 }

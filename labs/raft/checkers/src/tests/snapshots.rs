@@ -9,7 +9,7 @@ use crate::{Encoded, INSTALL_SNAPSHOT, Reply};
 /// `extra` fields. Server 2 answers it.
 fn after_snapshot(extra: Value) -> Cluster {
     let mut cluster = Cluster::new();
-    cluster.0.compacts = true;
+    cluster.0.takes_snapshots = true;
     cluster.elect(0, 1, 1, NOTHING).unwrap();
     cluster.answer(1, &append(1, 0, NOTHING, &[1, 1], 0), true).unwrap();
     let mut args = json!({"term": 1, "leader": 0, "last_index": 2, "last_term": 1, "data": [7]});

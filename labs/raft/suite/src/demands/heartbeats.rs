@@ -1,15 +1,16 @@
-//! How many requests a leader sends to each peer while nothing happens.
+//! Checks how many requests a leader sends to each peer while the cluster is idle.
 //!
-//! Too many AppendEntries are a failure. Messages that cannot be read may be heartbeats or not, so
-//! where they make the difference there is a warning, and the demand is not observed.
+//! Too many AppendEntries requests cause a failure. Messages that cannot be decoded may or may not
+//! be heartbeats. If only such messages exceed the limit, the check gives a warning and reports the
+//! property as not observed.
 //!
-//! What matters is that there is nothing to do. Something to do is a command, a fault, an
-//! election, an entry that brings a follower further, or a refusal by which the leader finds out
-//! where a follower stands; a while after the last of these, an idle stretch begins. An unreliable
-//! network is never idle, since what it loses is sent again.
+//! An idle period begins a short time after the last activity. Activity is a command, a fault, an
+//! election, an entry that advances a follower's log, or a rejection that tells the leader more
+//! about a follower's log. A cluster on an unreliable network is never idle, because lost messages
+//! are resent.
 //!
-//! A command is something to do from the begin of the call that brings it: a leader may send it
-//! before that call has returned. So what leaves while any call is under way is not counted.
+//! A leader may send a command before the call that submitted it has returned. Requests that are
+//! sent during such a call are therefore not counted.
 
 use std::collections::VecDeque;
 
@@ -17,119 +18,130 @@ use labkit::PropertyCheck;
 use labrt::time::Duration;
 use raft_api::{APPEND_ENTRIES, LogIndex, ServerId, Term};
 
-use super::{Finding, Seconds, Severity, unread_heartbeats};
+use super::{Finding, Seconds, Severity, hidden_heartbeats_hint};
 use crate::traffic::{Append, Request};
 
-/// The name of the demand in reports.
+/// The name that reports use for the limit on the heartbeat rate.
 pub(super) const PROPERTY: &str = "few heartbeats";
 
-/// From the last thing to do until the idle stretch begins: several heartbeats, in which the news
-/// of a commit has spread.
-const SETTLE: Duration = Duration::from_millis(500);
-/// Requests are counted in any window of this length.
+/// Time from the last activity until the cluster counts as idle. It covers several heartbeats, so
+/// that all followers can learn about the last commit.
+const SETTLE_TIME: Duration = Duration::from_millis(500);
+/// Length of the sliding window in which requests are counted.
 const WINDOW: Duration = Duration::from_secs(1);
-/// Requests more in a window on the real clock, where a thread may wake late and the next one in
-/// time.
-pub(super) const JITTER: u32 = 2;
+/// Number of extra requests allowed per window on the real clock. A thread may wake up late for one
+/// heartbeat and on time for the next, which puts the two closer together.
+pub(super) const JITTER_ALLOWANCE: u32 = 2;
 
-/// Counts the requests of the leader.
+/// Counts the requests that the leader sends to each peer while the cluster is idle.
 #[derive(Debug)]
-pub(super) struct Heartbeats {
-    per_s: u32,
-    /// The most requests in a window: one more than `per_s`, since a window that begins and ends
-    /// with a request holds that many.
-    most: usize,
+pub(super) struct HeartbeatCounter {
+    max_per_second: u32,
+    /// Maximum number of requests in one window. It is `max_per_second` plus any jitter allowance
+    /// plus one, because a window can both begin and end with a request.
+    max_per_window: usize,
     leader: Option<(ServerId, Term)>,
-    /// When the idle stretch begins or began; none on an unreliable network.
+    /// The time at which the idle period starts or started. `None` on an unreliable network, where
+    /// the cluster never counts as idle.
     idle_from: Option<Duration>,
     reliable: bool,
     peers: Vec<Peer>,
     checks: u64,
-    /// Whether a reply to AppendEntries could not be read; any message may then have been news.
+    /// Whether any AppendEntries reply could not be decoded. In that case, any request may be
+    /// useful work instead of a heartbeat.
     has_unread_replies: bool,
-    /// Why too many requests need not have been heartbeats, with the remedy.
-    hidden: Option<String>,
+    /// Explains why the excess requests may not have been heartbeats, and how to make them
+    /// decodable. `None` unless undecodable requests have exceeded the limit.
+    unobserved_reason: Option<String>,
 }
 
-/// The exchange between the leader and one server.
+/// The recent requests from the leader to one server, and the replication progress of that server.
 #[derive(Clone, Debug, Default)]
 struct Peer {
-    /// When each request of the idle stretch left, as far as it lies within the last window.
-    sent: VecDeque<Sent>,
-    /// How far entries have brought it under this leader.
-    matched: LogIndex,
-    /// How far back the leader had to look for an entry in common.
-    refused: Option<LogIndex>,
+    /// The requests that the leader has sent to this peer within the last window of the idle
+    /// period.
+    recent_requests: VecDeque<IdleRequest>,
+    /// The highest log index that this peer has acknowledged to the current leader.
+    match_index: LogIndex,
+    /// The lowest previous log index of any AppendEntries request that this peer has rejected.
+    lowest_rejected_index: Option<LogIndex>,
 }
 
-/// A request of the idle stretch.
+/// A request that the leader has sent while the cluster was idle.
 #[derive(Clone, Debug)]
-struct Sent {
-    at: Duration,
-    /// The method, if the request could not be read.
-    unread: Option<Box<str>>,
+struct IdleRequest {
+    sent_at: Duration,
+    /// The RPC method name, if the checkers could not decode this request or an earlier
+    /// AppendEntries reply.
+    undecoded_method: Option<Box<str>>,
 }
 
-impl Heartbeats {
-    /// At most `per_s` requests a second to each of this many servers, and `jitter` more in a
-    /// window.
-    pub(super) fn new(servers: usize, per_s: u32, jitter: u32) -> Self {
+impl HeartbeatCounter {
+    /// Creates a counter for a cluster of `servers` servers. It allows `max_per_second` requests
+    /// per second to each server, plus `jitter` extra requests per window.
+    pub(super) fn new(servers: usize, max_per_second: u32, jitter: u32) -> Self {
         Self {
-            per_s,
-            most: (per_s + 1 + jitter) as usize,
+            max_per_second,
+            max_per_window: (max_per_second + 1 + jitter) as usize,
             leader: None,
             idle_from: None,
             reliable: false,
             peers: vec![Peer::default(); servers],
             checks: 0,
             has_unread_replies: false,
-            hidden: None,
+            unobserved_reason: None,
         }
     }
 
-    pub(super) fn watched(&self) -> PropertyCheck {
-        if self.hidden.is_some() {
-            return PropertyCheck::unless_hidden(PROPERTY, self.checks, self.hidden.clone());
+    pub(super) fn property_check(&self) -> PropertyCheck {
+        if self.unobserved_reason.is_some() {
+            return PropertyCheck::unless_hidden(
+                PROPERTY,
+                self.checks,
+                self.unobserved_reason.clone(),
+            );
         }
         let not_observed =
             (self.checks == 0).then(|| "the cluster was never idle under a leader".to_owned());
         PropertyCheck::new(PROPERTY, self.checks, not_observed)
     }
 
-    /// The driver changed something; the network is `reliable` now or not.
-    pub(super) fn fault(&mut self, now: Duration, reliable: bool) {
+    /// Records that the test has changed a server or the network. `reliable` specifies whether the
+    /// network is reliable after the change.
+    pub(super) fn on_fault(&mut self, now: Duration, reliable: bool) {
         self.reliable = reliable;
         self.forget_progress();
-        self.disturbed(now);
+        self.on_activity(now);
     }
 
-    /// There is something to do.
-    pub(super) fn disturbed(&mut self, now: Duration) {
-        self.idle_from = self.reliable.then_some(now + SETTLE);
-        self.peers.iter_mut().for_each(|peer| peer.sent.clear());
+    /// Records that the cluster has work to do. Postpones the idle period and clears the counted
+    /// requests.
+    pub(super) fn on_activity(&mut self, now: Duration) {
+        self.idle_from = self.reliable.then_some(now + SETTLE_TIME);
+        self.peers.iter_mut().for_each(|peer| peer.recent_requests.clear());
     }
 
-    /// `server` leads `term`.
-    pub(super) fn leads(&mut self, server: ServerId, term: Term, now: Duration) {
-        let later = self.leader.is_none_or(|(_, known)| known < term);
-        if later {
+    /// Records that `server` is the leader of `term`. A leader of a newer term resets the counts.
+    pub(super) fn on_leader_seen(&mut self, server: ServerId, term: Term, now: Duration) {
+        let is_newer_term = self.leader.is_none_or(|(_, known_term)| known_term < term);
+        if is_newer_term {
             self.leader = Some((server, term));
             self.forget_progress();
-            self.disturbed(now);
+            self.on_activity(now);
         }
     }
 
     fn forget_progress(&mut self) {
         for peer in &mut self.peers {
-            (peer.matched, peer.refused) = (0, None);
+            (peer.match_index, peer.lowest_rejected_index) = (0, None);
         }
     }
 
-    /// A server has answered an AppendEntries. That of an earlier leader may arrive late, and says
-    /// nothing of how far this one has got.
-    pub(super) fn replicated(
+    /// Records that `follower` has replied to an AppendEntries request. Ignores late requests from
+    /// an earlier leader, because they do not show the progress of the current leader.
+    pub(super) fn on_append_handled(
         &mut self,
-        at: ServerId,
+        follower: ServerId,
         append: &Append,
         success: bool,
         now: Duration,
@@ -137,59 +149,61 @@ impl Heartbeats {
         if self.leader != Some((append.leader, append.term)) {
             return;
         }
-        let peer = &mut self.peers[at];
-        let news = if success {
+        let peer = &mut self.peers[follower];
+        let is_progress = if success {
             let last = append.last().index;
-            let news = last > peer.matched;
-            peer.matched = peer.matched.max(last);
-            news
+            let is_progress = last > peer.match_index;
+            peer.match_index = peer.match_index.max(last);
+            is_progress
         } else {
             let prev = append.prev.index;
-            let news = peer.refused.is_none_or(|refused| prev < refused);
-            peer.refused = Some(peer.refused.map_or(prev, |refused| refused.min(prev)));
-            news
+            let is_progress = peer.lowest_rejected_index.is_none_or(|lowest| prev < lowest);
+            peer.lowest_rejected_index =
+                Some(peer.lowest_rejected_index.map_or(prev, |lowest| lowest.min(prev)));
+            is_progress
         };
-        if news {
-            self.disturbed(now);
+        if is_progress {
+            self.on_activity(now);
         }
     }
 
-    /// A reply to AppendEntries could not be read.
-    pub(super) fn unread_reply(&mut self) {
+    /// Records that an AppendEntries reply could not be decoded.
+    pub(super) fn on_undecoded_reply(&mut self) {
         self.has_unread_replies = true;
     }
 
-    /// A request leaves for a connected server. Returns what is wrong if it is one too many.
-    pub(super) fn sent(
+    /// Records a request to a connected server. Returns a finding if the request exceeds the rate
+    /// limit for an idle leader.
+    pub(super) fn on_request_sent(
         &mut self,
         from: ServerId,
         to: ServerId,
         request: &Request<'_>,
         now: Duration,
     ) -> Option<Finding> {
-        let idle = self.idle_from.is_some_and(|idle_from| now >= idle_from);
-        let (leader, _) = self.leader.filter(|(leader, _)| idle && *leader == from)?;
+        let is_idle = self.idle_from.is_some_and(|idle_from| now >= idle_from);
+        let (leader, _) = self.leader.filter(|(leader, _)| is_idle && *leader == from)?;
         self.checks += 1;
-        let sent = &mut self.peers[to].sent;
-        while sent.front().is_some_and(|first| now > first.at + WINDOW) {
-            sent.pop_front();
+        let requests = &mut self.peers[to].recent_requests;
+        while requests.front().is_some_and(|first| now > first.sent_at + WINDOW) {
+            requests.pop_front();
         }
-        let unread = match request {
+        let undecoded_method = match request {
             Request::Other(method) => Some((*method).into()),
             _ => self.has_unread_replies.then(|| APPEND_ENTRIES.into()),
         };
-        sent.push_back(Sent { at: now, unread });
-        let first = sent.front().filter(|_| sent.len() > self.most)?.at;
-        let expected = format!("expected at most {} requests a second", self.per_s);
-        let read = sent.iter().filter(|sent| sent.unread.is_none()).count();
-        if read <= self.most {
-            let method = sent.iter().find_map(|sent| sent.unread.as_deref())?;
-            self.hidden.get_or_insert_with(|| unread_heartbeats(method));
+        requests.push_back(IdleRequest { sent_at: now, undecoded_method });
+        let first = requests.front().filter(|_| requests.len() > self.max_per_window)?.sent_at;
+        let expected = format!("expected at most {} requests a second", self.max_per_second);
+        let read = requests.iter().filter(|request| request.undecoded_method.is_none()).count();
+        if read <= self.max_per_window {
+            let method = requests.iter().find_map(|request| request.undecoded_method.as_deref())?;
+            self.unobserved_reason.get_or_insert_with(|| hidden_heartbeats_hint(method));
             let message = format!(
                 "{expected} from a leader to a server while nothing happens; with those of \
                  {method} there are more"
             );
-            return Some(Finding::check(Severity::Warning, None, message));
+            return Some(Finding::failed_check(Severity::Warning, None, message));
         }
         let message = format!(
             "{expected} from leader {leader} to server {to} while nothing happens; counted {read} \
@@ -198,7 +212,7 @@ impl Heartbeats {
             Seconds(first),
             Seconds(now),
         );
-        Some(Finding::check(Severity::Failure, Some(PROPERTY), message))
+        Some(Finding::failed_check(Severity::Failure, Some(PROPERTY), message))
     }
 }
 
@@ -209,38 +223,46 @@ mod tests {
 
     const START: Duration = Duration::from_secs(3);
 
-    /// Server 1 leads term 2 of three servers.
-    fn led() -> Heartbeats {
-        let mut heartbeats = Heartbeats::new(3, 10, 0);
-        heartbeats.fault(START, true);
-        heartbeats.leads(1, 2, START);
+    /// Returns a counter for three servers, of which server 1 is the leader of term 2.
+    fn counter_with_leader() -> HeartbeatCounter {
+        let mut heartbeats = HeartbeatCounter::new(3, 10, 0);
+        heartbeats.on_fault(START, true);
+        heartbeats.on_leader_seen(1, 2, START);
         heartbeats
     }
 
-    fn beat(heartbeats: &mut Heartbeats, from: usize, to: usize, now: Duration) -> Option<String> {
+    fn send_heartbeat(
+        heartbeats: &mut HeartbeatCounter,
+        from: usize,
+        to: usize,
+        now: Duration,
+    ) -> Option<String> {
         let prev = Position::default();
         let append = Append { term: 2, leader: from, prev, entries: Vec::new(), commit: 0 };
-        heartbeats.sent(from, to, &Request::Append(append), now).map(|found| found.message)
+        heartbeats
+            .on_request_sent(from, to, &Request::Append(append), now)
+            .map(|finding| finding.message)
     }
 
-    /// Sends a request each `every` milliseconds for three seconds; what was wrong first.
-    fn send(
-        heartbeats: &mut Heartbeats,
-        every: u64,
-        mut also: impl FnMut(&mut Heartbeats, Duration),
+    /// Sends a heartbeat every `interval_ms` milliseconds for three seconds, and calls
+    /// `before_send` before each heartbeat. Returns the message of the first violation, if any.
+    fn send_periodically(
+        heartbeats: &mut HeartbeatCounter,
+        interval_ms: u64,
+        mut before_send: impl FnMut(&mut HeartbeatCounter, Duration),
     ) -> Option<String> {
-        (0..3000).step_by(every as usize).find_map(|ms| {
+        (0..3000).step_by(interval_ms as usize).find_map(|ms| {
             let now = START + Duration::from_millis(ms);
-            also(heartbeats, now);
-            beat(heartbeats, 1, 0, now)
+            before_send(heartbeats, now);
+            send_heartbeat(heartbeats, 1, 0, now)
         })
     }
 
     #[test]
     fn ten_a_second_are_fine_and_twelve_are_not() {
-        assert_eq!(send(&mut led(), 100, |_, _| {}), None);
+        assert_eq!(send_periodically(&mut counter_with_leader(), 100, |_, _| {}), None);
         assert_eq!(
-            send(&mut led(), 80, |_, _| {}).unwrap(),
+            send_periodically(&mut counter_with_leader(), 80, |_, _| {}).unwrap(),
             "expected at most 10 requests a second from leader 1 to server 0 while nothing \
              happens; counted 12 in 0.880 s, from 3.560 s to 4.440 s"
         );
@@ -248,19 +270,19 @@ mod tests {
 
     #[test]
     fn on_the_real_clock_a_little_jitter_is_fine() {
-        let jittery = || Heartbeats { most: 13, ..led() };
-        assert_eq!(send(&mut jittery(), 80, |_, _| {}), None);
-        assert!(send(&mut jittery(), 50, |_, _| {}).is_some());
+        let jittery = || HeartbeatCounter { max_per_window: 13, ..counter_with_leader() };
+        assert_eq!(send_periodically(&mut jittery(), 80, |_, _| {}), None);
+        assert!(send_periodically(&mut jittery(), 50, |_, _| {}).is_some());
     }
 
     #[test]
     fn only_the_leader_is_meant_and_each_peer_by_itself() {
-        let mut heartbeats = led();
+        let mut heartbeats = counter_with_leader();
         assert_eq!(
-            send(&mut heartbeats, 100, |h, now| {
-                assert_eq!(beat(h, 1, 2, now), None);
+            send_periodically(&mut heartbeats, 100, |counter, now| {
+                assert_eq!(send_heartbeat(counter, 1, 2, now), None);
                 for _ in 0..10 {
-                    assert_eq!(beat(h, 2, 0, now), None);
+                    assert_eq!(send_heartbeat(counter, 2, 0, now), None);
                 }
             }),
             None
@@ -269,12 +291,14 @@ mod tests {
 
     #[test]
     fn commands_and_faults_are_something_to_do() {
-        let command = |h: &mut Heartbeats, now| h.disturbed(now);
-        assert_eq!(send(&mut led(), 10, command), None);
-        let unreliable = |h: &mut Heartbeats, _| h.fault(START, false);
-        assert_eq!(send(&mut led(), 10, unreliable), None);
-        let election = |h: &mut Heartbeats, now: Duration| h.leads(1, now.as_millis() as u64, now);
-        assert_eq!(send(&mut led(), 10, election), None);
+        let command = |counter: &mut HeartbeatCounter, now| counter.on_activity(now);
+        assert_eq!(send_periodically(&mut counter_with_leader(), 10, command), None);
+        let unreliable = |counter: &mut HeartbeatCounter, _| counter.on_fault(START, false);
+        assert_eq!(send_periodically(&mut counter_with_leader(), 10, unreliable), None);
+        let election = |counter: &mut HeartbeatCounter, now: Duration| {
+            counter.on_leader_seen(1, now.as_millis() as u64, now);
+        };
+        assert_eq!(send_periodically(&mut counter_with_leader(), 10, election), None);
     }
 
     fn append(prev: LogIndex) -> Append {
@@ -285,30 +309,36 @@ mod tests {
     #[test]
     fn bringing_a_follower_further_is_something_to_do_but_the_same_again_is_not() {
         let mut index = 0;
-        let further = |h: &mut Heartbeats, now| {
+        let further = |counter: &mut HeartbeatCounter, now| {
             index += 1;
-            h.replicated(0, &append(index), true, now);
+            counter.on_append_handled(0, &append(index), true, now);
         };
-        assert_eq!(send(&mut led(), 10, further), None);
+        assert_eq!(send_periodically(&mut counter_with_leader(), 10, further), None);
         let mut index = 1_000;
-        let back = |h: &mut Heartbeats, now| {
+        let back = |counter: &mut HeartbeatCounter, now| {
             index -= 1;
-            h.replicated(0, &append(index), false, now);
+            counter.on_append_handled(0, &append(index), false, now);
         };
-        assert_eq!(send(&mut led(), 10, back), None);
+        assert_eq!(send_periodically(&mut counter_with_leader(), 10, back), None);
 
         let mut index = 1_000;
-        let mut late = led();
-        late.replicated(0, &Append { term: 1, leader: 2, ..append(3) }, false, START);
-        let back = |h: &mut Heartbeats, now| {
+        let mut late = counter_with_leader();
+        late.on_append_handled(0, &Append { term: 1, leader: 2, ..append(3) }, false, START);
+        let back = |counter: &mut HeartbeatCounter, now| {
             index -= 1;
-            h.replicated(0, &append(index), false, now);
+            counter.on_append_handled(0, &append(index), false, now);
         };
-        assert_eq!(send(&mut late, 10, back), None, "whatever an earlier leader was refused");
+        assert_eq!(
+            send_periodically(&mut late, 10, back),
+            None,
+            "whatever an earlier leader was refused"
+        );
 
         for success in [false, true] {
-            let again = |h: &mut Heartbeats, now| h.replicated(0, &append(7), success, now);
-            assert!(send(&mut led(), 10, again).is_some());
+            let again = |counter: &mut HeartbeatCounter, now| {
+                counter.on_append_handled(0, &append(7), success, now);
+            };
+            assert!(send_periodically(&mut counter_with_leader(), 10, again).is_some());
         }
     }
 }

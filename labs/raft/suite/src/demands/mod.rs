@@ -1,25 +1,26 @@
-//! The demands of a course on a Raft beyond its correctness, measured from what it really does.
+//! Measures whether a Raft meets the requirements of a course other than correctness. These
+//! requirements are called demands.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`values`] | the demands of each course |
-//! | `up` | who is up and can talk, and since when |
-//! | `at_once` | calls that must return at once wait for no RPC |
-//! | `heartbeats` | how many requests a leader sends while nothing happens |
-//! | `repeats` | whether a leader goes on sending what its followers have acknowledged |
-//! | `succession` | how soon a majority that can talk has a new leader |
-//! | `winner` | whether a winner's first message leaves at once |
+//! | [`values`] | defines the demands of each course |
+//! | `connectivity` | tracks which servers are running and connected, and since when |
+//! | `pending_calls` | detects calls into the submission that block or wait for an RPC |
+//! | `heartbeats` | limits the rate of requests from an idle leader |
+//! | `repeated_entries` | detects a leader that keeps resending acknowledged entries |
+//! | `new_leader` | measures how long a connected majority needs to elect a leader |
+//! | `first_message` | checks that an election winner sends its first message immediately |
 //!
-//! Each of these is told what happens and when, and has no clock of its own. Nothing here is a
-//! point of choice, so a run with demands is the same run as one without.
+//! These modules do not read the clock. They receive events together with their timestamps. The
+//! checks add no scheduling points, so enabling them does not change the run.
 
-mod at_once;
+mod connectivity;
+mod first_message;
 mod heartbeats;
-mod repeats;
-mod succession;
-mod up;
+mod new_leader;
+mod pending_calls;
+mod repeated_entries;
 pub mod values;
-mod winner;
 
 use std::fmt;
 use std::sync::Arc;
@@ -31,54 +32,54 @@ use labrt::time::Duration;
 use labrt::{thread, world};
 use raft_api::{APPEND_ENTRIES, LogIndex, ServerId, Started, Term};
 
-use super::leader::also;
+use super::leader::reason_suffix;
 use super::safety::Safety;
 use super::traffic::{Reply, Request};
 
-pub(super) use at_once::STATE;
-use at_once::{Calls, Late};
-use heartbeats::Heartbeats;
-use repeats::Repeats;
-use succession::Succession;
-use up::Connectivity;
+use connectivity::Connectivity;
+use first_message::FirstMessageTimer;
+use heartbeats::HeartbeatCounter;
+use new_leader::NewLeaderTimer;
+pub(super) use pending_calls::STATE_METHOD;
+use pending_calls::{LateCall, PendingCalls};
+use repeated_entries::RepeatDetector;
 pub use values::{Demands, Severity};
-use winner::Winner;
 
-/// Watches one cluster for what is demanded of it.
+/// Checks that one cluster meets the timing and efficiency requirements of a course.
 #[derive(Debug)]
-pub(super) struct Watcher {
+pub(super) struct DemandChecker {
     ctx: Context,
-    /// Knows the outcome of elections.
+    /// The safety checkers, which provide details about elections for failure messages.
     safety: Arc<Safety>,
     demands: Demands,
-    state: Lock<State>,
+    state: Lock<DemandState>,
 }
 
-/// The known state of the cluster. A part for a demand that not every course makes is there only if
-/// this one does.
+/// The mutable state of all checks of course requirements. An optional check is `None` if the
+/// course does not require it.
 #[derive(Debug)]
-struct State {
-    up: Connectivity,
-    calls: Calls,
-    repeats: Repeats,
-    heartbeats: Option<Heartbeats>,
-    succession: Option<Succession>,
-    winner: Option<Winner>,
+struct DemandState {
+    connectivity: Connectivity,
+    calls: PendingCalls,
+    repeats: RepeatDetector,
+    heartbeats: Option<HeartbeatCounter>,
+    new_leader: Option<NewLeaderTimer>,
+    first_message: Option<FirstMessageTimer>,
 }
 
-/// A fault that was found.
+/// A detected violation of a course requirement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
     severity: Severity,
     kind: FailureKind,
-    /// The demand, where the record says how closely it was watched.
+    /// The name of the violated property, if the run's record lists that property.
     property: Option<&'static str>,
     message: String,
 }
 
-impl Watcher {
-    /// Watches a cluster of this many servers that has not started yet, on a network that is
-    /// `reliable` or not.
+impl DemandChecker {
+    /// Creates a checker for a cluster of `servers` servers that has not started yet. `reliable`
+    /// specifies whether the network is initially reliable.
     pub(super) fn new(
         ctx: &Context,
         safety: &Arc<Safety>,
@@ -89,193 +90,238 @@ impl Watcher {
         let now = world::elapsed();
         let jitter = match world::clock() {
             labrt::Clock::Sim => 0,
-            labrt::Clock::Real => heartbeats::JITTER,
+            labrt::Clock::Real => heartbeats::JITTER_ALLOWANCE,
         };
-        let state = State {
-            up: Connectivity::new(servers, reliable, now),
-            calls: Calls::default(),
-            repeats: Repeats::new(servers),
-            heartbeats: demands.requests_per_s.map(|per_s| Heartbeats::new(servers, per_s, jitter)),
-            succession: demands.leader_within.map(Succession::new),
-            winner: demands.first_message_within.map(|within| Winner::new(servers, within)),
+        let state = DemandState {
+            connectivity: Connectivity::new(servers, reliable, now),
+            calls: PendingCalls::default(),
+            repeats: RepeatDetector::new(servers),
+            heartbeats: demands
+                .requests_per_s
+                .map(|per_s| HeartbeatCounter::new(servers, per_s, jitter)),
+            new_leader: demands.leader_within.map(NewLeaderTimer::new),
+            first_message: demands
+                .first_message_within
+                .map(|timeout| FirstMessageTimer::new(servers, timeout)),
         };
         Self { ctx: ctx.clone(), safety: Arc::clone(safety), demands, state: Lock::new(state) }
     }
 
-    /// How closely the run was watched so far.
-    pub(super) fn watched(&self) -> Vec<PropertyCheck> {
+    /// Returns, for the heartbeat rate and the election deadline, how often each has been checked
+    /// so far, or why it could not be observed.
+    pub(super) fn property_checks(&self) -> Vec<PropertyCheck> {
         let Some(state) = self.state.try_lock() else {
             return Vec::new();
         };
-        let heartbeats = state.heartbeats.as_ref().map(Heartbeats::watched);
-        heartbeats.into_iter().chain(state.succession.as_ref().map(Succession::watched)).collect()
+        let heartbeats = state.heartbeats.as_ref().map(HeartbeatCounter::property_check);
+        heartbeats
+            .into_iter()
+            .chain(state.new_leader.as_ref().map(NewLeaderTimer::property_check))
+            .collect()
     }
 
-    pub(super) fn starts(&self, life: Incarnation) {
-        self.note(|state, now| state.changes(now, |up| up.runs(life.server, true)));
-    }
-
-    pub(super) fn crashes(&self, life: Incarnation) {
-        self.note(|state, now| state.changes(now, |up| up.runs(life.server, false)));
-    }
-
-    pub(super) fn connects(&self, server: ServerId, connected: bool) {
-        self.note(|state, now| state.changes(now, |up| up.connects(server, connected)));
-    }
-
-    pub(super) fn reliable(&self, reliable: bool) {
-        self.note(|state, now| state.changes(now, |up| up.reliable(reliable)));
-    }
-
-    pub(super) fn reordering(&self, reordering: bool) {
-        self.note(|state, now| state.changes(now, |up| up.reordering(reordering)));
-    }
-
-    /// The current thread is about to make a call that must return at once.
-    pub(super) fn calls(&self, server: ServerId, call: &'static str) {
-        self.note(|state, now| state.calls.begins(thread::ordinal(), server, call, now));
-    }
-
-    /// The call of the current thread has returned. Answers whether somebody was told that it takes
-    /// too long.
-    pub(super) fn returned(&self) -> bool {
-        self.state.lock().calls.ends(thread::ordinal())
-    }
-
-    pub(super) fn sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
-        self.judge(|state, now| {
-            if state.calls.any() {
-                state.calls.sent(caller(), from.server, to, request, now);
-            }
-            state.sent(from.server, to, request, now)
+    pub(super) fn on_start(&self, incarnation: Incarnation) {
+        self.record_event(|state, now| {
+            state.update_connectivity(now, |connectivity| {
+                connectivity.set_running(incarnation.server, true);
+            });
         });
     }
 
-    /// The request of the current thread is over. A one-way message is over at once, and has no
-    /// reply; on the real clock, only a reply shows that its sender has waited.
-    pub(super) fn request_ends(&self, has_reply: bool) {
-        self.judge(|state, now| {
+    pub(super) fn on_crash(&self, incarnation: Incarnation) {
+        self.record_event(|state, now| {
+            state.update_connectivity(now, |connectivity| {
+                connectivity.set_running(incarnation.server, false);
+            });
+        });
+    }
+
+    pub(super) fn on_connection_change(&self, server: ServerId, connected: bool) {
+        self.record_event(|state, now| {
+            state.update_connectivity(now, |connectivity| {
+                connectivity.set_connected(server, connected);
+            });
+        });
+    }
+
+    pub(super) fn on_reliability_change(&self, reliable: bool) {
+        self.record_event(|state, now| {
+            state.update_connectivity(now, |connectivity| connectivity.set_reliable(reliable));
+        });
+    }
+
+    pub(super) fn on_reordering_change(&self, reordering: bool) {
+        self.record_event(|state, now| {
+            state.update_connectivity(now, |connectivity| connectivity.set_reordering(reordering));
+        });
+    }
+
+    /// Records that the current thread is about to call a method of `server` that must return
+    /// immediately.
+    pub(super) fn on_call_start(&self, server: ServerId, method_name: &'static str) {
+        self.record_event(|state, now| {
+            state.calls.on_call_start(thread::ordinal(), server, method_name, now);
+        });
+    }
+
+    /// Records that the current thread's call into the submission has returned. Returns whether the
+    /// call was already reported as too slow.
+    pub(super) fn on_call_return(&self) -> bool {
+        self.state.lock().calls.on_call_return(thread::ordinal())
+    }
+
+    pub(super) fn on_request_sent(&self, from: Incarnation, to: ServerId, request: &Request<'_>) {
+        self.check_event(|state, now| {
+            if state.calls.may_cause_work() {
+                state.calls.on_request_sent(calling_thread_id(), from.server, to, request, now);
+            }
+            state.on_request_sent(from.server, to, request, now)
+        });
+    }
+
+    /// Records that the RPC of the current thread has finished. Reports a violation if a call that
+    /// must return immediately has waited for this RPC.
+    ///
+    /// A one-way message finishes immediately and has no reply. On the real clock, only a reply
+    /// proves that the sender has waited.
+    pub(super) fn on_request_end(&self, has_reply: bool) {
+        self.check_event(|state, now| {
             let has_waited =
                 |since| has_reply || world::clock() == labrt::Clock::Sim && now > since;
-            match state.calls.request_ends(caller(), has_waited) {
-                Some(found) => Err(Finding::check(self.demands.at_once, None, found)),
+            match state.calls.on_request_end(calling_thread_id(), has_waited) {
+                Some(message) => Err(Finding::failed_check(self.demands.at_once, None, message)),
                 None => Ok(()),
             }
         });
     }
 
-    /// An answer to an AppendEntries comes back to the leader of `term`: `follower` holds its log
-    /// up to `last`, or refuses.
-    pub(super) fn answer_comes(
+    /// Records that the leader of `term` has received an AppendEntries reply from `follower`.
+    /// `last` is the last index that the follower acknowledged, or `None` if it rejected the
+    /// request.
+    pub(super) fn on_append_reply(
         &self,
         to: Incarnation,
         follower: ServerId,
         term: Term,
         last: Option<LogIndex>,
     ) {
-        self.note(|state, _| state.repeats.answered(to.server, follower, term, last));
+        self.record_event(|state, _| {
+            state.repeats.on_append_reply(to.server, follower, term, last);
+        });
     }
 
-    pub(super) fn handled(&self, at: Incarnation, request: &Request<'_>, reply: &Reply) {
-        self.note(|state, now| state.handled(at.server, request, reply, now));
+    pub(super) fn on_handler_end(
+        &self,
+        receiver: Incarnation,
+        request: &Request<'_>,
+        reply: &Reply,
+    ) {
+        self.record_event(|state, now| state.on_handler_end(receiver.server, request, reply, now));
     }
 
-    pub(super) fn state(&self, life: Incarnation, term: Term, leads: bool) {
-        self.note(|state, now| {
-            if leads {
-                state.leads(life.server, term, now);
+    pub(super) fn on_state(&self, incarnation: Incarnation, term: Term, is_leader: bool) {
+        self.record_event(|state, now| {
+            if is_leader {
+                state.on_leader_seen(incarnation.server, term, now);
             }
         });
     }
 
-    pub(super) fn accepted(&self, life: Incarnation, started: Started) {
-        self.note(|state, now| {
-            state.leads(life.server, started.term, now);
-            state.disturbed(now);
+    pub(super) fn on_accepted(&self, incarnation: Incarnation, started: Started) {
+        self.record_event(|state, now| {
+            state.on_leader_seen(incarnation.server, started.term, now);
+            state.on_activity(now);
         });
     }
 
-    pub(super) fn applied(&self) {
-        self.note(State::disturbed);
+    pub(super) fn on_applied(&self) {
+        self.record_event(DemandState::on_activity);
     }
 
-    /// Takes in what has just happened.
-    fn note(&self, what: impl FnOnce(&mut State, Duration)) {
-        self.judge(|state, now| {
-            what(state, now);
+    /// Records an event that cannot itself violate a requirement. `update` receives the state and
+    /// the current time.
+    fn record_event(&self, update: impl FnOnce(&mut DemandState, Duration)) {
+        self.check_event(|state, now| {
+            update(state, now);
             Ok(())
         });
     }
 
-    /// Judges what has just happened, after what should have happened before it.
-    fn judge(&self, what: impl FnOnce(&mut State, Duration) -> Result<(), Finding>) {
-        let found = {
+    /// Checks for missed deadlines, and then calls `update` to record and check an event. Reports
+    /// the violations that either step finds.
+    fn check_event(&self, update: impl FnOnce(&mut DemandState, Duration) -> Result<(), Finding>) {
+        let results = {
             let mut state = self.state.lock();
-            // Under the lock, so that moments come in their order.
+            // Read the clock while holding the lock, so that events are processed in the order of
+            // their timestamps.
             let now = world::elapsed();
-            let late = state.late(&self.ctx, self.demands.at_once, now);
-            // Also where the late one is only a warning, the watcher must learn what happened.
-            [late, what(&mut state, now)]
+            let deadline_result = state.check_deadlines(&self.ctx, self.demands.at_once, now);
+            // Record the event even if a deadline was missed, because a missed deadline may be only
+            // a warning, and the run then continues.
+            [deadline_result, update(&mut state, now)]
         };
-        for mut found in found.into_iter().filter_map(Result::err) {
-            let why = match found.property {
-                Some(succession::PROPERTY) => self.safety.elections_since_the_last_leader(),
-                Some(heartbeats::PROPERTY) => self.safety.ignores_a_later_term(),
+        for mut finding in results.into_iter().filter_map(Result::err) {
+            let reason = match finding.property {
+                Some(new_leader::PROPERTY) => self.safety.describe_failed_elections(),
+                Some(heartbeats::PROPERTY) => self.safety.describe_ignored_term(),
                 _ => None,
             };
-            found.message += &also(why);
-            found.report(&self.ctx);
+            finding.message += &reason_suffix(reason);
+            finding.report(&self.ctx);
         }
     }
 }
 
-/// Why a demand on heartbeats was not observed, with the remedy.
-fn unread_heartbeats(method: &str) -> String {
+/// Returns a message that explains why heartbeats could not be checked, and how to fix this.
+/// `method` is the RPC method whose messages could not be decoded.
+fn hidden_heartbeats_hint(method: &str) -> String {
     format!(
         "heartbeats may travel in messages of {method} that the checkers cannot read; while \
          nothing happens, send only {APPEND_ENTRIES} with the contract's fields"
     )
 }
 
-/// The thread for which a request is sent: the sender, or whoever waits for the process that sends
-/// it.
-fn caller() -> u32 {
+/// Returns the ID of the thread that is responsible for the current request. This is the current
+/// thread, or the thread that waits for the node process that sent the request.
+fn calling_thread_id() -> u32 {
     thread::works_for().unwrap_or_else(thread::ordinal)
 }
 
-impl State {
-    /// The driver changes who can talk.
-    fn changes(&mut self, now: Duration, change: impl FnOnce(&mut Connectivity)) {
-        let changed = self.up.change(now, change);
+impl DemandState {
+    /// Applies a change that the test has made to the servers or the network, and notifies the
+    /// checks that depend on connectivity.
+    fn update_connectivity(&mut self, now: Duration, change: impl FnOnce(&mut Connectivity)) {
+        let changed = self.connectivity.update(now, change);
         if let Some(heartbeats) = &mut self.heartbeats {
-            heartbeats.fault(now, self.up.is_reliable());
+            heartbeats.on_fault(now, self.connectivity.is_reliable());
         }
-        if let Some(succession) = self.succession.as_mut().filter(|_| changed) {
-            succession.changed(&self.up);
+        if let Some(timer) = self.new_leader.as_mut().filter(|_| changed) {
+            timer.on_connectivity_change(&self.connectivity);
         }
-        if let Some(winner) = self.winner.as_mut().filter(|_| changed) {
-            winner.changed();
+        if let Some(timer) = self.first_message.as_mut().filter(|_| changed) {
+            timer.on_connectivity_change();
         }
     }
 
-    /// Something other than a heartbeat is to be sent.
-    fn disturbed(&mut self, now: Duration) {
+    /// Records that the cluster is not idle, because a server has to send something other than a
+    /// heartbeat.
+    fn on_activity(&mut self, now: Duration) {
         if let Some(heartbeats) = &mut self.heartbeats {
-            heartbeats.disturbed(now);
+            heartbeats.on_activity(now);
         }
     }
 
-    /// A server has shown that it leads a term.
-    fn leads(&mut self, server: ServerId, term: Term, now: Duration) {
+    /// Records that `server` has been observed as the leader of `term`.
+    fn on_leader_seen(&mut self, server: ServerId, term: Term, now: Duration) {
         if let Some(heartbeats) = &mut self.heartbeats {
-            heartbeats.leads(server, term, now);
+            heartbeats.on_leader_seen(server, term, now);
         }
-        if let Some(succession) = &mut self.succession {
-            succession.leads(server, term, &self.up);
+        if let Some(timer) = &mut self.new_leader {
+            timer.on_leader_seen(server, term, &self.connectivity);
         }
     }
 
-    fn sent(
+    fn on_request_sent(
         &mut self,
         from: ServerId,
         to: ServerId,
@@ -283,70 +329,96 @@ impl State {
         now: Duration,
     ) -> Result<(), Finding> {
         match request {
-            Request::Vote(_) => self.disturbed(now),
+            Request::Vote(_) => self.on_activity(now),
             Request::PreVote => {}
             Request::Append(_) | Request::Install(_) | Request::Other(_) => {
-                if let Some(winner) = &mut self.winner {
-                    winner.sent(from);
+                if let Some(timer) = &mut self.first_message {
+                    timer.on_message_sent(from);
                 }
             }
         }
         if let Some(heartbeats) = &mut self.heartbeats
-            && self.up.can_talk(from, to)
-            && !self.calls.any()
-            && let Some(found) = heartbeats.sent(from, to, request, now)
+            && self.connectivity.can_reach(from, to)
+            && !self.calls.may_cause_work()
+            && let Some(finding) = heartbeats.on_request_sent(from, to, request, now)
         {
-            return Err(found);
+            return Err(finding);
         }
         match request {
-            Request::Append(append) => self
-                .repeats
-                .sent(from, to, append)
-                .map_or(Ok(()), |found| Err(Finding::check(Severity::Warning, None, found))),
+            Request::Append(append) => {
+                self.repeats.on_append_sent(from, to, append).map_or(Ok(()), |message| {
+                    Err(Finding::failed_check(Severity::Warning, None, message))
+                })
+            }
             _ => Ok(()),
         }
     }
 
-    fn handled(&mut self, at: ServerId, request: &Request<'_>, reply: &Reply, now: Duration) {
-        if let Some(succession) = &mut self.succession {
-            succession.handled(at, request, reply, &self.up, now);
+    fn on_handler_end(
+        &mut self,
+        receiver: ServerId,
+        request: &Request<'_>,
+        reply: &Reply,
+        now: Duration,
+    ) {
+        if let Some(timer) = &mut self.new_leader {
+            timer.on_handler_end(receiver, request, reply, &self.connectivity, now);
         }
-        if let Some(winner) = &mut self.winner {
-            winner.handled(at, request, reply, &self.up, now);
+        if let Some(timer) = &mut self.first_message {
+            timer.on_handler_end(receiver, request, reply, &self.connectivity, now);
         }
         match (&mut self.heartbeats, request, reply) {
             (Some(heartbeats), Request::Append(append), Reply::Append(reply)) => {
-                if reply.term == append.term && append.leader != at {
-                    heartbeats.leads(append.leader, append.term, now);
+                if reply.term == append.term && append.leader != receiver {
+                    heartbeats.on_leader_seen(append.leader, append.term, now);
                 }
-                heartbeats.replicated(at, append, reply.success, now);
+                heartbeats.on_append_handled(receiver, append, reply.success, now);
             }
-            (Some(heartbeats), Request::Append(_), Reply::Other) => heartbeats.unread_reply(),
+            (Some(heartbeats), Request::Append(_), Reply::Other) => heartbeats.on_undecoded_reply(),
             _ => {}
         }
     }
 
-    /// Finds something that should have happened by now. Nothing watches the clock: it is looked at
-    /// whenever anything happens, and the driver's looks at its servers are never far apart.
-    fn late(&mut self, ctx: &Context, at_once: Severity, now: Duration) -> Result<(), Finding> {
-        if let Some(Late { message, is_lost, is_question, awaits_reply }) = self.calls.late(now) {
+    /// Checks whether a call, a winner's first message or an election has missed its deadline.
+    ///
+    /// There is no timer for these deadlines. This check runs on every event, which is often enough
+    /// because the test polls its servers frequently.
+    fn check_deadlines(
+        &mut self,
+        ctx: &Context,
+        slow_call_severity: Severity,
+        now: Duration,
+    ) -> Result<(), Finding> {
+        if let Some(LateCall {
+            message,
+            is_hung: is_lost,
+            is_state_query: is_question,
+            awaits_reply,
+        }) = self.calls.find_late_call(now)
+        {
             let severity = match (is_lost, is_question) {
                 (true, _) => Severity::Failure,
                 (false, true) => Severity::Warning,
-                (false, false) => at_once,
+                (false, false) => slow_call_severity,
             };
             let kind = if awaits_reply { FailureKind::Check } else { FailureKind::Liveness };
             return Err(Finding { severity, kind, property: None, message });
         }
-        if let Some(late) = self.winner.as_mut().and_then(|winner| winner.late(now)) {
-            ctx.warn(late);
+        if let Some(warning) =
+            self.first_message.as_mut().and_then(|timer| timer.check_deadline(now))
+        {
+            ctx.warn(warning);
         }
-        match self.succession.as_mut().and_then(|succession| succession.late(&self.up, now)) {
+        match self
+            .new_leader
+            .as_mut()
+            .and_then(|timer| timer.check_deadline(&self.connectivity, now))
+        {
             None => Ok(()),
             Some(message) => Err(Finding {
                 severity: Severity::Failure,
                 kind: FailureKind::Liveness,
-                property: Some(succession::PROPERTY),
+                property: Some(new_leader::PROPERTY),
                 message,
             }),
         }
@@ -354,7 +426,7 @@ impl State {
 }
 
 impl Finding {
-    fn check(severity: Severity, property: Option<&'static str>, message: String) -> Self {
+    fn failed_check(severity: Severity, property: Option<&'static str>, message: String) -> Self {
         Self { severity, kind: FailureKind::Check, property, message }
     }
 
@@ -376,7 +448,7 @@ impl Finding {
     }
 }
 
-/// A moment or a time for people: "3.250 s".
+/// Displays a timestamp or a duration in seconds, such as "3.250 s".
 struct Seconds(Duration);
 
 impl fmt::Display for Seconds {
@@ -392,35 +464,36 @@ mod tests {
 
     const MS: Duration = Duration::from_millis(1);
 
-    /// Server 0 leads term 1 of three servers, which CS350 watches, and has done so for a second.
-    struct Bench {
-        state: State,
+    /// A test fixture with three servers and the CS350 heartbeat limit. Server 0 has been the
+    /// leader of term 1 for one second.
+    struct Fixture {
+        state: DemandState,
         now: Duration,
     }
 
-    impl Bench {
+    impl Fixture {
         fn new() -> Self {
-            let mut up = Connectivity::new(3, true, Duration::ZERO);
+            let mut connectivity = Connectivity::new(3, true, Duration::ZERO);
             for server in 0..3 {
-                up.runs(server, true);
-                up.connects(server, true);
+                connectivity.set_running(server, true);
+                connectivity.set_connected(server, true);
             }
-            let mut heartbeats = Heartbeats::new(3, 10, 0);
-            heartbeats.fault(Duration::ZERO, true);
-            heartbeats.leads(0, 1, Duration::ZERO);
-            let state = State {
-                up,
-                calls: Calls::default(),
-                repeats: Repeats::new(3),
+            let mut heartbeats = HeartbeatCounter::new(3, 10, 0);
+            heartbeats.on_fault(Duration::ZERO, true);
+            heartbeats.on_leader_seen(0, 1, Duration::ZERO);
+            let state = DemandState {
+                connectivity,
+                calls: PendingCalls::default(),
+                repeats: RepeatDetector::new(3),
                 heartbeats: Some(heartbeats),
-                succession: None,
-                winner: None,
+                new_leader: None,
+                first_message: None,
             };
             Self { state, now: MS * 1_000 }
         }
 
         /// The leader sends a message with or without an entry to server 1, `ms` after the last.
-        fn sends(&mut self, ms: u32) -> Result<(), Finding> {
+        fn send_heartbeat(&mut self, ms: u32) -> Result<(), Finding> {
             self.now += MS * ms;
             let append = Append {
                 term: 1,
@@ -429,45 +502,46 @@ mod tests {
                 entries: Vec::new(),
                 commit: 0,
             };
-            self.state.sent(0, 1, &Request::Append(append), self.now)
+            self.state.on_request_sent(0, 1, &Request::Append(append), self.now)
         }
 
-        /// As many messages as may leave within a second, 95 ms apart.
-        fn fills_a_second(&mut self) {
+        /// Sends the maximum number of heartbeats that is allowed within one second, 95 ms apart.
+        fn send_max_heartbeats(&mut self) {
             for _ in 0..11 {
-                self.sends(95).expect("eleven messages in a second are fine");
+                self.send_heartbeat(95).expect("eleven messages in a second are fine");
             }
         }
     }
 
     #[test]
     fn a_message_more_is_one_too_many() {
-        let mut bench = Bench::new();
-        bench.fills_a_second();
-        let found = bench.sends(1).expect_err("it is the twelfth");
-        assert!(found.message.contains("counted 12 in 0.951 s"), "{}", found.message);
+        let mut fixture = Fixture::new();
+        fixture.send_max_heartbeats();
+        let finding = fixture.send_heartbeat(1).expect_err("it is the twelfth");
+        assert!(finding.message.contains("counted 12 in 0.951 s"), "{}", finding.message);
     }
 
-    /// A leader may send a new entry before `start` has returned, which tells that there is one.
+    /// A leader may send a new entry before `start` returns. The checker only learns about the
+    /// entry when `start` returns.
     #[test]
     fn a_call_under_way_may_have_given_the_leader_something_to_do() {
-        let mut bench = Bench::new();
-        bench.fills_a_second();
-        bench.state.calls.begins(7, 0, "start", Duration::ZERO);
-        bench.sends(1).expect("the entry");
-        let now = bench.now;
-        bench.state.disturbed(now);
-        bench.state.calls.ends(7);
-        bench.sends(1).expect("the next");
+        let mut fixture = Fixture::new();
+        fixture.send_max_heartbeats();
+        fixture.state.calls.on_call_start(7, 0, "start", Duration::ZERO);
+        fixture.send_heartbeat(1).expect("the entry");
+        let now = fixture.now;
+        fixture.state.on_activity(now);
+        fixture.state.calls.on_call_return(7);
+        fixture.send_heartbeat(1).expect("the next");
     }
 
     #[test]
     fn a_call_that_brings_nothing_excuses_only_what_leaves_meanwhile() {
-        let mut bench = Bench::new();
-        bench.fills_a_second();
-        bench.state.calls.begins(7, 2, "start", Duration::ZERO);
-        bench.sends(1).expect("not counted");
-        bench.state.calls.ends(7);
-        bench.sends(1).expect_err("it is the twelfth that counts");
+        let mut fixture = Fixture::new();
+        fixture.send_max_heartbeats();
+        fixture.state.calls.on_call_start(7, 2, "start", Duration::ZERO);
+        fixture.send_heartbeat(1).expect("not counted");
+        fixture.state.calls.on_call_return(7);
+        fixture.send_heartbeat(1).expect_err("it is the twelfth that counts");
     }
 }

@@ -1,33 +1,37 @@
-//! The demands of each course, as values.
+//! Defines the timing and efficiency requirements (demands) of each course.
 
 use labrt::time::Duration;
 
-/// The consequence of a demand that is not met.
+/// Specifies whether a violated course requirement causes a warning or a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
-    /// The run passes, and its record says so.
+    /// The run passes, but its result contains a warning.
     Warning,
     /// The run fails.
     Failure,
 }
 
-/// The demands of a course on a Raft beyond its correctness.
+/// The timing and efficiency requirements that a course sets for a Raft implementation, in addition
+/// to correctness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Demands {
-    /// The consequence when `make`, `start` or `kill` does not return at once.
+    /// Whether a call to `make`, `start` or `kill` that does not return immediately causes a
+    /// warning or a failure.
     pub at_once: Severity,
-    /// The most requests a second that a leader may send to a connected peer while nothing happens;
-    /// none for any number.
+    /// Maximum number of requests per second that a leader may send to a connected peer while the
+    /// cluster is idle. `None` means no limit.
     pub requests_per_s: Option<u32>,
-    /// The time within which a majority that can talk must have a new leader; none for any time.
+    /// Time within which a connected majority of the servers must elect a new leader. `None` means
+    /// no limit.
     pub leader_within: Option<Duration>,
-    /// The time after winning an election within which the winner's first message is expected, or
-    /// there is a warning; none for any time.
+    /// Time within which the winner of an election should send its first message. A later message
+    /// causes a warning. `None` means no limit.
     pub first_message_within: Option<Duration>,
 }
 
 impl Demands {
-    /// Nothing is measured, and a call that does not return at once is a warning.
+    /// No limits on the request rate or on elections. A call that does not return immediately only
+    /// causes a warning.
     pub const NONE: Self = Self {
         at_once: Severity::Warning,
         requests_per_s: None,
@@ -35,15 +39,18 @@ impl Demands {
         first_message_within: None,
     };
 
-    /// COMP385 measures requests and elections in tests of their own.
+    /// The requirements of COMP385, which equal `NONE`. That course checks request counts and
+    /// elections in separate tests.
     pub const COMP385: Self = Self::NONE;
 
-    /// CS350's demands: "no more than ten times per second", "within five seconds", "should return
-    /// immediately", and a hint against "not sending out heartbeats immediately after winning".
+    /// The requirements of CS350. The assignment says "no more than ten times per second" for
+    /// heartbeats, "within five seconds" for elections, and "should return immediately" for calls.
+    /// It also warns against "not sending out heartbeats immediately after winning".
     ///
-    /// At once is 50 milliseconds for the winner's first message. A course that suggests loops with
-    /// a pause of 10 milliseconds cannot mean less than a few of them; a leader that waits for its
-    /// next regular heartbeat, at ten a second, comes later than this every other time.
+    /// For the winner's first message, "immediately" is taken to mean 50 milliseconds. The course
+    /// suggests loops with a pause of 10 milliseconds, so the limit must allow several iterations.
+    /// A leader that waits for its next regular heartbeat, at ten per second, exceeds the limit in
+    /// half of its elections.
     pub const CS350: Self = Self {
         at_once: Severity::Failure,
         requests_per_s: Some(10),

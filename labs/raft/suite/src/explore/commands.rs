@@ -1,4 +1,5 @@
-//! Raft's meaning for the words of a scenario.
+//! Implements the `Workload` trait for Raft, so that a scenario can submit commands and find the
+//! leader.
 
 use labkit::player::{Trigger, Workload};
 use labrt::time::Duration;
@@ -6,42 +7,43 @@ use raft_api::{Command, ServerId, Started};
 
 use crate::Cluster;
 
-/// Fresh commands for a cluster.
-pub(super) struct Commands<'a> {
+/// A workload that submits unique integer commands to a Raft cluster.
+pub(super) struct CommandWorkload<'a> {
     pub(super) cluster: &'a Cluster,
-    /// The time that its state machines take for a command.
-    pub(super) pace: Duration,
-    /// The last command that was given to a server.
-    pub(super) last: i64,
+    /// Time that each server's state machine takes to apply one command.
+    pub(super) apply_delay: Duration,
+    /// Value of the most recently created command.
+    pub(super) last_command: i64,
 }
 
-impl Commands<'_> {
-    /// A command that was not there before.
-    pub(super) fn fresh(&mut self) -> Command {
-        self.last += 1;
-        Command::Int(self.last)
+impl CommandWorkload<'_> {
+    /// Returns a command that differs from all earlier commands of this workload.
+    pub(super) fn next_command(&mut self) -> Command {
+        self.last_command += 1;
+        Command::Int(self.last_command)
     }
 }
 
-impl Workload for Commands<'_> {
+impl Workload for CommandWorkload<'_> {
     fn submit(&mut self, servers: &[ServerId], count: u32) -> String {
-        let mut answers = Vec::new();
+        let mut accepted_commands = Vec::new();
         for &server in servers {
             for _ in 0..count {
-                let command = self.fresh();
+                let command = self.next_command();
                 if let Some(started) = self.cluster.submit(server, &command) {
-                    answers.push((server, command, started));
+                    accepted_commands.push((server, command, started));
                 }
             }
         }
-        accepted(&answers)
+        describe_accepted(&accepted_commands)
     }
 
-    /// The leader of the highest term, of the servers that run.
+    /// Returns the running server that claims to be leader in the highest term, if there is such a
+    /// server.
     fn leader(&self) -> Option<ServerId> {
         let claims = self.cluster.running().into_iter().filter_map(|server| {
-            let (term, leads) = self.cluster.state(server)?;
-            leads.then_some((term, server))
+            let (term, is_leader) = self.cluster.state(server)?;
+            is_leader.then_some((term, server))
         });
         claims.max().map(|(_, leader)| leader)
     }
@@ -50,26 +52,28 @@ impl Workload for Commands<'_> {
         self.cluster.next(trigger, timeout)
     }
 
-    /// The checkers learn from its answer what it has remembered.
+    /// Queries the state of the restarted server, so that the checkers see which state it has
+    /// recovered.
     fn restarted(&self, server: ServerId) {
         self.cluster.state(server);
     }
 
-    /// Tells all servers, also those that have just started, how long their state machines take.
+    /// Sets the apply delay on all servers, including the servers that have just started.
     fn rejoined(&self) {
-        if !self.pace.is_zero() {
-            self.cluster.slow_down(self.pace);
+        if !self.apply_delay.is_zero() {
+            self.cluster.slow_down(self.apply_delay);
         }
     }
 }
 
-/// The commands that were accepted, in words: ": server 2 accepts 7 at index 3 in term 1".
-fn accepted(answers: &[(ServerId, Command, Started)]) -> String {
-    let (Some(first), Some(last)) = (answers.first(), answers.last()) else {
+/// Describes the accepted commands for the run's history, for example ": server 2 accepts 7 at
+/// index 3 in term 1".
+fn describe_accepted(accepted_commands: &[(ServerId, Command, Started)]) -> String {
+    let (Some(first), Some(last)) = (accepted_commands.first(), accepted_commands.last()) else {
         return ": no server accepts it".to_owned();
     };
-    let same = answers.iter().all(|(server, ..)| *server == first.0);
-    if same && answers.len() > 1 {
+    let is_same_server = accepted_commands.iter().all(|(server, ..)| *server == first.0);
+    if is_same_server && accepted_commands.len() > 1 {
         let (server, from, Started { index, term }) = first;
         let (_, to, Started { index: to_index, .. }) = last;
         return format!(
@@ -77,8 +81,9 @@ fn accepted(answers: &[(ServerId, Command, Started)]) -> String {
              {term}"
         );
     }
-    let one = |(server, command, Started { index, term }): &(ServerId, Command, Started)| {
-        format!("server {server} accepts {command} at index {index} in term {term}")
-    };
-    format!(": {}", answers.iter().map(one).collect::<Vec<_>>().join(", "))
+    let describe_command =
+        |(server, command, Started { index, term }): &(ServerId, Command, Started)| {
+            format!("server {server} accepts {command} at index {index} in term {term}")
+        };
+    format!(": {}", accepted_commands.iter().map(describe_command).collect::<Vec<_>>().join(", "))
 }

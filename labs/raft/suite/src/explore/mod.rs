@@ -1,11 +1,15 @@
-//! A scenario, played to a cluster: what `grader explore` runs, each time in a process of its own.
+//! Runs a scenario on a Raft cluster. `grader explore` runs each scenario in a separate process.
 //!
-//! First the *safety phase*: servers crash and links break as the scenario says, any number at a
-//! time. Nothing need be committed then, but nothing wrong may be done either: whoever watches the
-//! cluster ends the run at the first violation. Then the network heals, and the cluster must make
-//! progress: commit a fresh command within [`RECOVERY`]. If a minority of the servers is away at
-//! that time, the others must do so without it, and then all of them. A failure to do so is of the
-//! kind [`FailureKind::Liveness`]. In the end all servers are killed, and their threads must end.
+//! A run starts with the *safety phase*, in which servers crash and links break as the scenario
+//! specifies. Any number of them can fail at the same time. The cluster does not have to commit
+//! anything in this phase, but the first safety violation ends the run.
+//!
+//! Then the network heals, and the cluster must commit a new command within [`RECOVERY`]. If a
+//! minority of the servers is still down or disconnected, the majority must first commit a command
+//! without them. After that, all servers must commit another command. A missed deadline is a
+//! failure of the kind [`FailureKind::Liveness`].
+//!
+//! Finally, all servers are killed, and their threads must exit.
 
 mod commands;
 
@@ -19,35 +23,38 @@ use raft_api::object::Server;
 use raft_api::{Command, ServerId};
 use scenario::Scenario;
 
-use self::commands::Commands;
+use self::commands::CommandWorkload;
 use crate::cluster::Rafts;
 use crate::killed::all_ended;
 use crate::name_servers;
 use crate::{Cluster, Demands, Setup};
 
-/// How a Raft is explored.
+/// The `Explorer` that runs scenarios on a Raft cluster for `grader explore`.
 pub const EXPLORER: Explorer = Explorer {
     needs: Server::KIND,
     recovery_s: (RECOVERY.as_secs() + HANGING.as_secs()) as f64,
     play: explore,
 };
 
-/// The test of `raft-plus` that plays drawn scenarios.
-pub(crate) const DRAWN: Test = Test {
+/// The test in the `raft-plus` suite that runs randomly generated scenarios.
+pub(crate) const RANDOM_SCENARIOS: Test = Test {
     course_name: "TestDrawnScenariosPlus",
-    run: |ctx| drawn::play(ctx, EXPLORER, options(), 20),
+    run: |ctx| drawn::play(ctx, EXPLORER, scenario_options(), 20),
     ..drawn::TEST
 };
 
-/// The test of `snapshots` that plays drawn scenarios.
-pub(crate) const DRAWN_WITH_SNAPSHOTS: Test = Test {
+/// The test in the `snapshots` suite that runs randomly generated scenarios.
+pub(crate) const RANDOM_SNAPSHOT_SCENARIOS: Test = Test {
     course_name: "TestDrawnScenariosSnapshots",
-    run: |ctx| drawn::play(ctx, EXPLORER, Options { snapshots: true, ..options() }, 30),
+    run: |ctx| drawn::play(ctx, EXPLORER, Options { snapshots: true, ..scenario_options() }, 30),
     ..drawn::TEST
 };
 
-/// Three servers show most bugs, and cost least. One or two take paths of their own.
-fn options() -> Options {
+/// Returns the options for generating random scenarios.
+///
+/// Most clusters have three servers, because that size is cheap and reveals most bugs. Clusters of
+/// one or two servers are included because they take special code paths.
+fn scenario_options() -> Options {
     Options {
         servers: [&[1, 2][..], &[3; 9], &[5; 3]].concat(),
         faults: OptionalFault::ALL.into(),
@@ -55,25 +62,30 @@ fn options() -> Options {
     }
 }
 
-/// Within this time after the network has healed, and again after every server is back, those that
-/// can talk must commit a fresh command.
+/// Time within which the connected servers must commit a new command. The limit applies after the
+/// network has healed, and again after all servers have rejoined.
 ///
-/// A course grants 5 s for a new leader and 2 s for a command on a network without faults; an
-/// election or two may be under way when the healing begins. The reference needs less than half of
-/// it.
+/// On a network without faults, a course allows 5 s to elect a leader and 2 s to commit a command.
+/// This limit is longer, because one or two elections may be in progress when the network heals.
+/// The reference solution needs less than half of this time.
 pub const RECOVERY: Duration = Duration::from_secs(10);
 
-/// This much longer where calls may hang: one that hangs when everything heals may hang on for 7 s,
-/// and a server that waits for it is slow and not wrong.
+/// Extra recovery time for scenarios in which RPCs can hang.
+///
+/// An RPC that is hanging when the network heals may hang for another 7 s. A server that waits for
+/// that RPC is slow, but not incorrect.
 pub const HANGING: Duration = Duration::from_secs(7);
 
-/// Plays `scenario` to a fresh cluster. The network of `ctx` must have its [`labkit::knobs`].
+/// Runs `scenario` on a new cluster. The network of `ctx` must be configured with the scenario's
+/// [`labkit::knobs`].
 ///
 /// # Errors
-/// When the cluster makes no progress after everything has healed.
+/// Returns a failure if the cluster makes no progress after everything has healed.
 pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     let compaction = |server| {
-        scenario.snapshot_interval(server).map(|every| Compaction { every, repeats: false })
+        scenario
+            .snapshot_interval(server)
+            .map(|interval| Compaction { every: interval, repeats: false })
     };
     let setup = Setup {
         servers: scenario.servers,
@@ -87,46 +99,51 @@ pub fn explore(ctx: &Context, scenario: &Scenario) -> Result {
     let cluster = Cluster::with_compactions(ctx, setup, compactions)?;
     cluster.long_reordering(scenario.network.late > 0);
     ctx.at("Safety phase");
-    let pace = Duration::from_millis(scenario.apply_ms.into());
-    let mut player = Player::new(&cluster, Commands { cluster: &cluster, pace, last: 0 });
+    let apply_delay = Duration::from_millis(scenario.apply_ms.into());
+    let mut player =
+        Player::new(&cluster, CommandWorkload { cluster: &cluster, apply_delay, last_command: 0 });
     player.workload.rejoined();
     player.play(scenario)?;
-    let hanging = if scenario.network.hangs { HANGING } else { Duration::ZERO };
-    let deadline = RECOVERY + hanging + scenario.catch_up_time();
+    let extra_time = if scenario.network.hangs { HANGING } else { Duration::ZERO };
+    let deadline = RECOVERY + extra_time + scenario.catch_up_time();
     let committed = cluster.applied().commands().len();
     player.record_event(&format!("the network heals; committed so far: {committed}"));
     player.heal_network();
-    if !std::mem::take(&mut player.workload.pace).is_zero() {
+    if !std::mem::take(&mut player.workload.apply_delay).is_zero() {
         cluster.slow_down(Duration::ZERO);
     }
     let majority = cluster.connected();
     if majority.len() < cluster.size() && 2 * majority.len() > cluster.size() {
         ctx.at("While a minority is away");
-        let command = last_command(&mut player, &majority);
-        let agreed = cluster.agree_within(command, majority.len(), deadline);
-        agreed.map_err(|failure| no_progress("while a minority is away", failure))?;
+        let command = announce_recovery_command(&mut player, &majority);
+        let agreement = cluster.agree_within(command, majority.len(), deadline);
+        agreement.map_err(|failure| liveness_failure("while a minority is away", failure))?;
     }
     ctx.at("After everything has healed");
     player.heal_all()?;
-    let command = last_command(&mut player, &cluster.connected());
-    let agreed = cluster.agree_within(command, cluster.size(), deadline);
-    agreed.map_err(|failure| no_progress("after everything has healed", failure))?;
+    let command = announce_recovery_command(&mut player, &cluster.connected());
+    let agreement = cluster.agree_within(command, cluster.size(), deadline);
+    agreement.map_err(|failure| liveness_failure("after everything has healed", failure))?;
     ctx.add_coverage(cluster.situations());
     let threads = cluster.threads();
     cluster.stop();
     threads.map_or(Ok(()), |threads| all_ended(&cluster, &threads))
 }
 
-/// A fresh command that these servers must commit.
-fn last_command(player: &mut Player<'_, Rafts, Commands<'_>>, servers: &[ServerId]) -> Command {
-    let command = player.workload.fresh();
+/// Returns a new command that `servers` must commit, and records this requirement in the run's
+/// history.
+fn announce_recovery_command(
+    player: &mut Player<'_, Rafts, CommandWorkload<'_>>,
+    servers: &[ServerId],
+) -> Command {
+    let command = player.workload.next_command();
     let is_all = servers.len() == player.workload.cluster.size();
-    let who = if is_all { "all servers".to_owned() } else { name_servers(servers) };
-    player.record_event(&format!("{who} are to agree on command {command}"));
+    let server_names = if is_all { "all servers".to_owned() } else { name_servers(servers) };
+    player.record_event(&format!("{server_names} are to agree on command {command}"));
     command
 }
 
-fn no_progress(when: &str, failure: Failure) -> Failure {
-    let message = format!("no progress {when}: {}", failure.message);
+fn liveness_failure(phase: &str, failure: Failure) -> Failure {
+    let message = format!("no progress {phase}: {}", failure.message);
     Failure { kind: FailureKind::Liveness, message, ..failure }
 }

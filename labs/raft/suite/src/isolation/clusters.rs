@@ -1,4 +1,5 @@
-//! The servers of a second cluster, from each other and from the first.
+//! Tests that the servers of a second cluster share no state with each other or with the first
+//! cluster.
 
 use labkit::{Context, Result};
 use labrt::thread;
@@ -17,12 +18,12 @@ pub const TWO_CLUSTERS_STEPS: &[&str] = &[
     "6. Connect the servers, and agree on two commands, the first two in the log",
 ];
 
-/// Two clusters of three servers, one after the other. They have nothing in common but the process
-/// that they run in.
+/// Runs two clusters of three servers, one after the other, and checks that the second cluster
+/// starts from scratch. The clusters have only their process in common.
 pub fn two_clusters(ctx: &Context, setup: Setup) -> Result {
     ctx.step(1);
     let first = Cluster::new(ctx, setup)?;
-    let began_in: Vec<_> = first.servers().map(|server| first.term_of(server)).collect();
+    let initial_terms: Vec<_> = first.servers().map(|server| first.term_of(server)).collect();
     for command in 1..=5_i64 {
         first.agree(command, 3)?;
     }
@@ -39,30 +40,30 @@ pub fn two_clusters(ctx: &Context, setup: Setup) -> Result {
     second.disconnect_all(second.servers());
 
     ctx.step(4);
-    for (server, began_in) in second.servers().zip(began_in) {
+    for (server, initial_term) in second.servers().zip(initial_terms) {
         let term = second.term_of(server);
-        if term != began_in {
+        if term != initial_term {
             return Err(ctx.failure(format!(
                 "expected server {server} of a second cluster, whose storage is empty, to begin in \
-                 term {began_in}, as in the first cluster; it begins in term {term}"
+                 term {initial_term}, as in the first cluster; it begins in term {term}"
             )));
         }
     }
 
     ctx.step(5);
-    let everybody: Vec<_> = second.servers().collect();
+    let all_servers: Vec<_> = second.servers().collect();
     for _ in 0..3 {
         thread::sleep(election_time() / 2);
-        second.nobody_elected(&everybody, 0)?;
+        second.expect_no_new_leader(&all_servers, 0)?;
     }
-    second.servers().try_for_each(|server| second.has_not_moved(server, 0))?;
+    second.servers().try_for_each(|server| second.expect_none_applied_after(server, 0))?;
 
     ctx.step(6);
     second.connect_all(second.servers());
     for nth in 1..=2_u32 {
         let command = i64::from(nth) * 100;
-        let at = second.agree(command, 3)?;
-        second.is_nth_command(command, at, LogIndex::from(nth))?;
+        let index = second.agree(command, 3)?;
+        second.expect_nth_command(command, index, LogIndex::from(nth))?;
     }
     second.stop();
     Ok(())

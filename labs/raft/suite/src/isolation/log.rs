@@ -1,4 +1,4 @@
-//! Servers that miss entries, or miss that they are committed.
+//! Tests servers that miss log entries, or that are not told that their entries are committed.
 
 use labkit::Result;
 use labrt::thread;
@@ -7,7 +7,7 @@ use raft_api::LogIndex;
 
 use super::super::efficiency::random_text;
 use super::super::{Cluster, election_time};
-use super::settle;
+use super::wait_for_messages;
 
 /// The steps of [`missed_entries`].
 pub const MISSED_ENTRIES_STEPS: &[&str] = &[
@@ -20,16 +20,17 @@ pub const MISSED_ENTRIES_STEPS: &[&str] = &[
     "7. Expect the commands to have travelled to both",
 ];
 
-/// Commands that two servers miss.
-const MISSED: u64 = 10;
-/// Bytes of each.
-const LARGE: usize = 5000;
+/// Number of commands that are committed while two servers are disconnected.
+const MISSED_COMMANDS: u64 = 10;
+/// Size in bytes of each command that the disconnected servers miss.
+const COMMAND_BYTES: usize = 5000;
 
-/// Five servers, of which one never heard of the others, and one no more.
+/// Tests that two disconnected servers out of five get the entries that they missed only by RPC.
+/// One server is disconnected from the start, and the other after three commands.
 pub fn missed_entries(cluster: &Cluster) -> Result {
     cluster.step(1);
-    let stranger = cluster.random_server();
-    cluster.disconnect(stranger);
+    let never_connected = cluster.random_server();
+    cluster.disconnect(never_connected);
 
     cluster.step(2);
     for command in 1..=3_i64 {
@@ -39,40 +40,40 @@ pub fn missed_entries(cluster: &Cluster) -> Result {
     cluster.step(3);
     let leader = cluster.one_leader()?;
     let others = [1, 2].map(|k| cluster.after(leader, k));
-    let away = if others[0] == stranger { others[1] } else { others[0] };
-    cluster.disconnect(away);
-    settle();
-    let known = cluster.applied_to(away);
+    let cut_off = if others[0] == never_connected { others[1] } else { others[0] };
+    cluster.disconnect(cut_off);
+    wait_for_messages();
+    let applied_before = cluster.last_applied_index(cut_off);
 
     cluster.step(4);
-    for _ in 0..MISSED {
-        cluster.agree(random_text(LARGE), 3)?;
+    for _ in 0..MISSED_COMMANDS {
+        cluster.agree(random_text(COMMAND_BYTES), 3)?;
     }
 
     cluster.step(5);
     thread::sleep(election_time());
-    cluster.has_not_moved(stranger, 0)?;
-    cluster.has_not_moved(away, known)?;
+    cluster.expect_none_applied_after(never_connected, 0)?;
+    cluster.expect_none_applied_after(cut_off, applied_before)?;
 
     cluster.step(6);
-    let before = cluster.ctx().network().total_bytes();
-    cluster.connect_all([stranger, away]);
+    let bytes_before = cluster.ctx().network().total_bytes();
+    cluster.connect_all([never_connected, cut_off]);
     cluster.agree(4, 5)?;
 
     cluster.step(7);
-    let travelled = cluster.ctx().network().total_bytes() - before;
-    let least = 2 * MISSED * LARGE as u64;
-    if travelled < least {
+    let bytes_sent = cluster.ctx().network().total_bytes() - bytes_before;
+    let min_bytes = 2 * MISSED_COMMANDS * COMMAND_BYTES as u64;
+    if bytes_sent < min_bytes {
         return Err(cluster.ctx().failure(format!(
-            "servers {stranger} and {away} have applied {MISSED} commands of {LARGE} bytes each \
-             that they had missed, which takes RPCs of at least {least} bytes; only {travelled} \
-             bytes were sent"
+            "servers {never_connected} and {cut_off} have applied {MISSED_COMMANDS} commands of \
+             {COMMAND_BYTES} bytes each that they had missed, which takes RPCs of at least \
+             {min_bytes} bytes; only {bytes_sent} bytes were sent"
         )));
     }
     Ok(())
 }
 
-/// The steps of [`untold_commits`], which are repeated.
+/// The steps of [`untold_commits`]. The test repeats them in each round.
 pub const UNTOLD_COMMITS_STEPS: &[&str] = &[
     "1. Agree on a command on five servers",
     "2. Keep the leader from reaching all followers but one",
@@ -83,13 +84,15 @@ pub const UNTOLD_COMMITS_STEPS: &[&str] = &[
     "7. Reconnect the follower, and agree on five servers",
 ];
 
-/// How often it is done: not in every round need the follower get the entries.
+/// Number of rounds of the `untold_commits` test. The test is repeated because the follower may not
+/// receive the entries in every round.
 const ROUNDS: u32 = 3;
-/// Time for the leader to send the entries to the one follower: more than a heartbeat, and too
-/// little for the others to miss their leader.
-const SENDING: Duration = Duration::from_millis(150);
+/// Time that the leader gets to send the entries to the only follower that it can reach. This time
+/// is longer than a heartbeat interval, but too short for the other followers to start an election.
+const REPLICATION_TIME: Duration = Duration::from_millis(150);
 
-/// Five servers, of which one holds entries and cannot know that they are committed.
+/// Tests that a follower does not apply entries that it stores, as long as it cannot know that they
+/// are committed. The cluster has five servers.
 pub fn untold_commits(cluster: &Cluster) -> Result {
     for round in 1..=ROUNDS {
         cluster.ctx().round(round, ROUNDS);
@@ -109,19 +112,19 @@ pub fn untold_commits(cluster: &Cluster) -> Result {
         for command in base + 1..=base + 3 {
             cluster.submit(leader, &command.into());
         }
-        thread::sleep(SENDING);
+        thread::sleep(REPLICATION_TIME);
 
         cluster.step(4);
         cluster.disconnect(follower);
-        let known: LogIndex = cluster.applied_to(follower);
+        let applied_before: LogIndex = cluster.last_applied_index(follower);
         cluster.heal_links();
 
         cluster.step(5);
         cluster.agree(base + 4, 4)?;
 
         cluster.step(6);
-        settle();
-        cluster.has_not_moved(follower, known)?;
+        wait_for_messages();
+        cluster.expect_none_applied_after(follower, applied_before)?;
 
         cluster.step(7);
         cluster.connect(follower);

@@ -1,11 +1,12 @@
-//! A leader with less than a majority; everybody from all but a few.
+//! Tests network partitions in which the leader has no majority, or in which no partition has a
+//! majority.
 
 use labkit::Result;
 use labrt::thread;
 use raft_api::{Command, ServerId, Term};
 
 use super::super::{Cluster, election_time};
-use super::settle;
+use super::wait_for_messages;
 
 /// The steps of [`minority`].
 pub const MINORITY_STEPS: &[&str] = &[
@@ -18,34 +19,35 @@ pub const MINORITY_STEPS: &[&str] = &[
     "7. Expect nobody to have applied what was started on the old leader",
 ];
 
-/// Five servers in two parts, each of which goes its own way, and only one gets anywhere.
+/// Splits five servers into partitions of two and three, and checks that only the larger partition
+/// makes progress. The old leader is in the smaller partition.
 pub fn minority(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(1, 5)?;
 
     cluster.step(2);
-    let old = cluster.one_leader()?;
-    let two = [old, cluster.after(old, 1)];
-    cluster.partition(&[two.to_vec()]);
-    settle();
-    let known = two.map(|server| cluster.applied_to(server));
-    let term = cluster.term_of(old);
+    let old_leader = cluster.one_leader()?;
+    let minority_servers = [old_leader, cluster.after(old_leader, 1)];
+    cluster.partition(&[minority_servers.to_vec()]);
+    wait_for_messages();
+    let applied_before = minority_servers.map(|server| cluster.last_applied_index(server));
+    let term = cluster.term_of(old_leader);
 
     cluster.step(3);
-    let lost: [Command; 3] = [21, 22, 23].map(Command::from);
-    for command in &lost {
-        cluster.submit(old, command);
+    let lost_commands: [Command; 3] = [21, 22, 23].map(Command::from);
+    for command in &lost_commands {
+        cluster.submit(old_leader, command);
     }
 
     cluster.step(4);
-    three_agree(cluster, &two, term)?;
+    agree_in_majority(cluster, &minority_servers, term)?;
 
     cluster.step(5);
     thread::sleep(election_time());
-    for (server, known) in two.into_iter().zip(known) {
-        cluster.has_not_moved(server, known)?;
+    for (server, applied_index) in minority_servers.into_iter().zip(applied_before) {
+        cluster.expect_none_applied_after(server, applied_index)?;
     }
-    cluster.nobody_elected(&two, term)?;
+    cluster.expect_no_new_leader(&minority_servers, term)?;
 
     cluster.step(6);
     cluster.heal_links();
@@ -53,25 +55,27 @@ pub fn minority(cluster: &Cluster) -> Result {
 
     cluster.step(7);
     let applied = cluster.applied().commands();
-    match lost.iter().find(|command| applied.contains(command)) {
+    match lost_commands.iter().find(|command| applied.contains(command)) {
         None => Ok(()),
         Some(command) => Err(cluster.ctx().failure(format!(
-            "command {command} was accepted by server {old} without a majority, and other commands \
-             were agreed on in its place; it was applied all the same"
+            "command {command} was accepted by server {old_leader} without a majority, and other \
+             commands were agreed on in its place; it was applied all the same"
         ))),
     }
 }
 
-/// Waits for a leader behind `term` that is none of `two`, and starts commands on it until three
-/// servers have applied them.
-fn three_agree(cluster: &Cluster, two: &[ServerId], term: Term) -> Result {
-    let began = labrt::time::Instant::now();
+/// Waits for a leader that is not in `minority_servers` and whose term is greater than `term`. Then
+/// submits commands to that leader until three servers have applied them.
+fn agree_in_majority(cluster: &Cluster, minority_servers: &[ServerId], term: Term) -> Result {
+    let start_time = labrt::time::Instant::now();
     let since = labrt::world::elapsed();
-    while began.elapsed() < 10 * election_time() {
+    while start_time.elapsed() < 10 * election_time() {
         let leader = cluster.one_leader()?;
-        let leads = cluster.state(leader).is_some_and(|(now, leads)| leads && now > term);
-        if !leads || two.contains(&leader) {
-            cluster.nobody_elected(two, term)?;
+        let is_new_leader = cluster
+            .state(leader)
+            .is_some_and(|(current_term, is_leader)| is_leader && current_term > term);
+        if !is_new_leader || minority_servers.contains(&leader) {
+            cluster.expect_no_new_leader(minority_servers, term)?;
             continue;
         }
         let mut started =
@@ -85,7 +89,7 @@ fn three_agree(cluster: &Cluster, two: &[ServerId], term: Term) -> Result {
         "expected three of five servers, which reach each other, to agree on three commands within \
          {} s{}",
         (10 * election_time()).as_secs_f64(),
-        cluster.why_nobody_leads(since)
+        cluster.no_leader_reason(since)
     )))
 }
 
@@ -98,18 +102,19 @@ pub const NO_MAJORITY_STEPS: &[&str] = &[
     "5. Heal the network, and agree on all servers",
 ];
 
-/// Five servers in three parts, or four in two, none of which gets anywhere.
+/// Checks that a cluster makes no progress while no partition has a majority. Five servers are
+/// split into three partitions, or four servers into two.
 pub fn no_majority(cluster: &Cluster) -> Result {
     cluster.step(1);
     cluster.agree(1, cluster.size())?;
 
     cluster.step(2);
     let leader = cluster.one_leader()?;
-    let at = |k| cluster.after(leader, k);
-    cluster.partition(&[vec![leader, at(1)], vec![at(2), at(3)]]);
-    settle();
+    let nth_follower = |k| cluster.after(leader, k);
+    cluster.partition(&[vec![leader, nth_follower(1)], vec![nth_follower(2), nth_follower(3)]]);
+    wait_for_messages();
     let term = cluster.term_of(leader);
-    let known = cluster.applied().progress();
+    let applied_before = cluster.applied().progress();
 
     cluster.step(3);
     for (server, command) in cluster.servers().zip(11_i64..) {
@@ -117,13 +122,13 @@ pub fn no_majority(cluster: &Cluster) -> Result {
     }
 
     cluster.step(4);
-    let everybody: Vec<ServerId> = cluster.servers().collect();
+    let all_servers: Vec<ServerId> = cluster.servers().collect();
     for _ in 0..6 {
         thread::sleep(election_time() / 2);
-        cluster.nobody_elected(&everybody, term)?;
+        cluster.expect_no_new_leader(&all_servers, term)?;
     }
-    for (server, known) in cluster.servers().zip(known) {
-        cluster.has_not_moved(server, known)?;
+    for (server, applied_index) in cluster.servers().zip(applied_before) {
+        cluster.expect_none_applied_after(server, applied_index)?;
     }
 
     cluster.step(5);

@@ -1,24 +1,24 @@
-//! Workload: servers that are cut off, in one way or another, and what they know all the same.
+//! Tests that a server which is cut off from the other servers does not learn anything from them.
 //!
-//! Servers may tell each other things by RPC only. In one process they could do so otherwise: by a
-//! `static`, by a file. Where messages pass, nobody sees the difference; so here they do not, and
-//! what a server then shows can only be its own doing.
+//! Servers may communicate only by RPC. Within one process they could also share data through a
+//! `static` or a file. Such cheating is invisible while messages are delivered, so these tests
+//! block the messages. A correct server can then change its state only by its own actions.
 //!
-//! Nothing is concluded from what a correct Raft may do as well: a server that hears of nobody may
-//! stand for election, and raise its own term by that as often as it likes; a leader that is cut
-//! off may go on to lead its term.
+//! The tests accept everything that a correct Raft may do. An isolated server may start any number
+//! of elections, and increment its term each time. An isolated leader may remain leader of its
+//! term.
 //!
-//! | module | who is cut off |
+//! | module | situation |
 //! | --- | --- |
-//! | `log` | servers that miss entries, or miss that they are committed |
-//! | `terms` | servers that may stand for election, each by itself |
-//! | `minority` | a leader with less than a majority; everybody from all but a few |
-//! | `answers` | nobody, but no answer comes back |
-//! | `clusters` | the servers of a second cluster, from each other and from the first |
+//! | `log` | servers miss entries, or are not told that entries are committed |
+//! | `terms` | completely isolated servers may start elections |
+//! | `minority` | the leader has no majority, or no partition has a majority |
+//! | `lost_replies` | all servers are connected, but every reply is lost |
+//! | `clusters` | a second cluster of disconnected servers starts after the first has stopped |
 
-mod answers;
 mod clusters;
 mod log;
+mod lost_replies;
 mod minority;
 mod terms;
 
@@ -29,54 +29,58 @@ use raft_api::{LogIndex, ServerId, Term};
 
 use super::Cluster;
 
-pub use answers::{LOST_ANSWERS_STEPS, lost_answers};
 pub use clusters::{TWO_CLUSTERS_STEPS, two_clusters};
 pub use log::{MISSED_ENTRIES_STEPS, UNTOLD_COMMITS_STEPS, missed_entries, untold_commits};
+pub use lost_replies::{LOST_ANSWERS_STEPS, lost_answers};
 pub use minority::{MINORITY_STEPS, NO_MAJORITY_STEPS, minority, no_majority};
 pub use terms::{LONELY_TERMS_STEPS, lonely_terms};
 
-/// By now every message has arrived that was on its way, and what it brought was applied.
-const SETTLED: Duration = Duration::from_millis(300);
+/// Time after which all messages in flight have arrived and their effects have been applied.
+const SETTLE_TIME: Duration = Duration::from_millis(300);
 
 impl Cluster {
-    /// The last index that `server` has applied since its last start.
-    fn applied_to(&self, server: ServerId) -> LogIndex {
+    /// Returns the last index that `server` has applied since its last start.
+    fn last_applied_index(&self, server: ServerId) -> LogIndex {
         self.applied().progress()[server]
     }
 
-    /// Expects that `server` has applied nothing behind `index`, of which nobody can have told it.
-    fn has_not_moved(&self, server: ServerId, index: LogIndex) -> Result {
-        let now = self.applied_to(server);
-        if now <= index {
+    /// Checks that `server` has applied nothing after `index`. The caller has made sure that no
+    /// message told the server about later commits.
+    fn expect_none_applied_after(&self, server: ServerId, index: LogIndex) -> Result {
+        let last_applied = self.last_applied_index(server);
+        if last_applied <= index {
             return Ok(());
         }
         Err(self.ctx().failure(format!(
             "expected server {server} to have applied nothing after index {index}; it has applied \
-             up to index {now}, although no message can have told it to"
+             up to index {last_applied}, although no message can have told it to"
         )))
     }
 
-    /// Expects that none of `servers` leads a term behind `term`, for none of them can have been
-    /// elected.
-    fn nobody_elected(&self, servers: &[ServerId], term: Term) -> Result {
+    /// Checks that none of `servers` is leader in a term after `term`. The caller has made sure
+    /// that none of them can win an election.
+    fn expect_no_new_leader(&self, servers: &[ServerId], term: Term) -> Result {
         for &server in servers {
-            if let Some((now, true)) = self.state(server).filter(|(now, _)| *now > term) {
+            if let Some((current_term, true)) =
+                self.state(server).filter(|(current_term, _)| *current_term > term)
+            {
                 return Err(self.ctx().failure(format!(
                     "expected no new leader while no candidate can receive the votes of a \
-                     majority; server {server} leads term {now}"
+                     majority; server {server} leads term {current_term}"
                 )));
             }
         }
         Ok(())
     }
 
-    /// The current term of `server`, which runs.
+    /// Returns the current term of `server`, which should be running. Returns 0 if the state of the
+    /// server is unavailable.
     pub(super) fn term_of(&self, server: ServerId) -> Term {
         self.state(server).map_or(0, |(term, _)| term)
     }
 }
 
-/// Lets what is on its way arrive.
-fn settle() {
-    thread::sleep(SETTLED);
+/// Waits until all messages in flight have arrived.
+fn wait_for_messages() {
+    thread::sleep(SETTLE_TIME);
 }

@@ -1,13 +1,13 @@
-//! Servers that may stand for election, each by itself.
+//! Tests that an isolated server enters a new term only by starting an election.
 
 use labkit::{Failure, PropertyCheck, Result};
 use labrt::thread;
 use raft_api::{PRE_VOTE, ServerId, Term};
 
 use super::super::{Cluster, election_time};
-use super::settle;
+use super::wait_for_messages;
 
-/// The name of the property in reports.
+/// Name under which reports list the property that this test checks.
 const PROPERTY: &str = "lonely terms";
 
 /// The steps of [`lonely_terms`].
@@ -18,50 +18,53 @@ pub const LONELY_TERMS_STEPS: &[&str] = &[
     "4. Expect each of the three to have entered terms only to stand for election in them",
 ];
 
-/// How often the leader is restarted.
-const SUCCESSIONS: u32 = 5;
+/// Number of times that the test restarts the leader.
+const LEADER_RESTARTS: u32 = 5;
 
-/// Seven servers, of which three are alone. A server enters a term when it hears of it, or when it
-/// stands for election in it, in the very next one (§5.2); who hears nothing asks for votes in
+/// Isolates three of seven servers, and checks that they do not learn the terms of the other four.
+///
+/// A server enters a term when it receives a message with that term, or when it starts an election
+/// in the next term (§5.2). An isolated server receives no messages, so it must request votes in
 /// every term that it enters.
 pub fn lonely_terms(cluster: &Cluster) -> Result {
     cluster.step(1);
     let mut leader = cluster.one_leader()?;
 
     cluster.step(2);
-    let alone = [1, 2, 3].map(|k| cluster.after(leader, k));
-    cluster.disconnect_all(alone);
-    settle();
-    let before = alone.map(|server| cluster.term_of(server));
+    let isolated = [1, 2, 3].map(|k| cluster.after(leader, k));
+    cluster.disconnect_all(isolated);
+    wait_for_messages();
+    let terms_before = isolated.map(|server| cluster.term_of(server));
 
     cluster.step(3);
-    for round in 1..=SUCCESSIONS {
-        cluster.ctx().round(round, SUCCESSIONS);
+    for round in 1..=LEADER_RESTARTS {
+        cluster.ctx().round(round, LEADER_RESTARTS);
         cluster.restart(leader)?;
         leader = cluster.one_leader()?;
     }
     cluster.ctx().rounds_over();
 
     cluster.step(4);
-    let after = alone.map(|server| cluster.term_of(server));
-    // A candidate has its term before its ballots leave.
+    let terms_after = isolated.map(|server| cluster.term_of(server));
+    // Wait for the vote requests, because a candidate increments its term before it sends them.
     thread::sleep(election_time());
     let mut checks = 0;
-    for ((server, before), after) in alone.into_iter().zip(before).zip(after) {
-        checks += stood_in_its_terms(cluster, server, before, after)?;
+    for ((server, old_term), new_term) in isolated.into_iter().zip(terms_before).zip(terms_after) {
+        checks += expect_votes_requested(cluster, server, old_term, new_term)?;
     }
-    cluster.ctx().record_check(watched(cluster, checks));
+    cluster.ctx().record_check(property_check(cluster, checks));
     Ok(())
 }
 
-/// No more terms of a server are looked at.
-const MOST_TERMS: Term = 1000;
+/// Maximum number of terms that are checked for each server.
+const MAX_CHECKED_TERMS: Term = 1000;
 
-/// Says why nothing is known of the servers that were alone, if so.
-fn watched(cluster: &Cluster, checks: u64) -> PropertyCheck {
-    let hidden = cluster.lab().observers.safety.hidden_votes();
-    if hidden.is_some() {
-        return PropertyCheck::unless_hidden(PROPERTY, checks, hidden);
+/// Returns the report entry for this test's property. If the terms of the isolated servers could
+/// not be checked, the entry gives the reason.
+fn property_check(cluster: &Cluster, checks: u64) -> PropertyCheck {
+    let hidden_reason = cluster.lab().observers.safety.hidden_votes_reason();
+    if hidden_reason.is_some() {
+        return PropertyCheck::unless_hidden(PROPERTY, checks, hidden_reason);
     }
     let not_observed = if cluster.stood_in(0, 0..=0).is_none() {
         Some("the traffic was not watched".to_owned())
@@ -73,32 +76,39 @@ fn watched(cluster: &Cluster, checks: u64) -> PropertyCheck {
     PropertyCheck::new(PROPERTY, checks, not_observed)
 }
 
-/// Expects that `server` has asked for votes in the terms behind `before` up to `after`. Most of
-/// them are enough: on a busy machine a candidate may be late with its ballots, and find that its
-/// election is over. Returns how many terms were looked at: none where it cannot be known, or where
-/// it has entered one at the most.
-fn stood_in_its_terms(
+/// Checks that `server` has requested votes in the terms after `old_term`, up to and including
+/// `new_term`.
+///
+/// Requests in most of these terms are enough. On a busy machine, an election may time out before
+/// the candidate has sent its requests.
+///
+/// Returns the number of terms that were checked. Returns 0 if the vote requests cannot be
+/// observed, or if the server has entered at most one term.
+fn expect_votes_requested(
     cluster: &Cluster,
     server: ServerId,
-    before: Term,
-    after: Term,
+    old_term: Term,
+    new_term: Term,
 ) -> Result<u64> {
-    let Some(stood) = cluster.stood_in(server, before + 1..=after) else { return Ok(0) };
-    // A server may skip terms. Only one in which somebody has stood can have come from elsewhere.
-    let is_used = |term: &Term| {
-        cluster.servers().any(|any| cluster.stood_in(any, *term..=*term).is_some_and(|n| n > 0))
+    let Some(candidacies) = cluster.stood_in(server, old_term + 1..=new_term) else { return Ok(0) };
+    // A server may skip terms. Count only the terms in which some server was a candidate, because
+    // only those terms can have been copied from another server.
+    let had_election = |term: &Term| {
+        cluster.servers().any(|other| cluster.stood_in(other, *term..=*term).is_some_and(|n| n > 0))
     };
-    let entered = (before + 1..=after.min(before + MOST_TERMS)).filter(is_used).count() as u64;
-    if entered <= 1 {
+    let terms_entered = (old_term + 1..=new_term.min(old_term + MAX_CHECKED_TERMS))
+        .filter(had_election)
+        .count() as u64;
+    if terms_entered <= 1 {
         return Ok(0);
     }
-    if 3 * stood > 2 * entered {
-        return Ok(entered);
+    if 3 * candidacies > 2 * terms_entered {
+        return Ok(terms_entered);
     }
     let message = format!(
         "expected server {server}, which no message reaches, to enter terms only by standing for \
-         election in the next one; it went from term {before} to term {after}, and asked for votes \
-         in {stood} of the {entered} of these terms that had an election"
+         election in the next one; it went from term {old_term} to term {new_term}, and asked for \
+         votes in {candidacies} of the {terms_entered} of these terms that had an election"
     );
     Err(Failure { property: Some(PROPERTY.into()), ..cluster.ctx().failure(message) })
 }

@@ -1,29 +1,34 @@
-//! A leader advances its commit index (last rule for leaders in Figure 2; §5.3, §5.4.2).
+//! Tests how a leader advances its commit index (the last rule for leaders in Figure 2, §5.3 and
+//! §5.4.2).
 
 use labkit::{Context, Failure, Test};
 use raft_api::{LogIndex, RaftInternals, State, Term};
 
-use super::given::{build, followers, leader, log};
-use super::rules::Subject;
+use super::fixtures::{build_server, followers, leader, log};
+use super::rules::CheckedPart;
 use super::{expect, test};
 
 const TERM: Term = 3;
 const LOG: &[Term] = &[1, 1, 1, 2, 2, 3, 3, 3, 3];
-const COMMITTED: LogIndex = 2;
+const INITIAL_COMMIT: LogIndex = 2;
 
-/// One line of the table: the match indices of the other servers, and where the commit index is to
-/// come to rest.
-struct Case {
+/// A test case, with the match indices of the leader's followers and the expected final commit
+/// index.
+struct CommitCase {
     name: &'static str,
-    matched: &'static [LogIndex],
+    match_indices: &'static [LogIndex],
     expected: LogIndex,
 }
 
-const fn case(name: &'static str, matched: &'static [LogIndex], expected: LogIndex) -> Case {
-    Case { name, matched, expected }
+const fn case(
+    name: &'static str,
+    match_indices: &'static [LogIndex],
+    expected: LogIndex,
+) -> CommitCase {
+    CommitCase { name, match_indices, expected }
 }
 
-const CASES: &[Case] = &[
+const CASES: &[CommitCase] = &[
     case("a", &[9, 1, 9], 9),
     case("b", &[8, 1, 8], 8),
     case("c", &[6, 8, 1, 9], 8),
@@ -43,76 +48,84 @@ pub(super) const UPDATE_COMMIT_INDEX: Test = test(
         "Give it the match indices of case a to g; advance the commit index until it stops moving",
         "a 9, b 8, c 8, all others 2",
     ],
-    |ctx| CASES.iter().try_for_each(|case| check(ctx, case)),
+    |ctx| CASES.iter().try_for_each(|case| check_case(ctx, case)),
 );
 
-fn check(ctx: &Context, case: &Case) -> Result<(), Failure> {
-    let next: Vec<LogIndex> = case.matched.iter().map(|m| m + 1).collect();
-    let server = build(
+fn check_case(ctx: &Context, case: &CommitCase) -> Result<(), Failure> {
+    let next_indices: Vec<LogIndex> =
+        case.match_indices.iter().map(|match_index| match_index + 1).collect();
+    let server = build_server(
         ctx,
         State {
             me: 0,
             current_term: TERM,
             voted_for: Some(0),
             log: log(LOG),
-            commit_index: COMMITTED,
-            last_applied: COMMITTED,
-            followers: followers(0, &next, case.matched),
+            commit_index: INITIAL_COMMIT,
+            last_applied: INITIAL_COMMIT,
+            followers: followers(0, &next_indices, case.match_indices),
             ..leader()
         },
     )?;
     ctx.at(format!("case {}: advance the commit index until it stops moving", case.name));
-    let mut index = COMMITTED;
-    // Each step commits at least one entry, so that the log's length bounds the steps.
+    let mut index = INITIAL_COMMIT;
+    // Each call that makes progress commits at least one entry, so the length of the log limits the
+    // number of calls.
     for _ in 0..=LOG.len() {
         server.update_commit_index();
-        let seen = server.state().commit_index;
-        if seen == index {
+        let actual = server.state().commit_index;
+        if actual == index {
             break;
         }
-        let allowed = seen > index && may_commit(case.matched, seen);
-        server.check(allowed, Subject::CommitIndex, || {
-            let why = if seen < index {
+        let is_allowed = actual > index && may_commit(case.match_indices, actual);
+        server.check(is_allowed, CheckedPart::CommitIndex, || {
+            let reason = if actual < index {
                 ": a commit index never goes back".to_owned()
             } else {
-                why_not(case, seen)
+                forbidden_commit_reason(case, actual)
             };
-            format!("expected {}, saw {seen}{why}", allowed_after(case, index))
+            format!("expected {}, saw {actual}{reason}", describe_allowed_commits(case, index))
         })?;
-        index = seen;
+        index = actual;
     }
-    let what = format!("commit index in case {}", case.name);
-    expect::equal(&server, Subject::CommitIndex, &what, index, case.expected)
+    let label = format!("commit index in case {}", case.name);
+    expect::equal(&server, CheckedPart::CommitIndex, &label, index, case.expected)
 }
 
-/// Whether the paper lets a leader with this log commit up to `index`: it is of the leader's term,
-/// and a majority, the leader included, stores it.
-fn may_commit(matched: &[LogIndex], index: LogIndex) -> bool {
-    let own_term = LOG.get(index as usize - 1) == Some(&TERM);
-    let stored = 1 + matched.iter().filter(|m| **m >= index).count();
-    own_term && 2 * stored > matched.len() + 1
+/// Returns whether the paper allows a leader with the log `LOG` to commit up to `index`. The entry
+/// at `index` must be from the leader's term, and a majority (including the leader) must store it.
+fn may_commit(match_indices: &[LogIndex], index: LogIndex) -> bool {
+    let is_current_term = LOG.get(index as usize - 1) == Some(&TERM);
+    let replicas = 1 + match_indices.iter().filter(|match_index| **match_index >= index).count();
+    is_current_term && 2 * replicas > match_indices.len() + 1
 }
 
-/// Why a leader with this log may not commit up to `index`, if that is what is wrong with it.
-fn why_not(case: &Case, index: LogIndex) -> String {
+/// Explains why the leader may not commit up to `index`, as a suffix for the failure message.
+/// Returns an empty string if the commit is allowed or the log has no such entry.
+fn forbidden_commit_reason(case: &CommitCase, index: LogIndex) -> String {
     match LOG.get((index as usize).wrapping_sub(1)) {
         Some(term) if *term != TERM => {
             format!(": that entry is of term {term}, and the leader leads term {TERM} (§5.4.2)")
         }
-        Some(_) if !may_commit(case.matched, index) => ": no majority stores that entry".to_owned(),
+        Some(_) if !may_commit(case.match_indices, index) => {
+            ": no majority stores that entry".to_owned()
+        }
         _ => String::new(),
     }
 }
 
-fn allowed_after(case: &Case, index: LogIndex) -> String {
+/// Describes the commit indices that are allowed after one more update, if the current commit index
+/// is `index`.
+fn describe_allowed_commits(case: &CommitCase, index: LogIndex) -> String {
     let last = LOG.len() as LogIndex;
-    let allowed: Vec<_> = (index + 1..=last).filter(|n| may_commit(case.matched, *n)).collect();
-    let or = match &*allowed {
+    let allowed: Vec<_> =
+        (index + 1..=last).filter(|n| may_commit(case.match_indices, *n)).collect();
+    let alternatives = match &*allowed {
         [] => String::new(),
         [only] => format!(" or {only}"),
         several => format!(" or one of {several:?}"),
     };
-    format!("a commit index of {index}{or} in case {}", case.name)
+    format!("a commit index of {index}{alternatives} in case {}", case.name)
 }
 
 #[cfg(test)]
@@ -121,24 +134,31 @@ mod tests {
 
     #[test]
     fn what_is_expected_names_no_choice_where_there_is_none() {
-        let said = |case: usize| allowed_after(&CASES[case], COMMITTED);
-        assert!(said(3).starts_with("a commit index of 2 in"), "{}", said(3));
-        assert!(said(2).starts_with("a commit index of 2 or one of [6, 7, 8]"), "{}", said(2));
+        let describe = |case: usize| describe_allowed_commits(&CASES[case], INITIAL_COMMIT);
+        assert!(describe(3).starts_with("a commit index of 2 in"), "{}", describe(3));
+        assert!(
+            describe(2).starts_with("a commit index of 2 or one of [6, 7, 8]"),
+            "{}",
+            describe(2)
+        );
     }
 
     #[test]
     fn what_must_not_be_committed_has_its_reason() {
-        assert!(why_not(&CASES[3], 5).contains("is of term 2, and the leader leads term 3"));
-        assert!(why_not(&CASES[3], 6).contains("no majority"));
-        assert_eq!(why_not(&CASES[2], 6), "");
+        assert!(
+            forbidden_commit_reason(&CASES[3], 5)
+                .contains("is of term 2, and the leader leads term 3")
+        );
+        assert!(forbidden_commit_reason(&CASES[3], 6).contains("no majority"));
+        assert_eq!(forbidden_commit_reason(&CASES[2], 6), "");
     }
 
     #[test]
     fn the_table_follows_from_the_paper() {
         for case in CASES {
             let last = LOG.len() as LogIndex;
-            let highest = (COMMITTED + 1..=last).rfind(|n| may_commit(case.matched, *n));
-            assert_eq!(highest.unwrap_or(COMMITTED), case.expected, "case {}", case.name);
+            let highest = (INITIAL_COMMIT + 1..=last).rfind(|n| may_commit(case.match_indices, *n));
+            assert_eq!(highest.unwrap_or(INITIAL_COMMIT), case.expected, "case {}", case.name);
         }
     }
 }

@@ -1,129 +1,135 @@
-//! Checks on a server that say what was expected and what was seen.
+//! Checks the state and the replies of a server. A failed check reports the expected and the actual
+//! value.
 
 use labkit::Failure;
 use raft_api::{
     AppendEntriesReply, Entry, LogIndex, RaftInternals, RequestVoteReply, Role, ServerId, Term,
 };
 
+use super::describe::{Describe, format_terms, success_or_refusal};
 use super::recorded::RecordedServer;
-use super::rules::Subject;
-use super::words::{Words, success_or_refusal, terms};
+use super::rules::CheckedPart;
 
-/// Checks that `seen` is as `expected`. `what` names it in the message.
-pub(super) fn equal<T: PartialEq + Words>(
+/// Checks that `actual` equals `expected`. `label` is the name of the value in the failure message.
+pub(super) fn equal<T: PartialEq + Describe>(
     server: &RecordedServer,
-    subject: Subject,
-    what: &str,
-    seen: T,
+    subject: CheckedPart,
+    label: &str,
+    actual: T,
     expected: T,
 ) -> Result<(), Failure> {
-    server.check(seen == expected, subject, || {
-        format!("{what}: expected {}, saw {}", expected.words(), seen.words())
+    server.check(actual == expected, subject, || {
+        format!("{label}: expected {}, saw {}", expected.describe(), actual.describe())
     })
 }
 
-/// Checks whether an AppendEntries succeeded.
-pub(super) fn success(server: &RecordedServer, seen: bool, expected: bool) -> Result<(), Failure> {
-    server.check(seen == expected, Subject::Success, || {
-        let (expected, seen) = (success_or_refusal(expected), success_or_refusal(seen));
+/// Checks the `success` field of an AppendEntries reply.
+pub(super) fn success(
+    server: &RecordedServer,
+    actual: bool,
+    expected: bool,
+) -> Result<(), Failure> {
+    server.check(actual == expected, CheckedPart::Success, || {
+        let (expected, seen) = (success_or_refusal(expected), success_or_refusal(actual));
         format!("reply: expected {expected}, saw {seen}")
     })
 }
 
 /// Checks the term of a reply.
-pub(super) fn reply_term(server: &RecordedServer, seen: Term, term: Term) -> Result<(), Failure> {
-    equal(server, Subject::Term, "term of the reply", seen, term)
+pub(super) fn reply_term(server: &RecordedServer, actual: Term, term: Term) -> Result<(), Failure> {
+    equal(server, CheckedPart::Term, "term of the reply", actual, term)
 }
 
-/// Checks a reply to AppendEntries field by field, since each has its own rule.
+/// Checks an AppendEntries reply field by field, because a different rule applies to each field.
 pub(super) fn append_reply(
     server: &RecordedServer,
-    seen: &AppendEntriesReply,
+    actual: &AppendEntriesReply,
     expected: &AppendEntriesReply,
 ) -> Result<(), Failure> {
-    reply_term(server, seen.term, expected.term)?;
-    success(server, seen.success, expected.success)?;
-    let (subject, what) = if seen.success {
-        (Subject::NextIndexOfSuccess, "next_index of a success")
+    reply_term(server, actual.term, expected.term)?;
+    success(server, actual.success, expected.success)?;
+    let (subject, label) = if actual.success {
+        (CheckedPart::NextIndexOfSuccess, "next_index of a success")
     } else {
-        (Subject::NextIndexOfRefusal, "next_index of a refusal")
+        (CheckedPart::NextIndexOfRefusal, "next_index of a refusal")
     };
-    equal(server, subject, what, seen.next_index, expected.next_index)
+    equal(server, subject, label, actual.next_index, expected.next_index)
 }
 
 /// Checks a reply to RequestVote.
 pub(super) fn vote_reply(
     server: &RecordedServer,
-    seen: RequestVoteReply,
+    actual: RequestVoteReply,
     expected: RequestVoteReply,
 ) -> Result<(), Failure> {
-    reply_term(server, seen.term, expected.term)?;
-    equal(server, Subject::Vote, "reply", seen, expected)
+    reply_term(server, actual.term, expected.term)?;
+    equal(server, CheckedPart::Vote, "reply", actual, expected)
 }
 
-/// Checks role and term.
+/// Checks the server's role and current term.
 pub(super) fn role(server: &RecordedServer, role: Role, term: Term) -> Result<(), Failure> {
     let state = server.state();
-    let subject = if state.current_term == term { Subject::Role } else { Subject::Term };
+    let subject = if state.current_term == term { CheckedPart::Role } else { CheckedPart::Term };
     equal(server, subject, "role and term", (state.role, state.current_term), (role, term))
 }
 
-/// Checks who has the server's vote.
+/// Checks which candidate the server has voted for.
 pub(super) fn vote(server: &RecordedServer, expected: Option<ServerId>) -> Result<(), Failure> {
-    equal(server, Subject::Vote, "vote", server.state().voted_for, expected)
+    equal(server, CheckedPart::Vote, "vote", server.state().voted_for, expected)
 }
 
 /// Checks the commit index.
 pub(super) fn commit_index(server: &RecordedServer, expected: LogIndex) -> Result<(), Failure> {
-    equal(server, Subject::CommitIndex, "commit index", server.state().commit_index, expected)
+    equal(server, CheckedPart::CommitIndex, "commit index", server.state().commit_index, expected)
 }
 
-/// Checks the whole log, commands included.
+/// Checks the server's whole log, including the commands.
 pub(super) fn log(server: &RecordedServer, expected: &[Entry]) -> Result<(), Failure> {
-    let seen = server.state().log;
-    server.check(seen == expected, Subject::Log, || {
-        let (seen, expected) = (terms(&seen), terms(expected));
-        if seen == expected {
-            format!("log: the terms are right, {seen}, but other commands were stored")
+    let actual = server.state().log;
+    server.check(actual == expected, CheckedPart::Log, || {
+        let (actual, expected) = (format_terms(&actual), format_terms(expected));
+        if actual == expected {
+            format!("log: the terms are right, {actual}, but other commands were stored")
         } else {
-            format!("log: expected {expected}, saw {seen}")
+            format!("log: expected {expected}, saw {actual}")
         }
     })
 }
 
-/// Checks what the server, as a leader, knows of server `id`.
+/// Checks the next index and the match index that the leader `server` stores for the follower `id`.
 pub(super) fn indices(
     server: &RecordedServer,
     id: ServerId,
     next: LogIndex,
     matched: LogIndex,
 ) -> Result<(), Failure> {
-    let seen = next_index(server, id, matched)?;
-    equal(server, Subject::Indices, &format!("next index of server {id}"), seen, next)
+    let actual = checked_next_index(server, id, matched)?;
+    equal(server, CheckedPart::Indices, &format!("next index of server {id}"), actual, next)
 }
 
-/// Checks that the match index of server `id` is `matched`, and that its next index is above that.
-pub(super) fn next_above(
+/// Checks that the match index of follower `id` equals `matched`, and that the follower's next
+/// index is greater.
+pub(super) fn next_index_above_match(
     server: &RecordedServer,
     id: ServerId,
     matched: LogIndex,
 ) -> Result<(), Failure> {
-    let seen = next_index(server, id, matched)?;
-    server.check(seen > matched, Subject::Indices, || {
-        format!("expected a next index past the match index {matched}, saw {seen}")
+    let actual = checked_next_index(server, id, matched)?;
+    server.check(actual > matched, CheckedPart::Indices, || {
+        format!("expected a next index past the match index {matched}, saw {actual}")
     })
 }
 
 /// Checks that the match index of server `id` is `matched`, and returns its next index.
-fn next_index(
+fn checked_next_index(
     server: &RecordedServer,
     id: ServerId,
     matched: LogIndex,
 ) -> Result<LogIndex, Failure> {
-    let seen = server.state().followers.into_iter().find(|follower| follower.id == id);
-    let seen =
-        seen.ok_or_else(|| Failure::check(format!("the state has no entry for server {id}")))?;
-    let what = format!("match index of server {id}");
-    equal(server, Subject::Indices, &what, seen.match_index, matched)?;
-    Ok(seen.next_index)
+    let follower = server.state().followers.into_iter().find(|follower| follower.id == id);
+    let follower = follower
+        .ok_or_else(|| Failure::check(format!("the state has no entry for server {id}")))?;
+    let label = format!("match index of server {id}");
+    equal(server, CheckedPart::Indices, &label, follower.match_index, matched)?;
+    Ok(follower.next_index)
 }

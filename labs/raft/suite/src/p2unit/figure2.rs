@@ -1,35 +1,36 @@
-//! Figure 2 of the paper as a function: a state and a call in, the state and the reply out.
+//! A model implementation of Figure 2 of the Raft paper. Each function updates a server's state for
+//! one message, and returns the reply if there is one.
 //!
-//! It says what each server must do in the cases that [`drawn`](super::drawn) draws, and nothing of
-//! others. Hints are those that COMP385 demands (§5.3): the index after a log that is too short, or
-//! the first of the term that conflicts.
+//! The model covers only the cases that [`random_cases`](super::random_cases) generates. A refusal
+//! contains the hint that COMP385 requires (§5.3). The hint is the index after the end of a log
+//! that is too short, or the first index of the conflicting term.
 
 use raft_api::{
     AppendEntriesArgs, AppendEntriesReply, Entry, LogIndex, RequestVoteArgs, RequestVoteReply,
     Role, ServerId, State, Term,
 };
 
-/// A server answers AppendEntries ("Receiver implementation" of that RPC).
+/// Handles an AppendEntries request, as in "Receiver implementation" in Figure 2.
 pub(super) fn append_entries(server: &mut State, args: &AppendEntriesArgs) -> AppendEntriesReply {
     let reply = |server: &State, success, next_index| AppendEntriesReply {
         term: server.current_term,
         success,
         next_index,
     };
-    // 1.
+    // Rule 1: refuse a request from an older term.
     if args.term < server.current_term {
         return reply(server, false, 0);
     }
     server.current_term = args.term;
     server.role = Role::Follower;
-    // 2.
-    if let Some(hint) = conflict(&server.log, args.prev_log_index, args.prev_log_term) {
+    // Rule 2: refuse the request if the log has no matching entry at `prev_log_index`.
+    if let Some(hint) = conflict_hint(&server.log, args.prev_log_index, args.prev_log_term) {
         return reply(server, false, hint);
     }
-    // 3 and 4.
+    // Rules 3 and 4: truncate the log at the first conflict, and append the missing entries.
     let mut end = args.prev_log_index as usize;
     for entry in &args.entries {
-        if server.log.get(end).is_some_and(|held| held.term != entry.term) {
+        if server.log.get(end).is_some_and(|existing| existing.term != entry.term) {
             server.log.truncate(end);
         }
         if end == server.log.len() {
@@ -37,23 +38,26 @@ pub(super) fn append_entries(server: &mut State, args: &AppendEntriesArgs) -> Ap
         }
         end += 1;
     }
-    // 5.
+    // Rule 5: advance the commit index, but not past the last entry of the request.
     let last_new = end as LogIndex;
     server.commit_index = server.commit_index.max(args.leader_commit.min(last_new));
     reply(server, true, last_new + 1)
 }
 
-/// Where the leader should go on, if `log` has no entry of this term at `index`.
-fn conflict(log: &[Entry], index: LogIndex, term: Term) -> Option<LogIndex> {
-    let before = (index as usize).checked_sub(1)?;
-    match log.get(before) {
+/// Returns the index from which the leader should retry, if `log` has no entry with `term` at
+/// `index`. Returns `None` if the entry matches or `index` is 0.
+fn conflict_hint(log: &[Entry], index: LogIndex, term: Term) -> Option<LogIndex> {
+    let offset = (index as usize).checked_sub(1)?;
+    match log.get(offset) {
         None => Some(log.len() as LogIndex + 1),
-        Some(held) if held.term == term => None,
-        Some(held) => log.iter().position(|entry| entry.term == held.term).map(|at| at as u64 + 1),
+        Some(existing) if existing.term == term => None,
+        Some(existing) => {
+            log.iter().position(|entry| entry.term == existing.term).map(|first| first as u64 + 1)
+        }
     }
 }
 
-/// A server answers RequestVote ("Receiver implementation" of that RPC).
+/// Handles a RequestVote request, as in "Receiver implementation" in Figure 2.
 pub(super) fn request_vote(server: &mut State, args: &RequestVoteArgs) -> RequestVoteReply {
     if args.term > server.current_term {
         server.current_term = args.term;
@@ -61,20 +65,20 @@ pub(super) fn request_vote(server: &mut State, args: &RequestVoteArgs) -> Reques
         server.role = Role::Follower;
     }
     let last_term = server.log.last().map_or(0, |entry| entry.term);
-    let own = (last_term, server.log.len() as LogIndex);
-    let is_free = server.voted_for.is_none_or(|candidate| candidate == args.candidate_id);
+    let own_log_end = (last_term, server.log.len() as LogIndex);
+    let can_vote = server.voted_for.is_none_or(|candidate| candidate == args.candidate_id);
     let vote_granted = args.term == server.current_term
-        && is_free
-        && (args.last_log_term, args.last_log_index) >= own;
+        && can_vote
+        && (args.last_log_term, args.last_log_index) >= own_log_end;
     if vote_granted {
         server.voted_for = Some(args.candidate_id);
     }
     RequestVoteReply { term: server.current_term, vote_granted }
 }
 
-/// A leader handles the reply of `from` to what it has just sent ("Rules for Servers: Leaders"):
-/// next and match index of that follower.
-pub(super) fn append_reply(
+/// Updates the leader's next index and match index for the follower `from`, as in "Rules for
+/// Servers: Leaders" in Figure 2. `reply` answers the leader's latest request, `args`.
+pub(super) fn handle_append_reply(
     server: &mut State,
     from: ServerId,
     args: &AppendEntriesArgs,

@@ -1,46 +1,50 @@
-//! COMP385's `p2unit`: white-box tests of a Raft server.
+//! The `p2unit` suite of COMP385, which contains white-box tests of a single Raft server.
 //!
-//! Each test builds a server in a given state, without peers or threads, calls one function, and
-//! looks at the reply and at the state. Where a published test is stricter or laxer than the Raft
-//! paper, the paper decides, and the test's description says so. The course has no tests of
-//! RequestVote and of the election timer, and says so; here they are, in the same style.
+//! Each test builds a server in a given state, without peers or threads. The test then calls one
+//! function, and checks the reply and the new state.
 //!
-//! | module | what |
+//! If a published test of the course is stricter or more lenient than the Raft paper, this suite
+//! follows the paper, and the test's description mentions the difference. The course states that it
+//! has no tests of RequestVote or of the election timer. This suite adds such tests in the same
+//! style.
+//!
+//! | module | contents |
 //! | --- | --- |
-//! | `given` | servers, logs and messages in short notation |
-//! | `recorded` | a server that writes down what was given to it and called |
-//! | `words` | states, messages and replies in words |
-//! | `expect` | checks that say what was expected and what was seen |
-//! | `rules` | the rule that a failed check has found broken |
-//! | `append` | a follower handles AppendEntries |
-//! | `replies` | a leader handles the replies to its AppendEntries |
-//! | `commit` | a leader advances its commit index |
-//! | `vote` | a voter handles RequestVote |
-//! | `ballots` | a candidate asks for votes and counts them |
-//! | `timer` | calls that restart the election timer, and calls that do not |
-//! | `drawn` | cases that are drawn, each compared with Figure 2 |
-//! | `figure2` | Figure 2 of the paper as a function |
+//! | `fixtures` | short constructors for servers, logs and messages |
+//! | `recorded` | a server wrapper that records the initial state and all calls |
+//! | `describe` | descriptions of states, requests and replies for failure messages |
+//! | `expect` | checks that report the expected and the actual value |
+//! | `rules` | the Raft rule that is shown for each failed check |
+//! | `append` | tests of how a follower handles AppendEntries |
+//! | `replies` | tests of how a leader handles the replies to AppendEntries |
+//! | `commit` | tests of how a leader advances its commit index |
+//! | `vote` | tests of how a server handles RequestVote |
+//! | `election` | tests of how a candidate requests and counts votes |
+//! | `timer` | tests of which calls restart the election timer |
+//! | `random_cases` | randomly generated cases, which are compared with Figure 2 |
+//! | `figure2` | a model implementation of Figure 2 of the paper |
 
 mod append;
-mod ballots;
 mod commit;
-mod drawn;
+mod describe;
+mod election;
 mod expect;
 mod figure2;
-mod given;
+mod fixtures;
+mod random_cases;
 mod recorded;
 mod replies;
 mod rules;
 mod timer;
 mod vote;
-mod words;
 
 use labapi::Contract;
 use labkit::Suite;
 use labkit::suite::test;
 use raft_api::object::Internals;
 
-/// The suite: the course's tests in its order, then ours.
+/// The `p2unit` suite. The course's tests come first, in their original order, followed by the
+/// toolkit's additional tests.
 pub const SUITE: Suite = Suite {
     id: "p2unit",
     title: "Raft Part 2: unit tests",
@@ -55,7 +59,7 @@ pub const SUITE: Suite = Suite {
         append::EMPTY_LOG,
         append::BASIC,
         append::LONG_PREV_INDEX,
-        append::LONGER,
+        append::LONGER_LOG,
         append::CONFLICT_ONE,
         append::CONFLICT_TWO,
         append::CONFLICT_THREE,
@@ -64,8 +68,8 @@ pub const SUITE: Suite = Suite {
         replies::SUCCESS_UPDATE_INDICES,
         replies::FAILURE_UPDATE_INDICES,
         commit::UPDATE_COMMIT_INDEX,
-        append::REPEATED,
-        append::OVERTAKEN,
+        append::REPEATED_REQUEST,
+        append::OVERTAKEN_REQUEST,
         append::HEARTBEAT_KEEPS_LOG,
         append::HEARTBEAT_CONFLICT,
         append::HEARTBEAT_LONG_PREV_INDEX,
@@ -87,14 +91,14 @@ pub const SUITE: Suite = Suite {
         vote::SHORTER_LOG,
         vote::SAME_LOG,
         vote::LEADER_STEPS_DOWN,
-        ballots::START_ELECTION,
-        ballots::FIRST_ELECTION,
-        ballots::MAJORITY,
-        ballots::SAME_VOTER,
-        ballots::REFUSED,
-        ballots::HIGHER_TERM,
-        ballots::STALE_TERM,
-        ballots::NOT_RUNNING,
+        election::START_ELECTION,
+        election::FIRST_ELECTION,
+        election::MAJORITY,
+        election::SAME_VOTER,
+        election::VOTES_REFUSED,
+        election::HIGHER_TERM,
+        election::STALE_TERM,
+        election::NO_LONGER_CANDIDATE,
         timer::APPEND_ENTRIES,
         timer::APPEND_ENTRIES_REFUSED,
         timer::APPEND_ENTRIES_OLD_TERM,
@@ -104,10 +108,10 @@ pub const SUITE: Suite = Suite {
         timer::VOTE_OLD_TERM,
         timer::ELECTION,
         timer::BALLOT_REPLY,
-        timer::DRAWN_ANEW,
-        drawn::APPEND_ENTRIES,
-        drawn::REQUEST_VOTE,
-        drawn::APPEND_REPLY,
+        timer::RANDOM_TIMEOUTS,
+        random_cases::APPEND_ENTRIES,
+        random_cases::REQUEST_VOTE,
+        random_cases::APPEND_REPLY,
     ],
     ..Suite::DEFAULT
 };
@@ -120,16 +124,16 @@ mod tests {
 
     #[test]
     fn the_course_has_fourteen_tests_and_they_come_first() {
-        let names: Vec<_> = SUITE.tests.iter().map(|t| t.course_name).collect();
+        let names: Vec<_> = SUITE.tests.iter().map(|test| test.course_name).collect();
         assert_eq!(names[0], "TestAppendEntriesOldTermP2Unit");
         assert_eq!(names[13], "TestUpdateCommitIndexP2Unit");
-        assert!(names.iter().all(|n| n.starts_with("Test") && n.ends_with("P2Unit")));
+        assert!(names.iter().all(|name| name.starts_with("Test") && name.ends_with("P2Unit")));
     }
 
     #[test]
     fn names_and_ids_are_unique() {
-        let ids: BTreeSet<_> = SUITE.tests.iter().map(|t| t.id).collect();
-        let names: BTreeSet<_> = SUITE.tests.iter().map(|t| t.course_name).collect();
+        let ids: BTreeSet<_> = SUITE.tests.iter().map(|test| test.id).collect();
+        let names: BTreeSet<_> = SUITE.tests.iter().map(|test| test.course_name).collect();
         assert_eq!((ids.len(), names.len()), (SUITE.tests.len(), SUITE.tests.len()));
     }
 }

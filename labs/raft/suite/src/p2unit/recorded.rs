@@ -1,8 +1,8 @@
-//! A server that writes down what was given to it and called.
+//! Wraps a server to record its initial state and all calls to it.
 //!
-//! Whatever a test then finds wrong, and also a panic in the middle of a call, is told together
-//! with the state that the server was built in and with every call since. A failed check
-//! also names the function that was called last, and the rule that it broke.
+//! Every test failure, including a panic during a call, is reported with the initial state and the
+//! list of calls. A failed check also reports the function that was called last, and the Raft rule
+//! that was broken.
 
 use labkit::bookkeeping::Lock;
 use labkit::{Context, Failure};
@@ -12,67 +12,72 @@ use raft_api::{
     ServerId, State,
 };
 
-use super::rules::{Function, Subject, rule};
-use super::words::Words;
+use super::describe::Describe;
+use super::rules::{CheckedPart, ServerMethod, rule_text};
 
-/// A server of the submission, and what was done to it.
+/// A server of the submission, together with its initial state and the calls that a test has made.
 pub(super) struct RecordedServer {
     ctx: Context,
     server: Box<dyn RaftInternals>,
-    given: String,
-    /// The calls, and how often each was made in a row.
+    initial_state: String,
+    /// A description of each call, with the number of times that the call was made in a row.
     calls: Lock<Vec<(String, u32)>>,
-    /// The function that was called last.
-    latest: Lock<Function>,
+    /// The server function that was called most recently.
+    last_function: Lock<ServerMethod>,
 }
 
 impl RecordedServer {
-    /// A server that is to be built in the state `given`.
-    pub(super) fn build(ctx: &Context, given: State) -> Option<Self> {
-        let words = given.words();
-        ctx.set_context(lines(&words, &[]));
-        let server = crate::proxy::build(ctx.submission(), given)?;
-        let (calls, latest) = (Lock::default(), Lock::new(Function::Build));
-        Some(Self { ctx: ctx.clone(), server, given: words, calls, latest })
+    /// Builds a server in the state `initial`. Returns `None` if the submission does not expose its
+    /// internals.
+    pub(super) fn build(ctx: &Context, initial: State) -> Option<Self> {
+        let description = initial.describe();
+        ctx.set_context(context_lines(&description, &[]));
+        let server = crate::proxy::build_with_state(ctx.submission(), initial)?;
+        let (calls, last_function) = (Lock::default(), Lock::new(ServerMethod::Build));
+        Some(Self { ctx: ctx.clone(), server, initial_state: description, calls, last_function })
     }
 
-    /// Fails unless `holds` is true of `subject`. `message` says what was expected and seen.
+    /// Returns a failure if `is_ok` is false. `subject` selects the rule that the failure quotes,
+    /// and `message` describes the expected and the actual value.
     pub(super) fn check(
         &self,
-        holds: bool,
-        subject: Subject,
+        is_ok: bool,
+        subject: CheckedPart,
         message: impl FnOnce() -> String,
     ) -> Result<(), Failure> {
-        if holds {
+        if is_ok {
             return Ok(());
         }
-        let function = *self.latest.lock();
-        // The rule comes first, since a short report cuts the details off.
-        let mut context = vec![format!("rule   {}", rule(function, subject))];
-        context.extend(lines(&self.given, &self.calls.lock()));
+        let function = *self.last_function.lock();
+        // Put the rule first, because a short report truncates the details.
+        let mut context = vec![format!("rule   {}", rule_text(function, subject))];
+        context.extend(context_lines(&self.initial_state, &self.calls.lock()));
         self.ctx.set_context(context);
         Err(Failure::check(format!("after `{}`, {}", function.name(), message())))
     }
 
-    /// The server is about to be called.
-    fn called(&self, function: Function, call: String) {
-        *self.latest.lock() = function;
+    /// Records a call that is about to be made, so that the call is reported even if the server
+    /// panics.
+    fn record_call(&self, function: ServerMethod, call: String) {
+        *self.last_function.lock() = function;
         let mut calls = self.calls.lock();
         match calls.last_mut() {
             Some((last, times)) if *last == call => *times += 1,
             _ => calls.push((call, 1)),
         }
-        self.ctx.set_context(lines(&self.given, &calls));
+        self.ctx.set_context(context_lines(&self.initial_state, &calls));
     }
 }
 
-/// The lines that a failure tells: the state that was given, and the calls.
-fn lines(given: &str, calls: &[(String, u32)]) -> Vec<String> {
-    let call = |(call, times): &(String, u32)| match times {
+/// Formats the initial state and the recorded calls as the detail lines of a failure.
+fn context_lines(initial_state: &str, calls: &[(String, u32)]) -> Vec<String> {
+    let format_call = |(call, times): &(String, u32)| match times {
         1 => format!("call   {call}"),
         times => format!("call   {call} ({times} times)"),
     };
-    std::iter::once(format!("given  {given}")).chain(calls.iter().map(call)).collect()
+    std::iter::once(format!("given  {initial_state}"))
+        .chain(calls.iter().map(format_call))
+        .collect()
 }
 
 impl RaftInternals for RecordedServer {
@@ -89,24 +94,24 @@ impl RaftInternals for RecordedServer {
     }
 
     fn request_vote(&self, args: RequestVoteArgs) -> RequestVoteReply {
-        self.called(Function::RequestVote, args.words());
+        self.record_call(ServerMethod::RequestVote, args.describe());
         self.server.request_vote(args)
     }
 
     fn append_entries(&self, args: AppendEntriesArgs) -> AppendEntriesReply {
-        self.called(Function::AppendEntries, args.words());
+        self.record_call(ServerMethod::AppendEntries, args.describe());
         self.server.append_entries(args)
     }
 
     fn start_election(&self) -> RequestVoteArgs {
-        self.called(Function::StartElection, "start an election".to_owned());
+        self.record_call(ServerMethod::StartElection, "start an election".to_owned());
         self.server.start_election()
     }
 
     fn handle_vote_reply(&self, from: ServerId, args: RequestVoteArgs, reply: RequestVoteReply) {
-        self.called(
-            Function::HandleVoteReply,
-            format!("reply of server {from}, {}, to {}", reply.words(), args.words()),
+        self.record_call(
+            ServerMethod::HandleVoteReply,
+            format!("reply of server {from}, {}, to {}", reply.describe(), args.describe()),
         );
         self.server.handle_vote_reply(from, args, reply);
     }
@@ -117,37 +122,42 @@ impl RaftInternals for RecordedServer {
         args: AppendEntriesArgs,
         reply: AppendEntriesReply,
     ) {
-        self.called(
-            Function::HandleAppendReply,
-            format!("reply of server {from}, {}, to {}", reply.words(), args.words()),
+        self.record_call(
+            ServerMethod::HandleAppendReply,
+            format!("reply of server {from}, {}, to {}", reply.describe(), args.describe()),
         );
         self.server.handle_append_reply(from, args, reply);
     }
 
     fn update_commit_index(&self) {
-        self.called(Function::UpdateCommitIndex, "update the commit index".to_owned());
+        self.record_call(ServerMethod::UpdateCommitIndex, "update the commit index".to_owned());
         self.server.update_commit_index();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::{expect, given};
+    use super::super::{expect, fixtures};
     use super::*;
 
     #[test]
     fn a_wrong_next_index_on_success_is_told_with_function_and_rule() {
         let failure = labkit::doctest::failure(|ctx| {
-            let state = State { log: given::log(&[2, 2, 2]), ..given::follower() };
+            let state = State { log: fixtures::log(&[2, 2, 2]), ..fixtures::follower() };
             let server = RecordedServer {
                 ctx: ctx.clone(),
-                given: state.words(),
+                initial_state: state.describe(),
                 server: Box::new(raft::Server::build(state)),
                 calls: Lock::default(),
-                latest: Lock::new(Function::Build),
+                last_function: Lock::new(ServerMethod::Build),
             };
-            let right = server.append_entries(given::append(given::TERM, (1, 2), &[], 0));
-            expect::append_reply(&server, &given::append_reply(given::TERM, true, 4), &right)
+            let correct_reply =
+                server.append_entries(fixtures::append_args(fixtures::TERM, (1, 2), &[], 0));
+            expect::append_reply(
+                &server,
+                &fixtures::append_reply(fixtures::TERM, true, 4),
+                &correct_reply,
+            )
         });
         let message = "after `append_entries`, next_index of a success: expected 2, saw 4";
         assert_eq!(failure.message, message);
@@ -158,6 +168,6 @@ mod tests {
     fn what_was_given_and_called_stands_in_columns() {
         let calls = [("start an election".to_owned(), 20), ("x".to_owned(), 1)];
         let expected = ["given  a follower", "call   start an election (20 times)", "call   x"];
-        assert_eq!(lines("a follower", &calls), expected);
+        assert_eq!(context_lines("a follower", &calls), expected);
     }
 }

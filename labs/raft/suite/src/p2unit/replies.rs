@@ -1,10 +1,13 @@
-//! A leader handles the replies to its AppendEntries (Figure 2, "Rules for Servers: Leaders").
+//! Tests how a leader handles the replies to its AppendEntries requests (Figure 2, "Rules for
+//! Servers: Leaders").
 
 use labkit::Test;
 use raft_api::{RaftInternals, Role, State};
 
 use super::expect;
-use super::given::{TERM, append_reply, build, follower, followers, leader, log, sent};
+use super::fixtures::{
+    TERM, append_reply, build_server, follower, followers, leader, log, sent_append_args,
+};
 use super::test;
 
 pub(super) const NO_OP: Test = test(
@@ -13,8 +16,8 @@ pub(super) const NO_OP: Test = test(
     "An accepted heartbeat leaves next and match index as they are",
     &["Build a leader: next [1 1], match [0 0]", "Server 0 accepts a heartbeat", "No change"],
     |ctx| {
-        let server = build(ctx, leader())?;
-        let args = sent(TERM, (0, 0), &[]);
+        let server = build_server(ctx, leader())?;
+        let args = sent_append_args(TERM, (0, 0), &[]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 1));
         expect::role(&server, Role::Leader, TERM)?;
         expect::indices(&server, 0, 1, 0)
@@ -27,8 +30,8 @@ pub(super) const STOPS_LEADING: Test = test(
     "A reply of a later term makes a leader a follower in that term (§5.1)",
     &["Build a leader in term 22", "Server 0 replies with term 25", "It follows in term 25"],
     |ctx| {
-        let server = build(ctx, leader())?;
-        let args = sent(TERM, (0, 0), &[]);
+        let server = build_server(ctx, leader())?;
+        let args = sent_append_args(TERM, (0, 0), &[]);
         server.handle_append_reply(0, args, append_reply(25, false, 0));
         expect::role(&server, Role::Follower, 25)?;
         expect::vote(&server, None)
@@ -47,10 +50,10 @@ pub(super) const SUCCESS_UPDATE_INDICES: Test = test(
         "match 4, next 5",
     ],
     |ctx| {
-        let given =
+        let initial =
             State { log: log(&[22; 4]), followers: followers(1, &[2, 5], &[1, 0]), ..leader() };
-        let server = build(ctx, given)?;
-        let args = sent(TERM, (1, 22), &[22; 3]);
+        let server = build_server(ctx, initial)?;
+        let args = sent_append_args(TERM, (1, 22), &[22; 3]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 0));
         expect::role(&server, Role::Leader, TERM)?;
         expect::indices(&server, 0, 5, 4)
@@ -67,18 +70,18 @@ pub(super) const FAILURE_UPDATE_INDICES: Test = test(
         "match 1, next 3",
     ],
     |ctx| {
-        let given =
+        let initial =
             State { log: log(&[22; 8]), followers: followers(1, &[6, 6], &[1, 0]), ..leader() };
-        let server = build(ctx, given)?;
-        let args = sent(TERM, (5, 22), &[22; 3]);
+        let server = build_server(ctx, initial)?;
+        let args = sent_append_args(TERM, (5, 22), &[22; 3]);
         server.handle_append_reply(0, args, append_reply(TERM, false, 3));
         expect::role(&server, Role::Leader, TERM)?;
         expect::indices(&server, 0, 3, 1)
     },
 );
 
-/// A leader with eight entries, of which server 0 has the first four.
-fn halfway() -> State {
+/// Returns the state of a leader with eight entries. Server 0 has the first four of these entries.
+fn half_replicated_leader() -> State {
     State { log: log(&[22; 8]), followers: followers(1, &[5, 9], &[4, 0]), ..leader() }
 }
 
@@ -93,8 +96,8 @@ pub(super) const OLDER_REQUEST: Test = test(
         "match 6, next 7",
     ],
     |ctx| {
-        let server = build(ctx, halfway())?;
-        let args = sent(TERM, (2, 22), &[22; 4]);
+        let server = build_server(ctx, half_replicated_leader())?;
+        let args = sent_append_args(TERM, (2, 22), &[22; 4]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 7));
         expect::indices(&server, 0, 7, 6)
     },
@@ -110,10 +113,10 @@ pub(super) const LATE_SUCCESS: Test = test(
         "match 4, next past it",
     ],
     |ctx| {
-        let server = build(ctx, halfway())?;
-        let args = sent(TERM, (0, 0), &[22]);
+        let server = build_server(ctx, half_replicated_leader())?;
+        let args = sent_append_args(TERM, (0, 0), &[22]);
         server.handle_append_reply(0, args, append_reply(TERM, true, 2));
-        expect::next_above(&server, 0, 4)
+        expect::next_index_above_match(&server, 0, 4)
     },
 );
 
@@ -127,10 +130,10 @@ pub(super) const LATE_FAILURE: Test = test(
         "match 4, next past it",
     ],
     |ctx| {
-        let server = build(ctx, halfway())?;
-        let args = sent(TERM, (3, 22), &[22]);
+        let server = build_server(ctx, half_replicated_leader())?;
+        let args = sent_append_args(TERM, (3, 22), &[22]);
         server.handle_append_reply(0, args, append_reply(TERM, false, 1));
-        expect::next_above(&server, 0, 4)
+        expect::next_index_above_match(&server, 0, 4)
     },
 );
 
@@ -144,8 +147,8 @@ pub(super) const STALE_TERM: Test = test(
         "No change",
     ],
     |ctx| {
-        let server = build(ctx, halfway())?;
-        let args = sent(20, (5, 22), &[22; 2]);
+        let server = build_server(ctx, half_replicated_leader())?;
+        let args = sent_append_args(20, (5, 22), &[22; 2]);
         server.handle_append_reply(0, args.clone(), append_reply(20, true, 8));
         expect::indices(&server, 0, 5, 4)?;
         server.handle_append_reply(0, args, append_reply(20, false, 2));
@@ -164,9 +167,9 @@ pub(super) const NOT_LEADING: Test = test(
         "Still a follower, nothing committed",
     ],
     |ctx| {
-        let given = State { log: log(&[20; 3]), ..follower() };
-        let server = build(ctx, given)?;
-        let args = sent(20, (0, 0), &[20; 3]);
+        let initial = State { log: log(&[20; 3]), ..follower() };
+        let server = build_server(ctx, initial)?;
+        let args = sent_append_args(20, (0, 0), &[20; 3]);
         server.handle_append_reply(0, args, append_reply(20, true, 4));
         expect::role(&server, Role::Follower, TERM)?;
         expect::log(&server, &log(&[20; 3]))?;

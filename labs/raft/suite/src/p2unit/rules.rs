@@ -1,8 +1,10 @@
-//! The rule that a failed check has found broken, in the words of the starter's comments.
+//! Selects the Raft rule that is shown for a failed check. The rules use the same wording as the
+//! comments in the starter.
 
-/// A function of `RaftInternals` that a test calls. The starter's `State` has the same names.
+/// A method of `RaftInternals` that a test calls. The starter's `State` has methods with the same
+/// names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Function {
+pub(super) enum ServerMethod {
     Build,
     AppendEntries,
     RequestVote,
@@ -12,9 +14,9 @@ pub(super) enum Function {
     UpdateCommitIndex,
 }
 
-/// The part of a reply or of the state that a check looks at.
+/// The part of a reply or of the server's state that a check examines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Subject {
+pub(super) enum CheckedPart {
     Term,
     Role,
     Vote,
@@ -29,7 +31,7 @@ pub(super) enum Subject {
     Timeout,
 }
 
-impl Function {
+impl ServerMethod {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Build => "build",
@@ -43,10 +45,10 @@ impl Function {
     }
 }
 
-/// The rule for `subject` after a call of `function`. It names the starter's helper, if the mistake
-/// may be there.
-pub(super) fn rule(function: Function, subject: Subject) -> &'static str {
-    use {Function as F, Subject as S};
+/// Returns the text of the Raft rule that applies to `subject` after a call of `function`. If the
+/// mistake may be in a helper function of the starter, the text mentions that helper.
+pub(super) fn rule_text(function: ServerMethod, subject: CheckedPart) -> &'static str {
+    use {CheckedPart as S, ServerMethod as F};
     match (function, subject) {
         (_, S::Success) => {
             "the reply is a success exactly if the leader's term is not old and the log has an \

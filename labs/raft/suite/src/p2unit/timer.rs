@@ -1,9 +1,11 @@
-//! Calls that restart the election timer, and calls that do not.
+//! Tests which calls restart the election timer.
 //!
-//! The timer restarts "only when getting an AppendEntries RPC from the current leader, when you
-//! start an election, when you grant a vote to another peer" (COMP385; leaders need no timer). Each
-//! test lets the timer of a server without threads run out, which has no consequence, makes one
-//! call, and looks whether it runs again.
+//! According to COMP385, the timer restarts "only when getting an AppendEntries RPC from the
+//! current leader, when you start an election, when you grant a vote to another peer". Leaders need
+//! no timer.
+//!
+//! Each test lets the timer expire, makes one call, and checks whether the timer is running again.
+//! The expiry does not start an election, because the server has no threads.
 
 use labkit::expect::that;
 use labkit::{Context, Failure, Test};
@@ -11,41 +13,47 @@ use labrt::thread;
 use labrt::time::Duration;
 use raft_api::{RaftInternals, State};
 
-use super::given::{TERM, append, ask, build, candidate, follower, log, vote};
+use super::describe::format_list;
+use super::fixtures::{
+    TERM, append_args, build_server, candidate, follower, log, vote_args, vote_reply,
+};
 use super::recorded::RecordedServer;
-use super::rules::Subject;
-use super::words::list;
+use super::rules::CheckedPart;
 use super::{expect, test};
 
-/// A timer that has not run out after this long is taken not to run at all.
-const LONGEST: Duration = Duration::from_mins(1);
+/// Longest election timeout that the tests accept. A timer with a longer timeout is treated as not
+/// running.
+const MAX_ELECTION_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// Checks whether `call` restarts the election timer of a server in the state `given`.
-fn check(
+/// Builds a server in the state `initial`, and lets its election timer expire. Then checks that
+/// `call` restarts the timer exactly if `should_restart` is true.
+fn check_timer(
     ctx: &Context,
-    given: State,
-    restarts: bool,
+    initial: State,
+    should_restart: bool,
     call: impl FnOnce(&RecordedServer) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let server = build(ctx, given)?;
+    let server = build_server(ctx, initial)?;
     ctx.at("let the election timer run out");
-    let drawn = server.election_timer();
-    let running = Duration::ZERO < drawn && drawn <= LONGEST;
-    server.check(running, Subject::Timeout, || {
-        format!("expected a new server's election timer to run for up to 60 s, saw {drawn:?}")
+    let timeout = server.election_timer();
+    let is_running = Duration::ZERO < timeout && timeout <= MAX_ELECTION_TIMEOUT;
+    server.check(is_running, CheckedPart::Timeout, || {
+        format!("expected a new server's election timer to run for up to 60 s, saw {timeout:?}")
     })?;
-    thread::sleep(drawn + Duration::from_millis(1));
-    let left = server.election_timer();
-    that(left.is_zero(), "no time left when the election timer has run out", left)?;
+    thread::sleep(timeout + Duration::from_millis(1));
+    let remaining = server.election_timer();
+    that(remaining.is_zero(), "no time left when the election timer has run out", remaining)?;
     ctx.at("make the call");
     call(&server)?;
-    let left = server.election_timer();
-    server.check(restarts != left.is_zero(), Subject::TimerRestart, || {
-        if restarts {
+    let remaining = server.election_timer();
+    server.check(should_restart != remaining.is_zero(), CheckedPart::TimerRestart, || {
+        if should_restart {
             return "the expired election timer was not restarted".to_owned();
         }
-        let left = left.as_millis();
-        format!("the expired election timer runs again, for {left} ms; it must stay expired")
+        let remaining_ms = remaining.as_millis();
+        format!(
+            "the expired election timer runs again, for {remaining_ms} ms; it must stay expired"
+        )
     })
 }
 
@@ -60,8 +68,8 @@ pub(super) const APPEND_ENTRIES: Test = test(
     ],
     |ctx| {
         [&[][..], &[TERM]].into_iter().try_for_each(|entries| {
-            check(ctx, follower(), true, |server| {
-                let reply = server.append_entries(append(TERM, (0, 0), entries, 0));
+            check_timer(ctx, follower(), true, |server| {
+                let reply = server.append_entries(append_args(TERM, (0, 0), entries, 0));
                 expect::success(server, reply.success, true)
             })
         })
@@ -74,8 +82,8 @@ pub(super) const APPEND_ENTRIES_REFUSED: Test = test(
     "AppendEntries of the current leader restarts the timer even when the logs do not match yet",
     &["Build a follower in term 22", "Heartbeat with prev (5, term 1)", "The timer runs again"],
     |ctx| {
-        check(ctx, follower(), true, |server| {
-            let reply = server.append_entries(append(TERM, (5, 1), &[], 0));
+        check_timer(ctx, follower(), true, |server| {
+            let reply = server.append_entries(append_args(TERM, (5, 1), &[], 0));
             expect::success(server, reply.success, false)
         })
     },
@@ -87,8 +95,8 @@ pub(super) const APPEND_ENTRIES_OLD_TERM: Test = test(
     "AppendEntries of an old leader does not restart the election timer",
     &["Build a follower in term 22", "Send a heartbeat of term 20", "The timer stays expired"],
     |ctx| {
-        check(ctx, follower(), false, |server| {
-            let reply = server.append_entries(append(20, (0, 0), &[], 0));
+        check_timer(ctx, follower(), false, |server| {
+            let reply = server.append_entries(append_args(20, (0, 0), &[], 0));
             expect::success(server, reply.success, false)
         })
     },
@@ -100,9 +108,9 @@ pub(super) const VOTE_GRANTED: Test = test(
     "Granting a vote restarts the election timer (§5.2)",
     &["Build a follower in term 22", "Grant a vote", "The timer runs again"],
     |ctx| {
-        check(ctx, follower(), true, |server| {
-            let reply = server.request_vote(ask(TERM, (0, 0)));
-            expect::vote_reply(server, reply, vote(TERM, true))
+        check_timer(ctx, follower(), true, |server| {
+            let reply = server.request_vote(vote_args(TERM, (0, 0)));
+            expect::vote_reply(server, reply, vote_reply(TERM, true))
         })
     },
 );
@@ -113,10 +121,10 @@ pub(super) const VOTE_REFUSED: Test = test(
     "Refusing a vote that another candidate already has does not restart the election timer",
     &["Build a follower that voted for 0", "Server 2 asks", "The timer stays expired"],
     |ctx| {
-        let given = State { voted_for: Some(0), ..follower() };
-        check(ctx, given, false, |server| {
-            let reply = server.request_vote(ask(TERM, (0, 0)));
-            expect::vote_reply(server, reply, vote(TERM, false))
+        let initial = State { voted_for: Some(0), ..follower() };
+        check_timer(ctx, initial, false, |server| {
+            let reply = server.request_vote(vote_args(TERM, (0, 0)));
+            expect::vote_reply(server, reply, vote_reply(TERM, false))
         })
     },
 );
@@ -128,10 +136,10 @@ pub(super) const VOTE_REFUSED_NEW_TERM: Test = test(
      could keep servers that can win from trying",
     &["Build a follower with log [2 3]", "2 asks in term 25, log empty", "Stays expired"],
     |ctx| {
-        let given = State { log: log(&[2, 3]), ..follower() };
-        check(ctx, given, false, |server| {
-            let reply = server.request_vote(ask(25, (0, 0)));
-            expect::vote_reply(server, reply, vote(25, false))
+        let initial = State { log: log(&[2, 3]), ..follower() };
+        check_timer(ctx, initial, false, |server| {
+            let reply = server.request_vote(vote_args(25, (0, 0)));
+            expect::vote_reply(server, reply, vote_reply(25, false))
         })
     },
 );
@@ -142,9 +150,9 @@ pub(super) const VOTE_OLD_TERM: Test = test(
     "Refusing a candidate of an earlier term does not restart the election timer",
     &["Build a follower in term 22", "Server 2 asks in term 20", "The timer stays expired"],
     |ctx| {
-        check(ctx, follower(), false, |server| {
-            let reply = server.request_vote(ask(20, (0, 0)));
-            expect::vote_reply(server, reply, vote(TERM, false))
+        check_timer(ctx, follower(), false, |server| {
+            let reply = server.request_vote(vote_args(20, (0, 0)));
+            expect::vote_reply(server, reply, vote_reply(TERM, false))
         })
     },
 );
@@ -155,10 +163,10 @@ pub(super) const ELECTION: Test = test(
     "Starting an election restarts the election timer (§5.2)",
     &["Build a follower", "Start an election", "The timer runs again"],
     |ctx| {
-        check(ctx, follower(), true, |server| {
+        check_timer(ctx, follower(), true, |server| {
             expect::equal(
                 server,
-                Subject::Ballot,
+                CheckedPart::Ballot,
                 "term of the ballot",
                 server.start_election().term,
                 TERM + 1,
@@ -173,44 +181,45 @@ pub(super) const BALLOT_REPLY: Test = test(
     "A reply to a ballot does not restart the election timer, not even one of a later term",
     &["Build a candidate", "Server 2 refuses in term 30", "The timer stays expired"],
     |ctx| {
-        check(ctx, candidate(), false, |server| {
-            let mut ballot = ask(TERM, (0, 0));
-            ballot.candidate_id = super::given::ME;
-            server.handle_vote_reply(2, ballot, vote(30, false));
-            expect::equal(server, Subject::Term, "term", server.state().current_term, 30)
+        check_timer(ctx, candidate(), false, |server| {
+            let mut ballot = vote_args(TERM, (0, 0));
+            ballot.candidate_id = super::fixtures::SERVER_ID;
+            server.handle_vote_reply(2, ballot, vote_reply(30, false));
+            expect::equal(server, CheckedPart::Term, "term", server.state().current_term, 30)
         })
     },
 );
 
-/// How many elections a server starts in [`DRAWN_ANEW`].
-const ELECTIONS: usize = 20;
-/// The least by which the longest of their time-outs is longer than the shortest: more than passes
-/// between the start of an election and the look at its timer, and less than any range in which it
-/// helps to draw.
-const APART: Duration = Duration::from_millis(25);
+/// Number of elections that the server starts in the [`RANDOM_TIMEOUTS`] test.
+const ELECTION_COUNT: usize = 20;
+/// Minimum difference between the longest and the shortest election timeout that a server chooses.
+///
+/// The value is greater than the delay between starting an election and reading the timer. It is
+/// smaller than any useful range of random timeouts.
+const MIN_TIMEOUT_SPREAD: Duration = Duration::from_millis(25);
 
-pub(super) const DRAWN_ANEW: Test = test(
+pub(super) const RANDOM_TIMEOUTS: Test = test(
     "reset-timer-drawn-anew",
     "TestResetTimerDrawnAnewP2Unit",
     "Draws a new election timeout for each election, so that servers that stood together do not do \
      so again (§5.2)",
     &["Build a follower", "Start 20 elections", "The timer runs for different times"],
     |ctx| {
-        let server = build(ctx, follower())?;
+        let server = build_server(ctx, follower())?;
         ctx.at("start 20 elections");
-        let drawn: Vec<Duration> = (0..ELECTIONS)
+        let timeouts: Vec<Duration> = (0..ELECTION_COUNT)
             .map(|_| {
                 server.start_election();
                 server.election_timer()
             })
             .collect();
-        let (shortest, longest) = (drawn.iter().min(), drawn.iter().max());
-        let apart = longest.zip(shortest).map(|(longest, shortest)| longest.abs_diff(*shortest));
-        server.check(apart >= Some(APART), Subject::Timeout, || {
+        let (shortest, longest) = (timeouts.iter().min(), timeouts.iter().max());
+        let spread = longest.zip(shortest).map(|(longest, shortest)| longest.abs_diff(*shortest));
+        server.check(spread >= Some(MIN_TIMEOUT_SPREAD), CheckedPart::Timeout, || {
             format!(
                 "expected election time-outs that differ by {} ms or more, saw {} ms",
-                APART.as_millis(),
-                list(drawn.iter().map(Duration::as_millis))
+                MIN_TIMEOUT_SPREAD.as_millis(),
+                format_list(timeouts.iter().map(Duration::as_millis))
             )
         })
     },

@@ -1,37 +1,40 @@
-//! A voter handles RequestVote (Figure 2; §5.2, §5.4.1). The course has no such tests and says so.
+//! Tests how a server handles RequestVote (Figure 2, §5.2 and §5.4.1). COMP385 states that its own
+//! suite has no such tests.
 
 use labkit::{Context, Failure, Test};
 use raft_api::{LogIndex, RaftInternals, RequestVoteArgs, Role, ServerId, State, Term};
 
-use super::given::{TERM, ask, build, follower, leader, log, vote};
+use super::fixtures::{TERM, build_server, follower, leader, log, vote_args, vote_reply};
 use super::recorded::RecordedServer;
 use super::{expect, test};
 
-/// The warning of a leader that goes on although somebody asks for votes in a later term.
-const DISREGARDS: &str = "the leader disregards a candidate of a later term; the Raft paper wants \
-                          it to step down (§5.1)";
+/// Warning for a leader that does not step down when a candidate requests its vote in a later term.
+const IGNORED_CANDIDATE_WARNING: &str = "the leader disregards a candidate of a later term; the \
+                          Raft paper wants it to step down (§5.1)";
 
-/// Asks a server in the state `given` for its vote, and checks the reply and whom it voted for.
-fn check(
+/// Builds a server in the state `initial`, and requests its vote. Then checks the reply and the
+/// server's `voted_for`.
+fn check_vote(
     ctx: &Context,
-    given: State,
+    initial: State,
     args: RequestVoteArgs,
     reply: (Term, bool),
     voted_for: Option<ServerId>,
 ) -> Result<RecordedServer, Failure> {
-    let server = build(ctx, given)?;
+    let server = build_server(ctx, initial)?;
     ctx.at("handle RequestVote");
-    let seen = server.request_vote(args);
-    expect::vote_reply(&server, seen, vote(reply.0, reply.1))?;
+    let actual = server.request_vote(args);
+    expect::vote_reply(&server, actual, vote_reply(reply.0, reply.1))?;
     expect::vote(&server, voted_for)?;
     Ok(server)
 }
 
-/// Asks a follower with log `[2 3 3]`, in a new term, for a candidate whose last entry is `last`.
+/// Requests a vote in a new term from a follower with the log `[2 3 3]`, and checks that the answer
+/// is `granted`. `last` is the index and term of the candidate's last entry.
 fn check_up_to_date(ctx: &Context, last: (LogIndex, Term), granted: bool) -> Result<(), Failure> {
-    let given = State { log: log(&[2, 3, 3]), ..follower() };
+    let initial = State { log: log(&[2, 3, 3]), ..follower() };
     let voted_for = granted.then_some(2);
-    let server = check(ctx, given, ask(23, last), (23, granted), voted_for)?;
+    let server = check_vote(ctx, initial, vote_args(23, last), (23, granted), voted_for)?;
     expect::role(&server, Role::Follower, 23)
 }
 
@@ -40,7 +43,7 @@ pub(super) const GRANTED: Test = test(
     "TestRequestVoteGrantedP2Unit",
     "Votes for the first candidate that asks in its term (§5.2)",
     &["Build a follower that has not voted", "Server 2 asks for its vote", "It gets it"],
-    |ctx| check(ctx, follower(), ask(TERM, (0, 0)), (TERM, true), Some(2)).map(drop),
+    |ctx| check_vote(ctx, follower(), vote_args(TERM, (0, 0)), (TERM, true), Some(2)).map(drop),
 );
 
 pub(super) const OLD_TERM: Test = test(
@@ -48,7 +51,7 @@ pub(super) const OLD_TERM: Test = test(
     "TestRequestVoteOldTermP2Unit",
     "Refuses a candidate of an earlier term (§5.1)",
     &["Build a follower in term 22", "Server 2 asks in term 20", "Reply: term 22, refused"],
-    |ctx| check(ctx, follower(), ask(20, (9, 20)), (TERM, false), None).map(drop),
+    |ctx| check_vote(ctx, follower(), vote_args(20, (9, 20)), (TERM, false), None).map(drop),
 );
 
 pub(super) const NEW_TERM: Test = test(
@@ -57,8 +60,8 @@ pub(super) const NEW_TERM: Test = test(
     "Can vote again in a later term (§5.1, §5.2)",
     &["Build a follower that voted for 0 in term 22", "2 asks in term 30", "It gets the vote"],
     |ctx| {
-        let given = State { voted_for: Some(0), ..follower() };
-        let server = check(ctx, given, ask(30, (0, 0)), (30, true), Some(2))?;
+        let initial = State { voted_for: Some(0), ..follower() };
+        let server = check_vote(ctx, initial, vote_args(30, (0, 0)), (30, true), Some(2))?;
         expect::role(&server, Role::Follower, 30)
     },
 );
@@ -69,8 +72,8 @@ pub(super) const ALREADY_VOTED: Test = test(
     "Votes for one candidate a term (§5.2)",
     &["Build a follower that voted for 0 in term 22", "2 asks in term 22", "Refused"],
     |ctx| {
-        let given = State { voted_for: Some(0), ..follower() };
-        check(ctx, given, ask(TERM, (5, 22)), (TERM, false), Some(0)).map(drop)
+        let initial = State { voted_for: Some(0), ..follower() };
+        check_vote(ctx, initial, vote_args(TERM, (5, 22)), (TERM, false), Some(0)).map(drop)
     },
 );
 
@@ -80,8 +83,8 @@ pub(super) const SAME_CANDIDATE: Test = test(
     "Grants its vote again to the candidate that has it: the first reply may have been lost",
     &["Build a follower that voted for 2 in term 22", "2 asks again", "Granted"],
     |ctx| {
-        let given = State { voted_for: Some(2), ..follower() };
-        check(ctx, given, ask(TERM, (0, 0)), (TERM, true), Some(2)).map(drop)
+        let initial = State { voted_for: Some(2), ..follower() };
+        check_vote(ctx, initial, vote_args(TERM, (0, 0)), (TERM, true), Some(2)).map(drop)
     },
 );
 
@@ -129,14 +132,14 @@ pub(super) const LEADER_STEPS_DOWN: Test = test(
         "It follows in term 25, without a vote",
     ],
     |ctx| {
-        let server = build(ctx, State { log: log(&[22, 22]), ..leader() })?;
+        let server = build_server(ctx, State { log: log(&[22, 22]), ..leader() })?;
         ctx.at("handle RequestVote");
-        let reply = server.request_vote(ask(25, (0, 0)));
-        if reply == vote(TERM, false) && server.state().role == Role::Leader {
-            ctx.warn(DISREGARDS);
+        let reply = server.request_vote(vote_args(25, (0, 0)));
+        if reply == vote_reply(TERM, false) && server.state().role == Role::Leader {
+            ctx.warn(IGNORED_CANDIDATE_WARNING);
             return Ok(());
         }
-        expect::vote_reply(&server, reply, vote(25, false))?;
+        expect::vote_reply(&server, reply, vote_reply(25, false))?;
         expect::vote(&server, None)?;
         expect::role(&server, Role::Follower, 25)
     },

@@ -1,24 +1,25 @@
-//! Looks into servers that are under way.
+//! Tracks inspections in progress. An inspection is a call that reads the internal state of a
+//! server.
 //!
-//! A server that was killed owes no answer: it may have let go of everything, or ended the thread
-//! that would give it. So nobody is killed while somebody looks.
+//! A killed server does not have to answer an inspection. It may have dropped its state, or stopped
+//! the thread that would answer. A server is therefore not killed while it is being inspected.
 
 use labrt::sync::{Condvar, Mutex};
 use raft_api::ServerId;
 
-/// The looks, by server.
+/// The state inspections that are in progress, indexed by server ID.
 #[derive(Debug)]
 pub(super) struct Inspections(Vec<InspectedServer>);
 
-/// A server.
+/// A counter of the state inspections that are in progress on one server.
 #[derive(Debug, Default)]
 struct InspectedServer {
-    /// How many looks into it are under way.
-    now: Mutex<usize>,
-    over: Condvar,
+    /// Number of inspections of this server that are in progress.
+    in_progress: Mutex<usize>,
+    finished: Condvar,
 }
 
-/// A look that is under way until this is dropped.
+/// A guard that marks an inspection of a server as in progress until the guard is dropped.
 #[derive(Debug)]
 pub(super) struct Inspection<'a>(&'a InspectedServer);
 
@@ -27,23 +28,24 @@ impl Inspections {
         Self(std::iter::repeat_with(InspectedServer::default).take(servers).collect())
     }
 
-    /// A look into `server` begins.
+    /// Registers a new inspection of `server`. The inspection lasts until the returned guard is
+    /// dropped.
     pub(super) fn begin(&self, server: ServerId) -> Inspection<'_> {
-        let looked = &self.0[server];
-        *looked.now.lock() += 1;
-        Inspection(looked)
+        let inspected_server = &self.0[server];
+        *inspected_server.in_progress.lock() += 1;
+        Inspection(inspected_server)
     }
 
-    /// Waits until no look into `server` is under way.
+    /// Waits until no inspection of `server` is in progress.
     pub(super) fn wait(&self, server: ServerId) {
-        let InspectedServer { now, over } = &self.0[server];
-        drop(over.wait_while(now.lock(), |now| *now > 0));
+        let InspectedServer { in_progress, finished } = &self.0[server];
+        drop(finished.wait_while(in_progress.lock(), |count| *count > 0));
     }
 }
 
 impl Drop for Inspection<'_> {
     fn drop(&mut self) {
-        *self.0.now.lock() -= 1;
-        self.0.over.notify_all();
+        *self.0.in_progress.lock() -= 1;
+        self.0.finished.notify_all();
     }
 }

@@ -1,5 +1,5 @@
-//! [Raft's checkers](raft_checkers) in a running test: they follow its clock, and a violation ends
-//! it.
+//! Connects [Raft's checkers](raft_checkers) to a running test. The checkers use the test's clock,
+//! and a violation ends the test.
 
 mod inspections;
 
@@ -18,15 +18,16 @@ use raft_checkers::{Checkers, EntrySeen, Inner, Position, SafetyResult, Violatio
 
 use crate::hashes::command_hash;
 
-/// Reads the state of a server; none if it keeps that closed.
+/// A callback that reads the internal state of a server. Returns `None` if the server does not
+/// expose its state.
 pub(super) type Inspector = Box<dyn Fn() -> Option<Compacted> + Send + Sync>;
 
-/// Watches one cluster for the properties.
+/// Checks Raft's safety properties for one cluster.
 pub struct Safety {
     ctx: Context,
     checkers: Lock<Checkers>,
     inspections: Inspections,
-    /// The name and the servers of its group, if the cluster has other servers too.
+    /// Name and server IDs of this Raft group. `None` if the group is the whole cluster.
     pub(super) group: Option<(String, Range<ServerId>)>,
 }
 
@@ -37,145 +38,166 @@ impl fmt::Debug for Safety {
 }
 
 impl Safety {
-    /// Watches a cluster of this many servers that has not started yet. If it `compacts`, they take
-    /// snapshots.
+    /// Creates the checkers for a cluster of `servers` servers that has not started yet. `compacts`
+    /// specifies whether the servers take snapshots.
     pub fn new(ctx: &Context, servers: usize, compacts: bool) -> Self {
         let checkers = Lock::new(Checkers::new(servers, ctx.checkers(), compacts));
         Self { ctx: ctx.clone(), checkers, inspections: Inspections::new(servers), group: None }
     }
 
-    /// The number that the trace has for `server` of this Raft.
-    pub(super) fn lane(&self, server: ServerId) -> u32 {
+    /// Converts the ID of `server` within this Raft group to the server's ID in the trace.
+    pub(super) fn trace_id(&self, server: ServerId) -> u32 {
         (server + self.group.as_ref().map_or(0, |(_, servers)| servers.start)) as u32
     }
 
-    /// The checkers, at the present time.
+    /// Locks the checkers, and sets their clock to the current time.
     fn lock(&self) -> impl DerefMut<Target = Checkers> {
         let mut checkers = self.checkers.lock();
         checkers.set_time(world::elapsed());
         checkers
     }
 
-    /// Asks the checkers, or tells them something that violates nothing.
-    pub(super) fn note<T>(&self, f: impl FnOnce(&mut Checkers) -> T) -> T {
+    /// Calls `f` with the checkers, either to query them or to record an event that cannot violate
+    /// a property.
+    pub(super) fn with_checkers<T>(&self, f: impl FnOnce(&mut Checkers) -> T) -> T {
         f(&mut self.lock())
     }
 
-    /// Tells the checkers something; a violation ends the test.
-    pub(super) fn with(&self, f: impl FnOnce(&mut Checkers) -> SafetyResult) {
-        let (verdict, elected, warnings) =
-            self.note(|it| (f(it), it.take_elected(), it.take_warnings()));
+    /// Records an event in the checkers by calling `f`, and ends the test if `f` returns a
+    /// violation. Also reports new warnings, and adds newly elected leaders to the trace.
+    pub(super) fn check_event(&self, f: impl FnOnce(&mut Checkers) -> SafetyResult) {
+        let (verdict, elected, warnings) = self.with_checkers(|checkers| {
+            (f(checkers), checkers.take_elected(), checkers.take_warnings())
+        });
         for warning in warnings {
             self.warn(warning);
-            for lead in self.note(|checkers| checkers.leads_so_far()) {
+            for lead in self.with_checkers(|checkers| checkers.leads_so_far()) {
                 self.ctx.add_lead(lead);
             }
         }
         for (server, term) in elected {
             let text = format_args!("server {server} leads term {term}");
-            labrt::trace::emit(TraceEvent::Leader, self.lane(server), term, text);
+            labrt::trace::emit(TraceEvent::Leader, self.trace_id(server), term, text);
         }
         verdict.unwrap_or_else(|violation| self.fail(&violation));
     }
 
-    /// Ends the test with `violation` and the events that led to it.
+    /// Fails the test with `violation` and the events that led to the violation.
     pub(super) fn fail(&self, violation: &Violation) -> ! {
         let mut failure = self.lock().failure(violation);
-        failure.message = self.in_group(failure.message);
+        failure.message = self.prefix_with_group(failure.message);
         self.ctx.fail(failure)
     }
 
     pub(super) fn warn(&self, warning: String) {
-        self.ctx.warn(self.in_group(warning));
+        self.ctx.warn(self.prefix_with_group(warning));
     }
 
-    /// Says which group `message` is about, if the cluster has several.
-    fn in_group(&self, message: String) -> String {
+    /// Prefixes `message` with the name of this Raft group, if the cluster has other servers too.
+    fn prefix_with_group(&self, message: String) -> String {
         let Some((name, servers)) = &self.group else { return message };
         let (first, last) = (servers.start, servers.end - 1);
-        let key = format!("its servers 0 to {} are {first} to {last} in the log", last - first);
-        format!("in group {name} ({key}), {message}")
+        let id_mapping =
+            format!("its servers 0 to {} are {first} to {last} in the log", last - first);
+        format!("in group {name} ({id_mapping}), {message}")
     }
 
     pub(super) fn compacts(&self) -> bool {
         self.checkers.lock().compacts()
     }
 
-    /// How closely the run was watched so far.
+    /// Returns, for each property, the number of checks so far. If a property could not be
+    /// observed, its entry gives the reason.
     pub fn watched(&self) -> Vec<PropertyCheck> {
-        let watched = |raft_checkers::Watched { property, checks, hidden }| {
+        let to_property_check = |raft_checkers::Watched { property, checks, hidden }| {
             if !self.ctx.checkers() && (property.needs_votes() || property.needs_entries()) {
                 let reason = "the traffic was not watched".to_owned();
                 return PropertyCheck::new(property.name(), checks, Some(reason));
             }
             PropertyCheck::unless_hidden(property.name(), checks, hidden)
         };
-        let all = self.checkers.try_lock().map_or_else(Vec::new, |checkers| checkers.watched());
-        all.into_iter().map(watched).collect()
+        let properties =
+            self.checkers.try_lock().map_or_else(Vec::new, |checkers| checkers.watched());
+        properties.into_iter().map(to_property_check).collect()
     }
 
-    /// In how many of `terms` `server` has asked for votes; none where that cannot be known.
-    pub(super) fn stood_in(&self, server: ServerId, terms: RangeInclusive<Term>) -> Option<u64> {
+    /// Returns the number of `terms` in which `server` has requested votes, or `None` if that
+    /// cannot be determined.
+    pub(super) fn count_candidacies(
+        &self,
+        server: ServerId,
+        terms: RangeInclusive<Term>,
+    ) -> Option<u64> {
         self.lock().stood_in(server, terms)
     }
 
-    /// The server that was elected last, as far as that server may lead still.
+    /// Returns the most recently elected leader and its term. Returns `None` if that server has
+    /// since crashed or shown a later term.
     pub(super) fn latest_winner(&self) -> Option<(ServerId, Term)> {
         self.lock().latest_winner()
     }
 
-    /// How `server`, which leads now, came to stand for election.
-    pub(super) fn why_it_stood(&self, server: ServerId) -> Option<String> {
+    /// Explains why `server`, the current leader, started its election. Returns `None` if the
+    /// reason is unknown.
+    pub(super) fn explain_candidacy(&self, server: ServerId) -> Option<String> {
         self.lock().why_it_stood(server)
     }
 
-    /// Names a server that has refused the leader of its own term for no reason in its log.
-    pub(super) fn refused_leader(&self) -> Option<String> {
+    /// Describes a server that has refused the leader of its current term, although its log gave no
+    /// reason to refuse. Returns `None` if there is no such server.
+    pub(super) fn describe_refused_leader(&self) -> Option<String> {
         self.lock().refused_leader(0)
     }
 
-    /// How long the leader of `term` has sent nothing, if that is long.
-    pub(super) fn silence_of_leader(&self, term: Term) -> Option<String> {
+    /// Describes how long the leader of `term` has sent no AppendEntries. Returns `None` unless the
+    /// silence is unusually long.
+    pub(super) fn describe_leader_silence(&self, term: Term) -> Option<String> {
         self.lock().silence_of_leader(term)
     }
 
-    /// The outcome of the elections after the last that somebody has won.
-    pub(super) fn elections_since_the_last_leader(&self) -> Option<String> {
+    /// Describes the outcome of the elections that were held since the last successful election.
+    pub(super) fn describe_failed_elections(&self) -> Option<String> {
         self.lock().elections_since_the_last_leader()
     }
 
-    /// Whether any server has asked whether it would be elected, before it stands.
-    pub(super) fn pre_votes(&self) -> bool {
+    /// Returns whether any server has sent a pre-vote request, which asks whether the server would
+    /// win an election.
+    pub(super) fn uses_pre_votes(&self) -> bool {
         self.lock().pre_votes()
     }
 
-    /// The leader, if it has heard of a later term and leads on.
-    pub(super) fn ignores_a_later_term(&self) -> Option<String> {
+    /// Describes the current leader if it has seen a later term but has not stepped down. Otherwise
+    /// returns `None`.
+    pub(super) fn describe_ignored_term(&self) -> Option<String> {
         self.lock().ignores_a_later_term()
     }
 
-    /// Why votes are out of sight, with the remedy; none while they are seen.
-    pub(super) fn hidden_votes(&self) -> Option<String> {
+    /// Returns the reason why the checkers cannot observe votes, and how to fix that. Returns
+    /// `None` if votes are observed.
+    pub(super) fn hidden_votes_reason(&self) -> Option<String> {
         self.lock().hidden_votes().map(str::to_owned)
     }
 
-    /// Counts the requests so far that were not read as those of the contract.
-    pub(super) fn other_requests(&self) -> u64 {
+    /// Returns the number of requests so far that were not recognized as one of the contract's
+    /// RPCs.
+    pub(super) fn unrecognized_requests(&self) -> u64 {
         self.lock().other_requests()
     }
 
-    /// Whether `command` is a blank entry's: no client has started it.
+    /// Returns whether `command` belongs to a blank (no-op) entry, which means that no client has
+    /// submitted it.
     pub(super) fn is_blank(&self, command: &Command) -> bool {
         self.lock().is_blank(command_hash(command))
     }
 
-    /// Whether the entry that can be committed at `index` is blank.
+    /// Returns whether the entry that can be committed at `index` is a blank (no-op) entry.
     pub(super) fn is_blank_at(&self, index: LogIndex) -> bool {
         self.lock().is_blank_at(index)
     }
 
-    /// Runs `start`, the call that gives `command` to `server`.
-    pub(super) fn submitting<T>(
+    /// Runs `start`, which submits `command` to `server`. Notifies the checkers before and after
+    /// the call.
+    pub(super) fn track_submission<T>(
         &self,
         server: ServerId,
         command: &Command,
@@ -187,37 +209,48 @@ impl Safety {
         started
     }
 
-    /// Waits until nobody looks into `server`, whose life is over.
+    /// Waits until all inspections of the state of `server` have finished. Call this when the
+    /// server's incarnation ends.
     pub(super) fn await_inspections(&self, server: ServerId) {
         self.inspections.wait(server);
     }
 
-    /// Looks into an open server, when that is due and it has not been killed.
-    pub(super) fn look(&self, life: Incarnation, inspector: &Inspector) {
-        let due = self.note(|it| it.lives(life).then(|| it.look_is_due(life.server)).flatten());
-        let Some(before) = due else { return };
-        let look = self.inspections.begin(life.server);
-        if !self.lock().lives(life) {
+    /// Reads and checks the internal state of a server. Does nothing unless the server exposes its
+    /// state, is still running, and is due for an inspection.
+    pub(super) fn inspect_if_due(&self, incarnation: Incarnation, inspector: &Inspector) {
+        let state_if_due = self.with_checkers(|checkers| {
+            checkers.lives(incarnation).then(|| checkers.look_is_due(incarnation.server)).flatten()
+        });
+        let Some(known_state) = state_if_due else { return };
+        let inspection = self.inspections.begin(incarnation.server);
+        if !self.lock().lives(incarnation) {
             return;
         }
-        let inside = inspector();
-        drop(look);
-        self.with(|checkers| match inside {
+        let internal_state = inspector();
+        drop(inspection);
+        self.check_event(|checkers| match internal_state {
             Some(Compacted { last_included_index: index, last_included_term: term, state })
-                if checkers.lives(life) =>
+                if checkers.lives(incarnation) =>
             {
-                checkers.inspected(life, before, Position { index, term }, &inner(&state))
+                checkers.inspected(
+                    incarnation,
+                    known_state,
+                    Position { index, term },
+                    &to_checker_state(&state),
+                )
             }
             _ => {
-                checkers.set_open(life, false);
+                checkers.set_open(incarnation, false);
                 Ok(())
             }
         });
     }
 }
 
-fn inner(state: &raft_api::State) -> Inner {
-    let seen = |entry: &raft_api::Entry| EntrySeen {
+/// Converts a server's state to the form that the checkers use, with each command replaced by its
+/// hash.
+fn to_checker_state(state: &raft_api::State) -> Inner {
+    let hash_entry = |entry: &raft_api::Entry| EntrySeen {
         term: entry.term,
         command: command_hash(&entry.command),
     };
@@ -225,9 +258,13 @@ fn inner(state: &raft_api::State) -> Inner {
         leads: state.role == Role::Leader,
         current_term: state.current_term,
         voted_for: state.voted_for,
-        log: state.log.iter().map(seen).collect(),
+        log: state.log.iter().map(hash_entry).collect(),
         commit_index: state.commit_index,
         last_applied: state.last_applied,
-        followers: state.followers.iter().map(|it| (it.id, it.match_index)).collect(),
+        followers: state
+            .followers
+            .iter()
+            .map(|follower| (follower.id, follower.match_index))
+            .collect(),
     }
 }

@@ -1,5 +1,7 @@
-//! Snapshots of tens of kilobytes, whose transfer is disturbed. A Raft that sends them in chunks
-//! (Figure 13) is stopped between two of these; any other, between a snapshot and its reply.
+//! Tests interrupted transfers of snapshots of tens of kilobytes.
+//!
+//! If the Raft sends snapshots in chunks (Figure 13), the transfer is paused between two chunks.
+//! Otherwise it is paused between the snapshot and its reply.
 
 use labkit::cluster::{Hold, Messages};
 use labkit::{Result, Test};
@@ -10,9 +12,9 @@ use raft_api::{INSTALL_SNAPSHOT, ServerId};
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 
-use super::{EVERY, UNWEIGHTED, next_snapshot, rounds, setup};
+use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, run_rounds, snapshot_setup};
 use crate::agree::random_command;
-use crate::limits::AGREE;
+use crate::limits::AGREE_TIMEOUT;
 use crate::{Cluster, election_time, on_cluster};
 
 pub(super) const BIG_SNAPSHOTS: Test = Test {
@@ -25,15 +27,15 @@ pub(super) const BIG_SNAPSHOTS: Test = Test {
         "3. Let the transfer go on, and agree on three servers",
     ],
     time_limit_s: 300.0,
-    run: |ctx| on_cluster(ctx, setup(3, EVERY), big_snapshots),
-    ..UNWEIGHTED
+    run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), big_snapshots),
+    ..UNWEIGHTED_TEST
 };
 
-/// Long enough for a message to arrive and be handled.
-const DELIVERY: Duration = Duration::from_millis(10);
+/// Time that is long enough for a message to arrive and be handled.
+const DELIVERY_TIME: Duration = Duration::from_millis(10);
 
-/// A transfer that stands still, since the follower's replies are held.
-struct Transfer<'a> {
+/// A snapshot transfer that is paused, because the test holds back the follower's replies.
+struct PausedTransfer<'a> {
     cluster: &'a Cluster,
     leader: ServerId,
     follower: ServerId,
@@ -41,79 +43,84 @@ struct Transfer<'a> {
 }
 
 fn big_snapshots(cluster: &Cluster) -> Result {
-    let disturbances: [fn(&Transfer<'_>) -> Result; 5] = [
-        |it| it.cluster.restart(it.follower),
-        |it| it.take_newer_snapshot(),
-        |it| it.deliver_a_chunk_of_the_snapshot_before(),
-        |it| it.repeat_a_chunk(),
-        |it| it.take_newer_snapshot().and_then(|()| it.cluster.restart(it.leader)),
+    let disturbances: [fn(&PausedTransfer<'_>) -> Result; 5] = [
+        |transfer| transfer.cluster.restart(transfer.follower),
+        |transfer| transfer.take_newer_snapshot(),
+        |transfer| transfer.deliver_outdated_chunk(),
+        |transfer| transfer.repeat_a_chunk(),
+        |transfer| {
+            transfer.take_newer_snapshot().and_then(|()| transfer.cluster.restart(transfer.leader))
+        },
     ];
-    // Small enough to be quick, and large enough for two chunks of 64 KiB.
+    // The smaller snapshot size keeps the test fast. The larger size needs two chunks even if a
+    // chunk has 64 KiB.
     let bytes = if labrt::rand::rng().random_bool(0.5) { 20_000 } else { 70_000 };
     cluster.agree(Digest::resize(bytes), 3)?;
-    rounds(cluster, disturbances.len() as u32, |round| {
+    run_rounds(cluster, disturbances.len() as u32, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
         let follower = cluster.after(leader, 1);
         cluster.crash(follower);
-        cluster.submit_any(leader, EVERY);
+        cluster.submit_any(leader, SNAPSHOT_INTERVAL);
         cluster.agree_on_any(2)?;
         cluster.take_sent_snapshots();
         let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
         cluster.restart(follower)?;
         let has_begun = replies.wait_for(1, election_time());
-        cluster.steered_into("big snapshots arrive whole", has_begun);
+        cluster.record_reached("big snapshots arrive whole", has_begun);
 
         cluster.step(2);
-        let transfer = Transfer { cluster, leader, follower, replies };
+        let transfer = PausedTransfer { cluster, leader, follower, replies };
         disturbances[round as usize - 1](&transfer)?;
 
         cluster.step(3);
         transfer.replies.release();
-        // A Raft may send one small chunk for each heartbeat.
-        cluster.agree_within(random_command(), 3, 5 * AGREE.time()).map(drop)
+        // Allow extra time, because a Raft may send only one small chunk per heartbeat.
+        cluster.agree_within(random_command(), 3, 5 * AGREE_TIMEOUT.time()).map(drop)
     })
 }
 
-impl Transfer<'_> {
-    /// Lets the leader take its next snapshot, quickly enough that nobody starts an election.
+impl PausedTransfer<'_> {
+    /// Makes the leader take its next snapshot, quickly enough that no server starts an election.
     #[expect(clippy::unnecessary_wraps, reason = "other disturbances can fail")]
     fn take_newer_snapshot(&self) -> Result {
         let Self { cluster, leader, follower, .. } = *self;
-        let snapshot = next_snapshot(cluster.applied().progress()[leader]);
+        let snapshot_index = next_snapshot_index(cluster.applied().progress()[leader]);
         cluster.cut(leader, follower);
-        cluster.submit_any(leader, EVERY);
-        cluster.reaches(leader, snapshot, election_time());
-        thread::sleep(DELIVERY);
+        cluster.submit_any(leader, SNAPSHOT_INTERVAL);
+        cluster.wait_until_applied(leader, snapshot_index, election_time());
+        thread::sleep(DELIVERY_TIME);
         cluster.heal_links();
         Ok(())
     }
 
-    /// Delays the second chunk until the first of a newer snapshot has arrived.
-    fn deliver_a_chunk_of_the_snapshot_before(&self) -> Result {
+    /// Delays the second chunk of the snapshot until the first chunk of a newer snapshot has
+    /// arrived.
+    fn deliver_outdated_chunk(&self) -> Result {
         let requests = Messages::requests().to(self.follower).method(INSTALL_SNAPSHOT);
-        let late = self.cluster.hold(requests.at_most(1));
+        let late_chunk = self.cluster.hold(requests.at_most(1));
         self.replies.release_oldest();
-        late.wait_for(1, election_time() / 4);
-        late.stop();
+        late_chunk.wait_for(1, election_time() / 4);
+        late_chunk.stop();
         self.take_newer_snapshot()?;
         self.replies.wait_for(self.replies.count() + 1, election_time() / 4);
-        late.release();
-        thread::sleep(DELIVERY);
+        late_chunk.release();
+        thread::sleep(DELIVERY_TIME);
         Ok(())
     }
 
-    /// Lets a second chunk arrive, and then one of the two again.
+    /// Lets a second chunk of the snapshot arrive, and then delivers one of the last two chunks
+    /// again.
     #[expect(clippy::unnecessary_wraps, reason = "other disturbances can fail")]
     fn repeat_a_chunk(&self) -> Result {
         self.replies.release_oldest();
         self.replies.wait_for(1, election_time() / 4);
         let requests = self.cluster.take_sent_snapshots();
         let latest = &requests[requests.len().saturating_sub(2)..];
-        if let Some(sent) = latest.choose(&mut labrt::rand::rng()) {
-            self.cluster.repeat(sent.clone());
+        if let Some(request) = latest.choose(&mut labrt::rand::rng()) {
+            self.cluster.repeat(request.clone());
         }
-        thread::sleep(DELIVERY);
+        thread::sleep(DELIVERY_TIME);
         Ok(())
     }
 }

@@ -1,7 +1,8 @@
-//! Snapshots and their replies arrive late, or meet a log that conflicts.
+//! Tests snapshots and snapshot replies that arrive late, and snapshots that conflict with the
+//! follower's log.
 //!
-//! The next AppendEntries repairs most of what a wrong InstallSnapshot does. These tests hold it
-//! back until the damage shows to the checkers.
+//! The next AppendEntries repairs most of the damage that an incorrect InstallSnapshot handler
+//! does. These tests therefore hold back AppendEntries until the checkers can see the damage.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,15 +14,15 @@ use labrt::time::Duration;
 use raft_api::compacting::Compaction;
 use raft_api::{APPEND_ENTRIES, INSTALL_SNAPSHOT, ServerId};
 
-use super::{EVERY, UNWEIGHTED, next_snapshot, setup};
-use crate::steering::DELIVERY;
+use super::{SNAPSHOT_INTERVAL, UNWEIGHTED_TEST, next_snapshot_index, snapshot_setup};
+use crate::steering::DELIVERY_TIME;
 use crate::{Cluster, election_time, filters, on_cluster};
 
-/// Entries that a log has after the last index of a snapshot.
-const BEYOND: u64 = 3;
+/// Number of entries that the tests add to a log after the last index of a snapshot.
+const EXTRA_ENTRIES: u64 = 3;
 
-/// Long enough for a leader to send a heartbeat.
-fn heartbeat() -> Duration {
+/// Returns a time that is long enough for a leader to send a heartbeat.
+fn heartbeat_wait() -> Duration {
     election_time() / 4
 }
 
@@ -35,71 +36,76 @@ pub(super) const LATE_SNAPSHOTS: Test = Test {
         "3. Hold back AppendEntries until an election shows the follower's log",
         "4. Agree on three servers",
     ],
-    run: |ctx| on_cluster(ctx, setup(3, EVERY), late_snapshots),
-    ..UNWEIGHTED
+    run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), late_snapshots),
+    ..UNWEIGHTED_TEST
 };
 
 fn late_snapshots(cluster: &Cluster) -> Result {
-    cluster.steer("entries after a late snapshot stay", 3, |round| {
+    cluster.run_until_reached("entries after a late snapshot stay", 3, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
         let follower = cluster.after(leader, 1);
         cluster.start_without_snapshots(follower)?;
         cluster.connect(follower);
         let index = cluster.agree_on_any(3)?;
-        let snapshot = next_snapshot(index);
+        let snapshot_index = next_snapshot_index(index);
         let replies = |from| Messages::replies().from(from).method(APPEND_ENTRIES);
-        // A leader that does not wait for replies sends a snapshot only after a refusal.
-        let late = if round > 3 { filters::entries().to(follower) } else { replies(follower) };
-        let acknowledgements = cluster.hold(late);
-        let third = cluster.third(leader, follower);
-        let last_replies = filters::acknowledgements(snapshot).from(third);
-        let majority =
+        // A leader that does not wait for replies sends a snapshot only after a refusal. To cause a
+        // refusal, the rounds after the third hold back the entries instead of the replies.
+        let delayed_messages =
+            if round > 3 { filters::nonempty_appends().to(follower) } else { replies(follower) };
+        let acknowledgements = cluster.hold(delayed_messages);
+        let third = cluster.third_server(leader, follower);
+        let last_replies = filters::acknowledgements(snapshot_index).from(third);
+        let third_replies =
             cluster.hold(if cluster.pre_votes() { last_replies } else { replies(third) });
         let term = cluster.term_of(leader);
-        cluster.submit_any(leader, (snapshot - index) as usize);
+        cluster.submit_any(leader, (snapshot_index - index) as usize);
         if cluster.pre_votes() {
-            // A follower that has lost entries gets a pre-vote only from one that lacks them, too.
-            majority.wait_for(1, heartbeat());
+            // Keep the last entries from the third server. A follower that has wrongly dropped
+            // these entries gets a pre-vote only from a server that also lacks them.
+            third_replies.wait_for(1, heartbeat_wait());
             cluster.cut(leader, third);
         }
-        cluster.submit_any(leader, BEYOND as usize);
-        thread::sleep(heartbeat());
+        cluster.submit_any(leader, EXTRA_ENTRIES as usize);
+        thread::sleep(heartbeat_wait());
 
         cluster.step(2);
         let requests = |method| cluster.hold(Messages::requests().to(follower).method(method));
-        let (is_reached, repairs) = if round == 1 {
-            // The follower does not know yet that the snapshot's entries are committed.
-            let repairs = requests(APPEND_ENTRIES);
-            majority.release();
-            let is_installed = cluster.reaches(follower, snapshot, heartbeat());
+        let (is_reached, held_appends) = if round == 1 {
+            // In this round, the snapshot arrives before the follower knows that the snapshot's
+            // entries are committed.
+            let held_appends = requests(APPEND_ENTRIES);
+            third_replies.release();
+            let is_installed =
+                cluster.wait_until_applied(follower, snapshot_index, heartbeat_wait());
             acknowledgements.release();
-            (is_installed, repairs)
+            (is_installed, held_appends)
         } else {
             let snapshots = requests(INSTALL_SNAPSHOT);
-            majority.release();
-            let is_sent = snapshots.wait_for(1, heartbeat());
+            third_replies.release();
+            let is_sent = snapshots.wait_for(1, heartbeat_wait());
             acknowledgements.release();
-            cluster.reaches(follower, snapshot + BEYOND, heartbeat());
+            cluster.wait_until_applied(follower, snapshot_index + EXTRA_ENTRIES, heartbeat_wait());
             if round == 3 {
                 cluster.start_without_snapshots(follower)?;
             }
-            let repairs = requests(APPEND_ENTRIES);
+            let held_appends = requests(APPEND_ENTRIES);
             snapshots.release();
-            thread::sleep(DELIVERY);
+            thread::sleep(DELIVERY_TIME);
             cluster.connect(follower);
-            (is_sent, repairs)
+            (is_sent, held_appends)
         };
 
         cluster.step(3);
-        let is_shown = cluster.await_election(follower, term);
-        repairs.discard();
+        let is_log_shown = cluster.await_election(follower, term);
+        held_appends.discard();
         cluster.heal_links();
 
         cluster.step(4);
         cluster.agree_on_any(3)?;
         cluster.restart(follower)?;
-        cluster.agree_on_any(3).map(|_| is_reached && is_shown)
+        cluster.agree_on_any(3).map(|_| is_reached && is_log_shown)
     })
 }
 
@@ -113,55 +119,58 @@ pub(super) const CONFLICTING_LOGS: Test = Test {
         "3. Cut it off, or restart it, until it asks for votes and so shows its log",
         "4. Agree on three servers",
     ],
-    run: |ctx| on_cluster(ctx, setup(3, EVERY), conflicting_logs),
-    ..UNWEIGHTED
+    run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), conflicting_logs),
+    ..UNWEIGHTED_TEST
 };
 
 fn conflicting_logs(cluster: &Cluster) -> Result {
-    cluster.steer("a snapshot replaces a log that conflicts", 3, |round| {
+    cluster.run_until_reached("a snapshot replaces a log that conflicts", 3, |round| {
         cluster.step(1);
-        let old = cluster.one_leader()?;
+        let old_leader = cluster.one_leader()?;
         let index = cluster.agree_on_any(3)?;
-        // There is room for a new leader's blank entry before it.
-        let snapshot = next_snapshot(index + 2);
-        cluster.disconnect(old);
-        let beyond = if round == 2 { 0 } else { BEYOND };
-        cluster.submit_any(old, (snapshot + beyond - index) as usize);
-        let agreed = cluster.agree_on_any(2)?;
-        // The old leader gets no pre-vote if the others have an entry after the snapshot.
-        let last = if cluster.pre_votes() { snapshot } else { snapshot + 1 };
-        cluster.advance(last.saturating_sub(agreed + 1) as usize)?;
+        // Leave room for a new leader's blank (no-op) entry before the snapshot index.
+        let snapshot_index = next_snapshot_index(index + 2);
+        cluster.disconnect(old_leader);
+        let extra_entries = if round == 2 { 0 } else { EXTRA_ENTRIES };
+        cluster.submit_any(old_leader, (snapshot_index + extra_entries - index) as usize);
+        let agreed_index = cluster.agree_on_any(2)?;
+        // With pre-votes, stop at the snapshot index, because servers that have a later entry would
+        // not give the old leader a pre-vote.
+        let last_index = if cluster.pre_votes() { snapshot_index } else { snapshot_index + 1 };
+        cluster.advance_log(last_index.saturating_sub(agreed_index + 1) as usize)?;
 
         cluster.step(2);
         let is_sent = Arc::new(AtomicBool::new(false));
         let (sends, was_sent) = (Arc::clone(&is_sent), Arc::clone(&is_sent));
-        let to_old = |method| Messages::requests().to(old).method(method);
-        cluster.hold(to_old(INSTALL_SNAPSHOT).matching(move |_, _| {
+        let to_old_leader = |method| Messages::requests().to(old_leader).method(method);
+        cluster.hold(to_old_leader(INSTALL_SNAPSHOT).matching(move |_, _| {
             sends.store(true, Ordering::Relaxed);
             false
         }));
-        let repairs = cluster
-            .hold(to_old(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)));
-        cluster.connect(old);
-        let is_installed = cluster.reaches(old, snapshot, 2 * election_time());
+        let held_appends = cluster.hold(
+            to_old_leader(APPEND_ENTRIES).matching(move |_, _| was_sent.load(Ordering::Relaxed)),
+        );
+        cluster.connect(old_leader);
+        let is_installed =
+            cluster.wait_until_applied(old_leader, snapshot_index, 2 * election_time());
 
         cluster.step(3);
-        thread::sleep(DELIVERY);
-        cluster.disconnect(old);
+        thread::sleep(DELIVERY_TIME);
+        cluster.disconnect(old_leader);
         if round == 3 {
-            cluster.start(old)?;
+            cluster.start(old_leader)?;
         }
         if cluster.pre_votes() {
-            cluster.silence_all_but(old);
-            cluster.connect(old);
+            cluster.silence_all_but(old_leader);
+            cluster.connect(old_leader);
         }
-        let is_shown = cluster.await_election(old, cluster.latest_term());
+        let is_log_shown = cluster.await_election(old_leader, cluster.latest_term());
 
         cluster.step(4);
-        repairs.discard();
+        held_appends.discard();
         cluster.heal();
-        cluster.connect(old);
-        cluster.agree_on_any(3).map(|_| is_installed && is_shown)
+        cluster.connect(old_leader);
+        cluster.agree_on_any(3).map(|_| is_installed && is_log_shown)
     })
 }
 
@@ -175,8 +184,8 @@ pub(super) const OLD_TERMS: Test = Test {
         "3. Let it follow another leader, cut it off, and deliver the request again and again",
         "4. Agree on three servers",
     ],
-    run: |ctx| on_cluster(ctx, setup(3, EVERY), old_terms),
-    ..UNWEIGHTED
+    run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), old_terms),
+    ..UNWEIGHTED_TEST
 };
 
 fn old_terms(cluster: &Cluster) -> Result {
@@ -184,23 +193,23 @@ fn old_terms(cluster: &Cluster) -> Result {
     cluster.step(1);
     let server = cluster.after(cluster.one_leader()?, 1);
     cluster.crash(server);
-    cluster.advance(2 * EVERY)?;
+    cluster.advance_log(2 * SNAPSHOT_INTERVAL)?;
     cluster.restart(server)?;
     cluster.agree_on_any(3)?;
     let mut requests = cluster.take_sent_snapshots();
-    requests.retain(|sent| sent.to == server);
-    let deliver = || requests.iter().for_each(|sent| cluster.repeat(Sent::clone(sent)));
+    requests.retain(|request| request.to == server);
+    let deliver = || requests.iter().for_each(|request| cluster.repeat(Sent::clone(request)));
 
     cluster.step(2);
-    let is_elected = cluster.elect(server);
-    cluster.steered_into(PROPERTY, is_elected && !requests.is_empty());
+    let is_elected = cluster.try_elect(server);
+    cluster.record_reached(PROPERTY, is_elected && !requests.is_empty());
     if !is_elected {
         return Ok(());
     }
     cluster.agree_on_any(3)?;
     if let Some((term, true)) = cluster.state(server) {
         deliver();
-        thread::sleep(DELIVERY);
+        thread::sleep(DELIVERY_TIME);
         expect::check(cluster.state(server) != Some((term, false)), || {
             format!(
                 "an InstallSnapshot of an earlier term makes server {server}, leader of term \
@@ -215,17 +224,17 @@ fn old_terms(cluster: &Cluster) -> Result {
     if cluster.state(server).is_some_and(|(_, leads)| !leads) {
         cluster.servers().for_each(|from| cluster.cut(from, server));
         let ballots = cluster.hold(Messages::requests().from(server));
-        let patience = 5 * election_time();
-        let stands = (0..50).any(|_| {
+        let timeout = 5 * election_time();
+        let starts_election = (0..50).any(|_| {
             deliver();
-            ballots.wait_for(1, patience / 50)
+            ballots.wait_for(1, timeout / 50)
         });
-        expect::check(stands, || {
+        expect::check(starts_election, || {
             format!(
                 "an InstallSnapshot of an earlier term restarts the election timer of server \
                  {server}, which has heard no leader for {} s; it must change nothing (Figure 13, \
                  rule 1)",
-                patience.as_secs_f64()
+                timeout.as_secs_f64()
             )
         })?;
         ballots.discard();
@@ -245,27 +254,27 @@ pub(super) const LATE_REPLIES: Test = Test {
         "2. Let the leader take later snapshots; in round 2, let it lose and win an election",
         "3. Deliver the reply, restart the follower, and agree on three servers",
     ],
-    run: |ctx| on_cluster(ctx, setup(3, EVERY), late_replies),
-    ..UNWEIGHTED
+    run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), late_replies),
+    ..UNWEIGHTED_TEST
 };
 
 fn late_replies(cluster: &Cluster) -> Result {
-    cluster.steer("late replies to snapshots do no harm", 2, |round| {
+    cluster.run_until_reached("late replies to snapshots do no harm", 2, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
         let follower = cluster.after(leader, 1);
         cluster.crash(follower);
-        cluster.advance(EVERY)?;
+        cluster.advance_log(SNAPSHOT_INTERVAL)?;
         let replies = cluster.hold(Messages::replies().from(follower).method(INSTALL_SNAPSHOT));
         cluster.restart(follower)?;
         let mut is_reached = replies.wait_for(1, election_time());
         cluster.crash(follower);
 
         cluster.step(2);
-        cluster.advance(EVERY + 2)?;
+        cluster.advance_log(SNAPSHOT_INTERVAL + 2)?;
         if round == 2 {
-            for server in [cluster.third(leader, follower), leader] {
-                is_reached &= cluster.elect(server);
+            for server in [cluster.third_server(leader, follower), leader] {
+                is_reached &= cluster.try_elect(server);
                 cluster.agree_on_any(2)?;
             }
         }
@@ -279,9 +288,10 @@ fn late_replies(cluster: &Cluster) -> Result {
 }
 
 impl Cluster {
-    /// Starts `server`, disconnected, with a state machine that takes no snapshots in this life.
+    /// Starts `server` without connecting it. The state machine of this incarnation takes no
+    /// snapshots.
     fn start_without_snapshots(&self, server: ServerId) -> Result {
-        let never = Compaction { every: u64::MAX, repeats: false };
-        self.start_with(server, |birth| self.begin_compacting(birth, never))
+        let no_compaction = Compaction { every: u64::MAX, repeats: false };
+        self.start_with(server, |birth| self.start_compacting(birth, no_compaction))
     }
 }

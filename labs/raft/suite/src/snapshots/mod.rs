@@ -1,10 +1,10 @@
-//! Log compaction (§7). Each state machine takes a snapshot after every few commands, and each
-//! snapshot that it gets is checked against what was applied.
+//! Tests log compaction (§7 of the Raft paper). Each state machine takes a snapshot every few
+//! commands. Each snapshot that a state machine receives is checked against the applied commands.
 //!
-//! | module | what |
+//! | module | tests |
 //! | --- | --- |
-//! | `late` | snapshots and their replies arrive late, or meet a log that conflicts |
-//! | `big` | snapshots of tens of kilobytes, whose transfer is disturbed |
+//! | `late` | snapshots and their replies arrive late, or a snapshot conflicts with the log |
+//! | `big` | the transfer of a snapshot of tens of kilobytes is interrupted |
 
 mod big;
 mod late;
@@ -25,10 +25,10 @@ use crate::limits::STORED_BYTES;
 use crate::steering::wait_until;
 use crate::{Cluster, Demands, Setup, election_time, on_cluster};
 
-/// Commands between two snapshots.
-const EVERY: usize = 10;
+/// Default number of commands between two snapshots.
+const SNAPSHOT_INTERVAL: usize = 10;
 
-/// The suite.
+/// The `snapshots` suite, which tests log compaction and InstallSnapshot.
 pub const SUITE: Suite = Suite {
     id: "snapshots",
     title: "Log compaction and InstallSnapshot",
@@ -42,7 +42,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestLogStaysBoundedSnapshots",
             description: "What a server saves does not grow with the number of commands",
             steps: &["1. Agree on ten long commands", "2. Look at what each server has saved"],
-            run: |ctx| on_cluster(ctx, setup(3, EVERY), log_stays_bounded),
+            run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), log_stays_bounded),
             ..Test::DEFAULT
         },
         Test {
@@ -50,7 +50,11 @@ pub const SUITE: Suite = Suite {
             course_name: "TestFollowerCatchesUpSnapshots",
             description: "A server that was cut off goes on from the leader's snapshot",
             steps: ABSENCE_STEPS,
-            run: |ctx| on_cluster(ctx, setup(3, EVERY), |it| absences(it, Absence::Disconnected)),
+            run: |ctx| {
+                on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), |cluster| {
+                    catch_up_after_absence(cluster, Absence::Disconnected)
+                })
+            },
             ..Test::DEFAULT
         },
         Test {
@@ -58,7 +62,11 @@ pub const SUITE: Suite = Suite {
             course_name: "TestCrashesSnapshots",
             description: "A server that was down restores its own snapshot, and gets a later one",
             steps: ABSENCE_STEPS,
-            run: |ctx| on_cluster(ctx, setup(3, EVERY), |it| absences(it, Absence::Crashed)),
+            run: |ctx| {
+                on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), |cluster| {
+                    catch_up_after_absence(cluster, Absence::Crashed)
+                })
+            },
             ..Test::DEFAULT
         },
         Test {
@@ -66,7 +74,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestPartitionsSnapshots",
             description: "Snapshots replace what leaders of minorities have appended",
             steps: PARTITION_STEPS,
-            run: |ctx| on_cluster(ctx, setup(5, 4), partitions),
+            run: |ctx| on_cluster(ctx, snapshot_setup(5, 4), partitions),
             ..Test::DEFAULT
         },
         Test {
@@ -74,7 +82,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestUnreliableSnapshots",
             description: "Snapshots are lost and delayed, while servers crash and are cut off",
             steps: PARTITION_STEPS,
-            run: |ctx| on_cluster(ctx, setup(5, 4).unreliable(), unreliable),
+            run: |ctx| on_cluster(ctx, snapshot_setup(5, 4).unreliable(), partitions_with_restarts),
             ..Test::DEFAULT
         },
         Test {
@@ -86,7 +94,7 @@ pub const SUITE: Suite = Suite {
                 "2. Let a server take or install a snapshot, and crash it after one of its saves",
                 "3. Restart it, and agree on three servers",
             ],
-            run: |ctx| on_cluster(ctx, setup(3, 2), saved_together),
+            run: |ctx| on_cluster(ctx, snapshot_setup(3, 2), crash_between_saves),
             ..Test::DEFAULT
         },
         Test {
@@ -98,7 +106,7 @@ pub const SUITE: Suite = Suite {
                 "2. Agree on more commands, while each InstallSnapshot arrives again and again",
                 "3. Restart the follower, and agree on three servers",
             ],
-            run: old_and_repeated,
+            run: old_and_repeated_snapshots,
             ..Test::DEFAULT
         },
         Test {
@@ -106,7 +114,7 @@ pub const SUITE: Suite = Suite {
             course_name: "TestRestartAllSnapshots",
             description: "All servers restart from their snapshots at once",
             steps: &["1. Agree on some commands", "2. Crash all servers, restart them, and agree"],
-            run: |ctx| on_cluster(ctx, setup(3, EVERY), restart_all),
+            run: |ctx| on_cluster(ctx, snapshot_setup(3, SNAPSHOT_INTERVAL), restart_all),
             ..Test::DEFAULT
         },
         late::LATE_SNAPSHOTS,
@@ -114,25 +122,27 @@ pub const SUITE: Suite = Suite {
         late::OLD_TERMS,
         late::LATE_REPLIES,
         big::BIG_SNAPSHOTS,
-        crate::explore::DRAWN_WITH_SNAPSHOTS,
+        crate::explore::RANDOM_SNAPSHOT_SCENARIOS,
     ],
     ..crate::DEFAULT
 };
 
-/// A test that is worth no points unless a course gives it some, so that a suite's total stays.
-const UNWEIGHTED: Test = Test { points: 0, ..Test::DEFAULT };
+/// Default settings for a test that is worth no points unless a course assigns some. Adding such a
+/// test does not change the suite's total.
+const UNWEIGHTED_TEST: Test = Test { points: 0, ..Test::DEFAULT };
 
-const fn setup(servers: usize, every: usize) -> Setup {
+const fn snapshot_setup(servers: usize, interval: usize) -> Setup {
     Setup {
         long_delays: false,
         demands: Demands::NONE,
-        compaction: Some(Compaction { every: every as u64, repeats: false }),
+        compaction: Some(Compaction { every: interval as u64, repeats: false }),
         ..Setup::comp385(servers)
     }
 }
 
-/// Plays `round` so many times, with its number from 1.
-fn rounds(cluster: &Cluster, count: u32, mut round: impl FnMut(u32) -> Result) -> Result {
+/// Calls `round` `count` times, with the round numbers from 1 to `count`. Stops at the first
+/// failure.
+fn run_rounds(cluster: &Cluster, count: u32, mut round: impl FnMut(u32) -> Result) -> Result {
     for number in 1..=count {
         cluster.ctx().round(number, count);
         round(number)?;
@@ -142,35 +152,37 @@ fn rounds(cluster: &Cluster, count: u32, mut round: impl FnMut(u32) -> Result) -
 }
 
 impl Cluster {
-    /// Starts about `count` commands at once, and agrees on one more on all connected servers.
-    fn advance(&self, count: usize) -> Result {
+    /// Submits `count` commands to the leader without waiting. Then waits until all connected
+    /// servers agree on one more command.
+    fn advance_log(&self, count: usize) -> Result {
         self.submit_any(self.one_leader()?, count);
         self.agree_on_any(self.connected().len()).map(drop)
     }
 
-    /// Waits until the state machine of `server` has reached `index`. Returns whether it did within
-    /// `timeout`.
-    fn reaches(&self, server: ServerId, index: LogIndex, timeout: Duration) -> bool {
+    /// Waits until the state machine of `server` has reached `index`. Returns `false` if `timeout`
+    /// expires first.
+    fn wait_until_applied(&self, server: ServerId, index: LogIndex, timeout: Duration) -> bool {
         wait_until(timeout, || self.applied().progress()[server] >= index)
     }
 
-    /// The first InstallSnapshot requests that have left since the last call.
+    /// Removes and returns the InstallSnapshot requests that were sent since the last call. If
+    /// there were many requests, only the earliest are recorded.
     fn take_sent_snapshots(&self) -> Vec<Sent> {
-        std::mem::take(&mut *self.lab().observers.snapshots.lock())
+        std::mem::take(&mut *self.lab().observers.snapshot_requests.lock())
     }
 }
 
-/// The first index after `index` at which state machines take a snapshot.
-fn next_snapshot(index: LogIndex) -> LogIndex {
-    (index + 1).next_multiple_of(EVERY as LogIndex)
+/// Returns the first index after `index` at which the state machines take a snapshot.
+fn next_snapshot_index(index: LogIndex) -> LogIndex {
+    (index + 1).next_multiple_of(SNAPSHOT_INTERVAL as LogIndex)
 }
 
 fn log_stays_bounded(cluster: &Cluster) -> Result {
     const LENGTH: usize = 500;
-    rounds(cluster, 15, |round| {
+    run_rounds(cluster, 15, |round| {
         cluster.step(1);
         let leader = cluster.one_leader()?;
-        for number in 0..EVERY {
+        for number in 0..SNAPSHOT_INTERVAL {
             let text = format!("{:x<LENGTH$}", format!("{round}.{number}"));
             cluster.submit(leader, &Command::from(text.as_str()));
         }
@@ -178,11 +190,12 @@ fn log_stays_bounded(cluster: &Cluster) -> Result {
 
         cluster.step(2);
         cluster.servers().try_for_each(|server| {
-            let (bytes, most) = (cluster.stored_bytes(server), STORED_BYTES.count());
-            expect::check(bytes as u64 <= most, || {
+            let (bytes, max_bytes) = (cluster.stored_bytes(server), STORED_BYTES.count());
+            expect::check(bytes as u64 <= max_bytes, || {
                 format!(
                     "server {server} does not discard its log: it has saved {bytes} bytes at index \
-                     {index}, more than {most}, with a snapshot every {EVERY} commands (§7)"
+                     {index}, more than {max_bytes}, with a snapshot every {SNAPSHOT_INTERVAL} \
+                     commands (§7)"
                 )
             })
         })
@@ -202,30 +215,33 @@ const ABSENCE_STEPS: &[&str] = &[
     "4. Disconnect another server, and agree on the two that are left",
 ];
 
-fn absences(cluster: &Cluster, absence: Absence) -> Result {
-    rounds(cluster, 4, |round| {
+fn catch_up_after_absence(cluster: &Cluster, absence: Absence) -> Result {
+    run_rounds(cluster, 4, |round| {
         cluster.step(1);
-        cluster.advance(EVERY)?;
-        let away = cluster.after(cluster.one_leader()?, round as usize % 2);
-        cluster.disconnect(away);
-        // A leader's log then goes beyond the snapshot that it will get.
-        cluster.submit_any(away, 4 * EVERY);
+        cluster.advance_log(SNAPSHOT_INTERVAL)?;
+        let absent_server = cluster.after(cluster.one_leader()?, round as usize % 2);
+        cluster.disconnect(absent_server);
+        // If the absent server was the leader, these commands make its log extend past the snapshot
+        // that it will receive.
+        cluster.submit_any(absent_server, 4 * SNAPSHOT_INTERVAL);
         if absence == Absence::Crashed {
-            cluster.crash(away);
+            cluster.crash(absent_server);
         }
 
         cluster.step(2);
-        cluster.advance(labrt::rand::rng().random_range(2 * EVERY..3 * EVERY))?;
+        cluster.advance_log(
+            labrt::rand::rng().random_range(2 * SNAPSHOT_INTERVAL..3 * SNAPSHOT_INTERVAL),
+        )?;
 
         cluster.step(3);
         if absence == Absence::Crashed {
-            cluster.start(away)?;
+            cluster.start(absent_server)?;
         }
-        cluster.connect(away);
+        cluster.connect(absent_server);
         cluster.agree_on_any(3)?;
 
         cluster.step(4);
-        let other = cluster.after(away, labrt::rand::rng().random_range(1..3));
+        let other = cluster.after(absent_server, labrt::rand::rng().random_range(1..3));
         cluster.disconnect(other);
         cluster.agree_on_any(2)?;
         cluster.connect(other);
@@ -239,20 +255,21 @@ const PARTITION_STEPS: &[&str] = &[
 ];
 
 fn partitions(cluster: &Cluster) -> Result {
-    churn(cluster, |_| Ok(()))
+    partition_repeatedly(cluster, |_| Ok(()))
 }
 
-fn unreliable(cluster: &Cluster) -> Result {
-    churn(cluster, |round| {
+fn partitions_with_restarts(cluster: &Cluster) -> Result {
+    partition_repeatedly(cluster, |round| {
         cluster.long_reordering(round % 4 == 0);
         cluster.restart(cluster.random_server())
     })
 }
 
-/// Partitions the cluster again and again, after a further `fault` each time.
-fn churn(cluster: &Cluster, fault: impl Fn(u32) -> Result) -> Result {
+/// Partitions the cluster at random in each of several rounds, and finally checks that the healed
+/// cluster agrees. `fault` injects an additional fault at the start of each round.
+fn partition_repeatedly(cluster: &Cluster, fault: impl Fn(u32) -> Result) -> Result {
     let mut rng = labrt::rand::rng();
-    rounds(cluster, 12, |round| {
+    run_rounds(cluster, 12, |round| {
         cluster.step(1);
         fault(round)?;
         let mut servers: Vec<ServerId> = cluster.servers().collect();
@@ -271,62 +288,65 @@ fn churn(cluster: &Cluster, fault: impl Fn(u32) -> Result) -> Result {
     cluster.agree_within(random_command(), 5, 20 * election_time()).map(drop)
 }
 
-fn saved_together(cluster: &Cluster) -> Result {
-    rounds(cluster, 8, |round| {
-        let (installs, nth) = (round % 2 == 0, round.div_ceil(2));
+fn crash_between_saves(cluster: &Cluster) -> Result {
+    run_rounds(cluster, 8, |round| {
+        let (is_install, nth) = (round % 2 == 0, round.div_ceil(2));
         cluster.step(1);
-        let behind = cluster.after(cluster.one_leader()?, 1);
-        cluster.crash(behind);
-        cluster.advance(3)?;
+        let lagging = cluster.after(cluster.one_leader()?, 1);
+        cluster.crash(lagging);
+        cluster.advance_log(3)?;
 
         cluster.step(2);
         let leader = cluster.one_leader()?;
-        let victim = if installs { behind } else { cluster.third(leader, behind) };
-        cluster.start(behind)?;
+        let victim = if is_install { lagging } else { cluster.third_server(leader, lagging) };
+        cluster.start(lagging)?;
         cluster.crash_after_save(&[victim], nth, election_time(), || {
-            if installs { cluster.connect(behind) } else { cluster.submit_any(leader, 2) }
+            if is_install { cluster.connect(lagging) } else { cluster.submit_any(leader, 2) }
         });
 
         cluster.step(3);
-        cluster.restart_and_ask(victim)?;
-        cluster.connect(behind);
+        cluster.restart_and_check_term(victim)?;
+        cluster.connect(lagging);
         cluster.agree_on_any(3).map(drop)
     })
 }
 
-fn old_and_repeated(ctx: &Context) -> Result {
-    let compaction = Some(Compaction { every: EVERY as u64, repeats: true });
-    on_cluster(ctx, Setup { compaction, ..setup(3, EVERY) }, |cluster| {
-        rounds(cluster, 2, |_| {
+fn old_and_repeated_snapshots(ctx: &Context) -> Result {
+    let compaction = Some(Compaction { every: SNAPSHOT_INTERVAL as u64, repeats: true });
+    on_cluster(ctx, Setup { compaction, ..snapshot_setup(3, SNAPSHOT_INTERVAL) }, |cluster| {
+        run_rounds(cluster, 2, |_| {
             cluster.step(1);
-            let behind = cluster.after(cluster.one_leader()?, 1);
-            cluster.crash(behind);
-            cluster.advance(2 * EVERY)?;
-            cluster.restart(behind)?;
+            let lagging = cluster.after(cluster.one_leader()?, 1);
+            cluster.crash(lagging);
+            cluster.advance_log(2 * SNAPSHOT_INTERVAL)?;
+            cluster.restart(lagging)?;
             cluster.agree_on_any(3)?;
 
             cluster.step(2);
             let snapshots = cluster.take_sent_snapshots();
-            // First with entries after the snapshot, and then with a later snapshot.
-            for count in [1, 2, EVERY] {
-                cluster.advance(count)?;
-                for sent in &snapshots {
-                    cluster.repeat(sent.clone());
+            // Deliver the old snapshots again, first when the follower has entries after them, and
+            // then when it has a newer snapshot.
+            for count in [1, 2, SNAPSHOT_INTERVAL] {
+                cluster.advance_log(count)?;
+                for request in &snapshots {
+                    cluster.repeat(request.clone());
                 }
             }
-            cluster.advance(1)?;
+            cluster.advance_log(1)?;
 
             cluster.step(3);
-            cluster.restart(behind)?;
+            cluster.restart(lagging)?;
             cluster.agree_on_any(3).map(drop)
         })
     })
 }
 
 fn restart_all(cluster: &Cluster) -> Result {
-    rounds(cluster, 6, |_| {
+    run_rounds(cluster, 6, |_| {
         cluster.step(1);
-        cluster.advance(labrt::rand::rng().random_range(EVERY / 2..2 * EVERY))?;
+        cluster.advance_log(
+            labrt::rand::rng().random_range(SNAPSHOT_INTERVAL / 2..2 * SNAPSHOT_INTERVAL),
+        )?;
 
         cluster.step(2);
         cluster.servers().for_each(|server| cluster.crash(server));

@@ -3,9 +3,10 @@
 use contracts::raft::{Entry, LogIndex, ServerId, Term};
 use serde::{Deserialize, Serialize};
 
-/// The persistent state. It only notes that it has changed; see [`take_change`](Self::take_change).
+/// The persistent state of a server. This type does no I/O. It only records that it has changed,
+/// and the caller saves the result of [`encode_if_changed`](Self::encode_if_changed).
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Durable {
+pub(crate) struct DurableState {
     term: Term,
     voted_for: Option<ServerId>,
     log: Vec<Entry>,
@@ -13,16 +14,17 @@ pub(crate) struct Durable {
     changed: bool,
 }
 
-impl Durable {
-    /// Exactly this state.
+impl DurableState {
+    /// Creates a persistent state with the given term, vote and log.
     pub(crate) fn new(term: Term, voted_for: Option<ServerId>, log: Vec<Entry>) -> Self {
         Self { term, voted_for, log, changed: true }
     }
 
-    /// The state that was stored; a new server's state when nothing was.
+    /// Decodes the persistent state from `bytes`. If `bytes` is empty, returns the state of a new
+    /// server.
     ///
     /// # Panics
-    /// When something else was stored.
+    /// Panics if `bytes` is not a valid encoded state.
     pub(crate) fn decode(bytes: &[u8]) -> Self {
         if bytes.is_empty() {
             return Self::default();
@@ -30,8 +32,8 @@ impl Durable {
         postcard::from_bytes(bytes).expect("the storage holds what a server saved")
     }
 
-    /// The bytes to store, if they have changed since this was last asked.
-    pub(crate) fn take_change(&mut self) -> Option<Vec<u8>> {
+    /// Returns the encoded state, or `None` if the state has not changed since the previous call.
+    pub(crate) fn encode_if_changed(&mut self) -> Option<Vec<u8>> {
         std::mem::take(&mut self.changed)
             .then(|| postcard::to_stdvec(self).expect("the state can be encoded"))
     }
@@ -44,12 +46,12 @@ impl Durable {
         self.voted_for
     }
 
-    /// The log; the entry at log index 1 comes first.
+    /// Returns all log entries. The first element is the entry at log index 1.
     pub(crate) fn entries(&self) -> &[Entry] {
         &self.log
     }
 
-    /// All entries from log index `first` on.
+    /// Returns the entries from log index `first` to the end of the log.
     pub(crate) fn entries_from(&self, first: LogIndex) -> &[Entry] {
         &self.log[first as usize - 1..]
     }
@@ -62,7 +64,8 @@ impl Durable {
         self.log.last().map_or(0, |entry| entry.term)
     }
 
-    /// The term at `index`; `None` past the end. The sentinel at 0 has term 0.
+    /// Returns the term of the entry at `index`, or `None` if `index` is past the end of the log.
+    /// Index 0 is a sentinel with term 0.
     pub(crate) fn term_at(&self, index: LogIndex) -> Option<Term> {
         if index == 0 {
             return Some(0);
@@ -70,14 +73,14 @@ impl Durable {
         self.log.get(index as usize - 1).map(|entry| entry.term)
     }
 
-    /// The first index of the term that `index` has.
+    /// Returns the index of the first entry that has the same term as the entry at `index`.
     pub(crate) fn start_of_term_at(&self, index: LogIndex) -> LogIndex {
         let term = self.term_at(index);
         (1..=index).rev().take_while(|i| self.term_at(*i) == term).last().unwrap_or(index)
     }
 
-    /// Enters a later term, with a new vote.
-    pub(crate) fn enter(&mut self, term: Term) {
+    /// Advances to the later term `term`, and clears the vote.
+    pub(crate) fn enter_term(&mut self, term: Term) {
         self.term = term;
         self.voted_for = None;
         self.changed = true;
@@ -93,7 +96,7 @@ impl Durable {
         self.changed = true;
     }
 
-    /// Lets `entries` take the place of whatever stands after `prev`.
+    /// Replaces all entries after index `prev` with `entries`.
     pub(crate) fn replace_after(&mut self, prev: LogIndex, entries: &[Entry]) {
         self.log.truncate(prev as usize);
         self.log.extend_from_slice(entries);

@@ -1,32 +1,33 @@
-//! The receiving side of replication (§5.3).
+//! The follower's side of log replication (§5.3).
 
 use contracts::raft::{AppendEntriesArgs, AppendEntriesReply, LogIndex};
 
 use crate::core::Core;
 
 impl Core {
-    /// Answers a leader.
+    /// Handles an AppendEntries request and returns the reply.
     pub(crate) fn append_entries(&mut self, args: &AppendEntriesArgs) -> AppendEntriesReply {
         let term = self.durable.term().max(args.term);
         if args.term < term {
             return AppendEntriesReply { term, success: false, next_index: 0 };
         }
         self.observe_term(args.term);
-        // A candidate of this term has lost it to the sender.
+        // If this server is a candidate in the same term, the sender has won the election.
         self.step_down();
         self.restart_timer();
 
-        if let Some(next_index) = self.conflict(args) {
+        if let Some(next_index) = self.conflict_hint(args) {
             return AppendEntriesReply { term, success: false, next_index };
         }
-        self.store(args);
+        self.store_entries(args);
         let last = args.prev_log_index + args.entries.len() as LogIndex;
         self.commit_index = self.commit_index.max(args.leader_commit.min(last));
         AppendEntriesReply { term, success: true, next_index: last + 1 }
     }
 
-    /// Where the leader should go on when this log does not hold the entry before the new ones.
-    fn conflict(&self, args: &AppendEntriesArgs) -> Option<LogIndex> {
+    /// Runs the log consistency check. Returns `None` if the log contains the entry before the new
+    /// entries. Otherwise returns the index from which the leader should retry.
+    fn conflict_hint(&self, args: &AppendEntriesArgs) -> Option<LogIndex> {
         match self.durable.term_at(args.prev_log_index) {
             None => Some(self.durable.last_index() + 1),
             Some(term) if term == args.prev_log_term => None,
@@ -34,17 +35,18 @@ impl Core {
         }
     }
 
-    /// Stores those entries that are not there yet. Nothing is deleted unless it differs: later
-    /// messages of the same leader may have overtaken this one.
-    fn store(&mut self, args: &AppendEntriesArgs) {
+    /// Stores the entries of the request that the log does not contain yet. The log is truncated
+    /// only at a conflicting entry, because newer requests from the same leader may have arrived
+    /// first.
+    fn store_entries(&mut self, args: &AppendEntriesArgs) {
         let indices = args.prev_log_index + 1..;
-        let known = indices
+        let stored_count = indices
             .zip(&args.entries)
             .take_while(|(index, entry)| self.durable.term_at(*index) == Some(entry.term))
             .count();
-        if known < args.entries.len() {
-            let prev = args.prev_log_index + known as LogIndex;
-            self.durable.replace_after(prev, &args.entries[known..]);
+        if stored_count < args.entries.len() {
+            let prev = args.prev_log_index + stored_count as LogIndex;
+            self.durable.replace_after(prev, &args.entries[stored_count..]);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The sending side of replication (§5.3, §5.4.2).
+//! The leader's side of log replication (§5.3, §5.4.2).
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, Command, Entry, LogIndex, ServerId, Started,
@@ -10,15 +10,15 @@ use crate::message::Request;
 use crate::progress::Progress;
 
 impl Core {
-    /// Becomes the leader of its term.
-    pub(crate) fn lead(&mut self) {
+    /// Makes this server the leader of its current term.
+    pub(crate) fn become_leader(&mut self) {
         debug!(server = self.me, term = self.durable.term(), "leads");
         let next = self.durable.last_index() + 1;
-        let new = |id: &ServerId| (*id, Progress::new(next, 0, self.now));
-        self.role = Role::Leader { followers: self.others.iter().map(new).collect() };
+        let create = |id: &ServerId| (*id, Progress::create(next, 0, self.now));
+        self.role = Role::Leader { followers: self.others.iter().map(create).collect() };
     }
 
-    /// Takes a client's command, as leader.
+    /// Appends a client's command to the log. Returns `None` if this server is not the leader.
     pub(crate) fn start(&mut self, command: Command) -> Option<Started> {
         if !self.is_leader() {
             return None;
@@ -29,26 +29,27 @@ impl Core {
         Some(Started { index: self.durable.last_index(), term })
     }
 
-    /// Sends whatever is due to followers.
-    pub(crate) fn send_due(&mut self) {
+    /// Queues an AppendEntries request for each follower whose next request is due.
+    pub(crate) fn send_due_appends(&mut self) {
         let (now, last) = (self.now, self.durable.last_index());
         let Role::Leader { followers } = &self.role else { return };
-        let is_due = |id: &ServerId| followers[id].due(last) <= now && self.may_call(*id);
-        let due: Vec<ServerId> = followers.keys().copied().filter(is_due).collect();
-        for id in due {
+        let is_due = |id: &ServerId| followers[id].due_at(last) <= now && self.may_call(*id);
+        let due_peers: Vec<ServerId> = followers.keys().copied().filter(is_due).collect();
+        for id in due_peers {
             if let Some(args) = self.next_append(id) {
                 self.send(id, Request::Append(args));
             }
         }
     }
 
-    /// The next message to `peer`: heartbeat and append are the same thing.
+    /// Builds the next AppendEntries request for `peer`, and records it as sent. A heartbeat is a
+    /// request without entries. Returns `None` if this server is not the leader.
     fn next_append(&mut self, peer: ServerId) -> Option<AppendEntriesArgs> {
         let Role::Leader { followers } = &mut self.role else { return None };
         let progress = followers.get_mut(&peer)?;
         let prev = progress.next - 1;
         let available = self.durable.entries_from(progress.next);
-        let count = progress.send(available.len(), self.now);
+        let count = progress.record_send(available.len(), self.now);
         Some(AppendEntriesArgs {
             term: self.durable.term(),
             leader_id: self.me,
@@ -59,7 +60,8 @@ impl Core {
         })
     }
 
-    /// Uses a reply, however old, to what was sent in this server's current leadership.
+    /// Handles the reply to an AppendEntries request. Even a late reply is used, if this server is
+    /// still the leader of the request's term.
     pub(crate) fn handle_append_reply(
         &mut self,
         from: ServerId,
@@ -70,24 +72,29 @@ impl Core {
         if reply.term != args.term {
             return;
         }
-        let Some(progress) = self.progress_in(args, from) else { return };
+        let Some(progress) = self.current_progress(args, from) else { return };
         if reply.success {
-            progress.accepted(args.prev_log_index + args.entries.len() as LogIndex);
+            progress.record_match(args.prev_log_index + args.entries.len() as LogIndex);
         } else {
-            progress.refused(args.prev_log_index, reply.next_index);
+            progress.record_rejection(args.prev_log_index, reply.next_index);
         }
         self.advance_commit();
     }
 
-    /// No reply will come to what was sent.
+    /// Handles an AppendEntries call that failed without a reply.
     pub(crate) fn handle_no_append_reply(&mut self, from: ServerId, args: &AppendEntriesArgs) {
-        if let Some(progress) = self.progress_in(args, from) {
-            progress.unanswered(args.prev_log_index + args.entries.len() as LogIndex);
+        if let Some(progress) = self.current_progress(args, from) {
+            progress.record_no_reply(args.prev_log_index + args.entries.len() as LogIndex);
         }
     }
 
-    /// The progress of `peer`, if this server still leads the term in which it sent `args`.
-    fn progress_in(&mut self, args: &AppendEntriesArgs, peer: ServerId) -> Option<&mut Progress> {
+    /// Returns the replication progress of `peer`, or `None` if this server is no longer the leader
+    /// of the term in which it sent `args`.
+    fn current_progress(
+        &mut self,
+        args: &AppendEntriesArgs,
+        peer: ServerId,
+    ) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader { followers } if args.term == self.durable.term() => {
                 followers.get_mut(&peer)
@@ -96,13 +103,15 @@ impl Core {
         }
     }
 
-    /// Commits the highest entry that a majority holds, if it is of this term.
+    /// Advances the commit index to the highest entry that a majority has stored, if that entry is
+    /// from the current term.
     pub(crate) fn advance_commit(&mut self) {
         let Role::Leader { followers } = &self.role else { return };
-        let mut held: Vec<LogIndex> = followers.values().map(|f| f.matched).collect();
-        held.push(self.durable.last_index());
-        held.sort_unstable_by(|a, b| b.cmp(a));
-        let index = held[self.majority() - 1];
+        let mut match_indices: Vec<LogIndex> =
+            followers.values().map(|follower| follower.matched).collect();
+        match_indices.push(self.durable.last_index());
+        match_indices.sort_unstable_by(|a, b| b.cmp(a));
+        let index = match_indices[self.majority() - 1];
         if self.durable.term_at(index) == Some(self.durable.term()) {
             self.commit_index = self.commit_index.max(index);
         }

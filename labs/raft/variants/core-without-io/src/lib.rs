@@ -1,21 +1,21 @@
-//! A Raft whose protocol is a pure state machine.
+//! A Raft implementation whose protocol logic is a pure state machine.
 //!
-//! The [`core`] is told what happened and when, and answers with what is to be done: save this,
-//! send that, apply those. It starts no thread, takes no lock, reads no clock and draws from a
-//! generator that it was given; the same events give the same actions. The [`shell`] holds the
-//! lock, waits for deadlines, and does what it is told.
+//! The [`core`] receives an event and the current time, and returns actions: persist state, send a
+//! request, or apply entries. The core does not spawn threads, take locks or read the clock. Its
+//! random number generator is seeded by the caller, so the same events produce the same actions.
+//! The [`shell`] holds the lock, waits for deadlines, and executes the actions.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
 //! | [`message`] | events and actions |
-//! | [`core`] | the state and its one entrance, `step` |
+//! | [`core`] | the protocol state and its single entry point, `step` |
 //! | [`voting`], [`following`], [`leading`] | elections, and both sides of replication |
-//! | [`progress`] | a leader's view of one follower |
+//! | [`progress`] | the leader's replication state for one follower |
 //! | [`durable`] | term, vote and log |
 //! | [`shell`] | lock, threads, network and storage |
-//! | [`server`] | the contract's trait |
-//! | [`internals`] | the core, opened for the white-box suite |
-//! | [`timing`] | periods and bounds |
+//! | [`server`] | implements the `Raft` trait |
+//! | [`internals`] | gives the white-box suite access to the core |
+//! | [`timing`] | timeouts and limits |
 
 mod core;
 mod durable;
@@ -29,7 +29,7 @@ mod shell;
 mod timing;
 mod voting;
 
-/// The submission.
+/// Returns this Raft implementation as a submission that the grader can test.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("core-without-io").open_raft::<server::Server>()
 }

@@ -1,55 +1,56 @@
-//! The core's input and output.
+//! The inputs (`Event`) and outputs (`Action`) of the protocol state machine.
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, ApplyMsg, Command, LogIndex, RequestVoteArgs,
     RequestVoteReply, ServerId, Started,
 };
 
-/// Something that has happened.
+/// An input to the protocol state machine.
 #[derive(Clone, Debug)]
 pub(crate) enum Event {
-    /// A deadline may have passed.
+    /// The timer fired, so an election or a heartbeat may be due.
     Tick,
-    /// A client wants a command to be agreed on.
+    /// A client submitted a command for replication.
     Start(Command),
-    /// A candidate asks for a vote.
+    /// A RequestVote request arrived from a candidate.
     RequestVote(RequestVoteArgs),
-    /// A leader sends entries.
+    /// An AppendEntries request arrived from a leader.
     AppendEntries(AppendEntriesArgs),
-    /// A request to `from` was answered, or never will be.
-    Answered { from: ServerId, exchange: Exchange },
-    /// The state machine has taken all entries up to this one.
+    /// A call to server `from` has finished, with or without a reply.
+    Answered { from: ServerId, exchange: RpcExchange },
+    /// The state machine has received all entries up to and including this index.
     Applied(LogIndex),
 }
 
-/// A request and the reply, if one came.
+/// A request and its reply. The reply is `None` if the call failed.
 #[derive(Clone, Debug)]
-pub(crate) enum Exchange {
+pub(crate) enum RpcExchange {
     Vote(RequestVoteArgs, Option<RequestVoteReply>),
     Append(AppendEntriesArgs, Option<AppendEntriesReply>),
 }
 
-/// Something to be done, in the order in which the actions are listed.
+/// A side effect that the protocol state machine requests. The caller must execute the actions of a
+/// step in order.
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
-    /// Make these bytes durable, before anything that follows.
+    /// Persist these bytes before executing any later action.
     Save(Vec<u8>),
-    /// Call a server, and tell what comes of it.
+    /// Send a request to a server, and report the result as `Event::Answered`.
     Send(ServerId, Request),
-    /// Hand these to the state machine, and tell when it has taken them.
+    /// Send these entries to the state machine, and report each delivery as `Event::Applied`.
     Apply(Vec<ApplyMsg>),
-    /// Answer whoever caused the event.
+    /// Return this response to the caller that triggered the event.
     Answer(Answer),
 }
 
-/// A request to another server.
+/// An RPC request to another server.
 #[derive(Clone, Debug)]
 pub(crate) enum Request {
     Vote(RequestVoteArgs),
     Append(AppendEntriesArgs),
 }
 
-/// An answer to whoever caused an event.
+/// The response to the client or server that triggered an event.
 #[derive(Clone, Debug)]
 pub(crate) enum Answer {
     Started(Option<Started>),

@@ -1,55 +1,65 @@
-//! A leader's view of one follower.
+//! The leader's replication state for one follower.
 //!
-//! Entries leave as soon as the follower is free: none are on their way to it, and it has answered
-//! since some were last lost. Otherwise it gets a message without entries each heartbeat, so a
-//! server that is gone is not sent the same entries again and again, and its first answer brings it
-//! all.
+//! The leader sends entries as soon as two conditions hold: no entries are in flight to the
+//! follower, and the follower has replied since entries were last lost. Otherwise the leader sends
+//! only empty heartbeats. This avoids resending the same entries to an unreachable server.
+//! Replication resumes with the first reply from that server.
 
 use contracts::raft::{LogIndex, ServerId};
 use labrt::time::Duration;
 
-use crate::timing::{HEARTBEAT, MAX_ENTRIES, PATIENCE};
+use crate::timing::{ACK_TIMEOUT, HEARTBEAT_INTERVAL, MAX_ENTRIES_PER_MESSAGE};
 
-/// A leader's knowledge of a follower (Figure 2, "Volatile state on leaders").
+/// The leader's replication state for one follower (Figure 2, "Volatile state on leaders").
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
+    /// Index of the next entry to send to the follower.
     pub(crate) next: LogIndex,
+    /// Highest log index that is known to be replicated on the follower.
     pub(crate) matched: LogIndex,
-    /// The last entry that is on its way, and when it is taken for lost.
+    /// Index of the last entry in flight to the follower, and the time at which the entries in
+    /// flight are considered lost.
     in_flight: Option<(LogIndex, Duration)>,
-    /// Whether it has answered since entries were last lost.
-    answers: bool,
-    /// When it is to hear of its leader again.
-    beat_at: Duration,
+    /// Whether the follower has replied since entries to it were last lost.
+    is_responsive: bool,
+    /// Time at which the next heartbeat to the follower is due.
+    next_heartbeat_at: Duration,
 }
 
 impl Progress {
-    /// Nothing was sent yet, so a message is due at once.
-    pub(crate) fn new(next: LogIndex, matched: LogIndex, now: Duration) -> Self {
-        Self { next, matched, in_flight: None, answers: true, beat_at: now }
+    /// Creates the replication state for a follower. The first request is due immediately.
+    pub(crate) fn create(next: LogIndex, matched: LogIndex, now: Duration) -> Self {
+        Self { next, matched, in_flight: None, is_responsive: true, next_heartbeat_at: now }
     }
 
-    /// When the next message is due, from a log that ends at `last`.
-    pub(crate) fn due(&self, last: LogIndex) -> Duration {
-        if self.next <= last && self.is_free() { Duration::ZERO } else { self.beat_at }
-    }
-
-    /// A message leaves. Returns how many entries it may carry, of `available` ones.
-    pub(crate) fn send(&mut self, available: usize, now: Duration) -> usize {
-        if self.in_flight.is_some_and(|(_, until)| now >= until) {
-            self.lose();
+    /// Returns the time at which the next request to the follower is due. `last` is the leader's
+    /// last log index.
+    pub(crate) fn due_at(&self, last: LogIndex) -> Duration {
+        if self.next <= last && self.can_send_entries() {
+            Duration::ZERO
+        } else {
+            self.next_heartbeat_at
         }
-        let count = if self.is_free() { available.min(MAX_ENTRIES) } else { 0 };
+    }
+
+    /// Records that a request is being sent to the follower. Returns how many of the `available`
+    /// entries the request may contain.
+    pub(crate) fn record_send(&mut self, available: usize, now: Duration) -> usize {
+        if self.in_flight.is_some_and(|(_, deadline)| now >= deadline) {
+            self.mark_entries_lost();
+        }
+        let count =
+            if self.can_send_entries() { available.min(MAX_ENTRIES_PER_MESSAGE) } else { 0 };
         if count > 0 {
-            self.in_flight = Some((self.next + count as LogIndex - 1, now + PATIENCE));
+            self.in_flight = Some((self.next + count as LogIndex - 1, now + ACK_TIMEOUT));
         }
-        self.beat_at = now + HEARTBEAT;
+        self.next_heartbeat_at = now + HEARTBEAT_INTERVAL;
         count
     }
 
-    /// It holds all entries up to `index`.
-    pub(crate) fn accepted(&mut self, index: LogIndex) {
-        self.answers = true;
+    /// Records that the follower has stored all entries up to `index`.
+    pub(crate) fn record_match(&mut self, index: LogIndex) {
+        self.is_responsive = true;
         self.matched = self.matched.max(index);
         self.next = self.next.max(self.matched + 1);
         if self.in_flight.is_some_and(|(last, _)| last <= self.matched) {
@@ -57,10 +67,11 @@ impl Progress {
         }
     }
 
-    /// It lacks the entry at `prev` and suggests to go on at `hint`. A refusal of what has matched
-    /// since, or that leads no further back, is old.
-    pub(crate) fn refused(&mut self, prev: LogIndex, hint: LogIndex) {
-        self.answers = true;
+    /// Records that the follower rejected a request because its log does not match at index `prev`.
+    /// `hint` is the follower's suggestion for the next index. The rejection is stale if `prev` has
+    /// matched since, or if it would not lower the next index.
+    pub(crate) fn record_rejection(&mut self, prev: LogIndex, hint: LogIndex) {
+        self.is_responsive = true;
         let next = hint.min(prev).max(self.matched + 1);
         if prev > self.matched && next < self.next {
             self.next = next;
@@ -68,24 +79,25 @@ impl Progress {
         }
     }
 
-    /// No answer comes to a message that ended with the entry at `last`.
-    pub(crate) fn unanswered(&mut self, last: LogIndex) {
+    /// Records that a request received no reply. `last` is the index of the last entry of that
+    /// request.
+    pub(crate) fn record_no_reply(&mut self, last: LogIndex) {
         if self.in_flight.is_some_and(|(in_flight, _)| in_flight == last) {
-            self.lose();
+            self.mark_entries_lost();
         }
     }
 
-    fn lose(&mut self) {
+    fn mark_entries_lost(&mut self) {
         self.in_flight = None;
-        self.answers = false;
+        self.is_responsive = false;
     }
 
-    fn is_free(&self) -> bool {
-        self.answers && self.in_flight.is_none()
+    fn can_send_entries(&self) -> bool {
+        self.is_responsive && self.in_flight.is_none()
     }
 
-    /// The contract's view of it.
-    pub(crate) fn describe(&self, id: ServerId) -> contracts::raft::Follower {
+    /// Converts this progress to the `Follower` type that the white-box suite reads.
+    pub(crate) fn to_follower(&self, id: ServerId) -> contracts::raft::Follower {
         contracts::raft::Follower { id, next_index: self.next, match_index: self.matched }
     }
 }

@@ -1,4 +1,4 @@
-//! The contract's server.
+//! Implements the `Raft` trait on top of `Shell` and `Core`.
 
 use std::sync::Arc;
 
@@ -9,11 +9,12 @@ use labrpc::Service;
 use rand::RngExt;
 
 use crate::core::Core;
-use crate::durable::Durable;
+use crate::durable::DurableState;
 use crate::message::{Answer, Event};
 use crate::shell::Shell;
 
-/// A server: turns calls into events, and answers back into what the contract wants.
+/// A Raft server. It converts each method call to an `Event`, and converts the resulting `Answer`
+/// to the method's return value.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) shell: Arc<Shell>,
@@ -23,22 +24,23 @@ impl Raft for Server {
     fn make(config: Config) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
         let others = (0..peers.len()).filter(|id| *id != me).collect();
-        let durable = Durable::decode(&persister.load());
+        let durable = DurableState::decode(&persister.load());
         let core = Core::new(me, others, durable, labrt::rand::rng().random());
         let (shell, batches) = Shell::new(core, persister, peers);
-        shell.run(batches, apply);
+        shell.spawn_threads(batches, apply);
         Arc::new(Self { shell })
     }
 
     fn start(&self, command: Command) -> Option<Started> {
-        match self.shell.tell(Event::Start(command)) {
+        match self.shell.handle_event(Event::Start(command)) {
             Some(Answer::Started(started)) => started,
             _ => None,
         }
     }
 
     fn state(&self) -> (Term, bool) {
-        let state = self.shell.core(|core| (core.durable.term(), core.is_leader()));
+        let state =
+            self.shell.with_core(|raft_core| (raft_core.durable.term(), raft_core.is_leader()));
         state.unwrap_or_default()
     }
 
@@ -46,14 +48,15 @@ impl Raft for Server {
         self.shell.kill();
     }
 
-    /// A killed server answers in term 0, which counts for nobody.
+    /// Returns the RPC handlers. A killed server replies with term 0, so its peers ignore the
+    /// reply.
     fn services(self: Arc<Self>) -> Vec<Service> {
         let voter = Arc::clone(&self.shell);
-        let request_vote = move |args| match voter.tell(Event::RequestVote(args)) {
+        let request_vote = move |args| match voter.handle_event(Event::RequestVote(args)) {
             Some(Answer::Vote(reply)) => reply,
             _ => RequestVoteReply { term: 0, vote_granted: false },
         };
-        let append_entries = move |args| match self.shell.tell(Event::AppendEntries(args)) {
+        let append_entries = move |args| match self.shell.handle_event(Event::AppendEntries(args)) {
             Some(Answer::Append(reply)) => reply,
             _ => AppendEntriesReply { term: 0, success: false, next_index: 0 },
         };

@@ -1,25 +1,26 @@
-//! Periods and bounds.
+//! Timeouts, intervals and size limits of this Raft implementation.
 
 use std::ops::RangeInclusive;
 
 use labrt::time::Duration;
 
-/// A server that hears of no leader for a time drawn from here stands for election (§5.2).
+/// Range of the random election timeout (§5.2). A server starts an election if no leader contacts
+/// it within the timeout.
 pub(crate) const ELECTION_TIMEOUT: RangeInclusive<Duration> =
     Duration::from_millis(350)..=Duration::from_millis(750);
 
-/// A follower hears of its leader at least this often.
-pub(crate) const HEARTBEAT: Duration = Duration::from_millis(105);
+/// Maximum time between two requests from the leader to a follower.
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(105);
 
-/// Entries that were not acknowledged for this long are taken for lost.
-pub(crate) const PATIENCE: Duration = Duration::from_millis(250);
+/// Time after which unacknowledged entries are considered lost.
+pub(crate) const ACK_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// The most entries in one message.
-pub(crate) const MAX_ENTRIES: usize = 2_000;
+/// Maximum number of entries in one AppendEntries request.
+pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 2_000;
 
-/// The most entries that the state machine is given at once.
-pub(crate) const MAX_APPLY: usize = 100;
+/// Maximum number of entries in one batch for the state machine.
+pub(crate) const MAX_APPLY_BATCH: usize = 100;
 
-/// The most calls to one server that wait for an answer. A call may hang for 7 s, which are 67
-/// heartbeats.
-pub(crate) const MAX_CALLS: usize = 100;
+/// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 67
+/// heartbeat intervals.
+pub(crate) const MAX_OUTSTANDING_CALLS: usize = 100;

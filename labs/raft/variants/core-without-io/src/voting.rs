@@ -1,4 +1,4 @@
-//! Elections: voters and candidates (§5.2, §5.4.1).
+//! Leader election, for both voters and candidates (§5.2, §5.4.1).
 
 use contracts::raft::{RequestVoteArgs, RequestVoteReply, ServerId, Term};
 use tracing::debug;
@@ -7,15 +7,16 @@ use crate::core::{Core, Role};
 use crate::message::Request;
 
 impl Core {
-    /// A request or reply of a later term makes this server a follower in it (§5.1).
+    /// Advances to `term` and becomes a follower, if `term` is newer than the current term (§5.1).
     pub(crate) fn observe_term(&mut self, term: Term) {
         if term > self.durable.term() {
-            self.durable.enter(term);
+            self.durable.enter_term(term);
             self.step_down();
         }
     }
 
-    /// Becomes a follower. As long as it led, its timer stood still.
+    /// Makes this server a follower. A former leader restarts its election timer, because the timer
+    /// does not run on a leader.
     pub(crate) fn step_down(&mut self) {
         if self.is_leader() {
             self.restart_timer();
@@ -23,10 +24,10 @@ impl Core {
         self.role = Role::Follower;
     }
 
-    /// Answers a candidate.
+    /// Handles a RequestVote request and returns the reply.
     pub(crate) fn request_vote(&mut self, args: &RequestVoteArgs) -> RequestVoteReply {
         self.observe_term(args.term);
-        let vote_granted = args.term == self.durable.term() && self.accepts(args);
+        let vote_granted = args.term == self.durable.term() && self.may_vote_for(args);
         if vote_granted {
             self.durable.vote_for(args.candidate_id);
             self.restart_timer();
@@ -34,22 +35,25 @@ impl Core {
         RequestVoteReply { term: self.durable.term(), vote_granted }
     }
 
-    /// One vote a term, and only for a log at least as up to date as this server's.
-    fn accepts(&self, args: &RequestVoteArgs) -> bool {
+    /// Returns whether this server may vote for the candidate. The server must not have voted for
+    /// another candidate in this term. The candidate's log must be at least as up to date as the
+    /// local log.
+    fn may_vote_for(&self, args: &RequestVoteArgs) -> bool {
         let vote = self.durable.voted_for();
-        let theirs = (args.last_log_term, args.last_log_index);
-        let ours = (self.durable.last_term(), self.durable.last_index());
-        vote.is_none_or(|candidate| candidate == args.candidate_id) && theirs >= ours
+        let candidate_log_end = (args.last_log_term, args.last_log_index);
+        let local_log_end = (self.durable.last_term(), self.durable.last_index());
+        vote.is_none_or(|candidate| candidate == args.candidate_id)
+            && candidate_log_end >= local_log_end
     }
 
-    /// Stands for election in a new term.
-    pub(crate) fn stand(&mut self) {
-        self.durable.enter(self.durable.term() + 1);
+    /// Starts an election in a new term.
+    pub(crate) fn start_election(&mut self) {
+        self.durable.enter_term(self.durable.term() + 1);
         self.durable.vote_for(self.me);
         self.restart_timer();
         self.role = Role::Candidate { votes: [self.me].into() };
         debug!(server = self.me, term = self.durable.term(), "stands for election");
-        let ballot = RequestVoteArgs {
+        let request = RequestVoteArgs {
             term: self.durable.term(),
             candidate_id: self.me,
             last_log_index: self.durable.last_index(),
@@ -57,13 +61,13 @@ impl Core {
         };
         for peer in self.others.clone() {
             if self.may_call(peer) {
-                self.send(peer, Request::Vote(ballot.clone()));
+                self.send(peer, Request::Vote(request.clone()));
             }
         }
         self.lead_if_elected();
     }
 
-    /// Counts a vote, in the term for which it was given.
+    /// Handles a RequestVote reply. A vote is counted only in the term for which it was granted.
     pub(crate) fn handle_vote_reply(
         &mut self,
         from: ServerId,
@@ -72,9 +76,9 @@ impl Core {
     ) {
         self.observe_term(reply.term);
         let term = self.durable.term();
-        let counts = reply.vote_granted && args.term == term && reply.term == term;
+        let is_valid_vote = reply.vote_granted && args.term == term && reply.term == term;
         if let Role::Candidate { votes } = &mut self.role
-            && counts
+            && is_valid_vote
         {
             votes.insert(from);
             self.lead_if_elected();
@@ -85,7 +89,7 @@ impl Core {
         if let Role::Candidate { votes } = &self.role
             && votes.len() >= self.majority()
         {
-            self.lead();
+            self.become_leader();
         }
     }
 }

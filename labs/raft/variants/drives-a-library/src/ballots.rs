@@ -1,49 +1,49 @@
-//! Ballots that wait for an answer.
+//! Tracks unanswered vote requests, so that they can be resent.
 
 use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
 
-use crate::timing::BALLOT;
+use crate::timing::VOTE_RESEND_TICKS;
 
-/// Questions of a candidate that are not answered yet.
+/// The vote requests of a candidate that have not been answered yet.
 ///
-/// The library sends each ballot once. That a question without an answer is asked again (§5.1 of
-/// the paper) is left to those who carry its messages; where two of three answers come when the
-/// next election has begun, no leader is elected for long without it. A voter that is asked twice
-/// answers as before.
+/// The `raft` library sends each vote request once, and leaves retries (§5.1 of the paper) to the
+/// transport. Without retries, no leader is elected for a long time if two of three replies arrive
+/// after the next election has begun. A voter gives the same reply to a repeated request.
 #[derive(Debug, Default)]
-pub(crate) struct Ballots {
-    open: Vec<Message>,
-    /// Ticks since they were sent.
-    age: usize,
+pub(crate) struct PendingVoteRequests {
+    unanswered: Vec<Message>,
+    /// Number of ticks since the vote requests were last sent.
+    ticks_since_send: usize,
 }
 
-impl Ballots {
-    /// Takes down the ballots among the messages that leave. Those of an election take the place of
-    /// those before.
-    pub(crate) fn note(&mut self, leaving: &[Message]) {
-        let ballots: Vec<Message> =
-            leaving.iter().filter(|message| is_ballot(message)).cloned().collect();
-        if !ballots.is_empty() {
-            *self = Self { open: ballots, age: 0 };
+impl PendingVoteRequests {
+    /// Records the vote requests among the `outgoing` messages. They replace the requests of the
+    /// previous election.
+    pub(crate) fn record_sent(&mut self, outgoing: &[Message]) {
+        let requests: Vec<Message> =
+            outgoing.iter().filter(|message| is_vote_request(message)).cloned().collect();
+        if !requests.is_empty() {
+            *self = Self { unanswered: requests, ticks_since_send: 0 };
         }
     }
 
-    /// A voter has answered.
-    pub(crate) fn close(&mut self, answer: &Message) {
-        self.open.retain(|ballot| ballot.to != answer.from || ballot.term != answer.term);
+    /// Removes the vote request that `reply` answers.
+    pub(crate) fn record_reply(&mut self, reply: &Message) {
+        self.unanswered.retain(|request| request.to != reply.from || request.term != reply.term);
     }
 
-    /// A tick of the clock of a server in this role; the ballots that are to leave again.
+    /// Advances the resend timer by one tick, and returns the vote requests to resend. Discards all
+    /// requests if `role` is neither candidate nor pre-candidate.
     pub(crate) fn tick(&mut self, role: StateRole) -> &[Message] {
         if !matches!(role, StateRole::PreCandidate | StateRole::Candidate) {
-            self.open.clear();
+            self.unanswered.clear();
         }
-        self.age = (self.age + 1) % BALLOT;
-        if self.age == 0 { &self.open } else { &[] }
+        self.ticks_since_send = (self.ticks_since_send + 1) % VOTE_RESEND_TICKS;
+        if self.ticks_since_send == 0 { &self.unanswered } else { &[] }
     }
 }
 
-fn is_ballot(message: &Message) -> bool {
+fn is_vote_request(message: &Message) -> bool {
     matches!(message.get_msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote)
 }

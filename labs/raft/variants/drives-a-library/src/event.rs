@@ -1,21 +1,21 @@
-//! Events for the event loop.
+//! The events that the event loop of a server handles.
 
 use contracts::raft::{Command, ServerId, Started};
 use labrt::channel::Sender;
 use raft::eraftpb::Message;
 
-/// Something that happened. Who wants an answer leaves a channel for it; where the channel is
-/// dropped there is none.
+/// An input to the event loop. An event that needs a response contains a channel for it. If the
+/// event loop drops the channel, the caller gets no response.
 #[derive(Debug)]
 pub(crate) enum Event {
-    /// A client asks for agreement.
-    Proposed(Command, Sender<Option<Started>>),
-    /// Another server sent a message, and waits for what there is to answer.
-    Asked(Message, Sender<Vec<Message>>),
-    /// A call to this server brought these answers.
-    Answered(ServerId, Vec<Message>),
-    /// A call to this server failed.
-    Failed(ServerId),
-    /// The server is no longer needed.
+    /// A client submitted a command for replication.
+    Proposal(Command, Sender<Option<Started>>),
+    /// Another server sent a message, and waits for the response messages.
+    PeerRequest(Message, Sender<Vec<Message>>),
+    /// A call to the given server returned these response messages.
+    CallSucceeded(ServerId, Vec<Message>),
+    /// A call to the given server failed.
+    CallFailed(ServerId),
+    /// The server was killed, so the event loop must exit.
     Killed,
 }

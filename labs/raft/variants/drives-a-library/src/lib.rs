@@ -1,19 +1,19 @@
-//! A Raft whose rules are another's: the crate `raft`, which has neither threads, nor a clock, nor
-//! a network, nor a disk, and is given them here.
+//! A Raft implementation built on the `raft` crate. That library implements the protocol, but has
+//! no threads, clock, network or storage. This crate provides them.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `server` | what clients and peers call |
-//! | `event` | what the event loop hears of |
+//! | `server` | the methods that clients and peers call |
+//! | `event` | the inputs of the event loop |
 //! | `node` | the event loop, which owns the library's state |
-//! | `ballots` | ballots that wait for an answer |
-//! | `position` | the library's indices and the contract's |
-//! | `timer` | election timeouts of the world's randomness |
-//! | `stable` | what survives a crash |
-//! | `peers` | the library's messages on their way to other servers |
-//! | `wire` | messages and commands as bytes |
-//! | `applier` | committed commands on their way to the state machine |
-//! | `timing` | periods and limits |
+//! | `ballots` | resends unanswered vote requests |
+//! | `position` | maps the library's log indices to the lab's log indices |
+//! | `timer` | election timeouts from the run's seeded random number generator |
+//! | `stable` | the persistent state |
+//! | `peers` | sends the library's messages to other servers |
+//! | `wire` | serializes messages and commands |
+//! | `applier` | sends committed commands to the state machine |
+//! | `timing` | timeouts and limits |
 
 mod applier;
 mod ballots;
@@ -29,7 +29,7 @@ mod wire;
 
 pub use server::Server;
 
-/// This submission.
+/// Returns this Raft implementation as a submission that the grader can test.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("drives-a-library").raft::<Server>()
 }

@@ -1,36 +1,37 @@
-//! The library's indices and the contract's: the library counts all entries, the contract commands
-//! only.
+//! Maps the log indices of the `raft` library to the log indices of the lab. The library numbers
+//! all entries. The lab numbers only the entries that contain a command.
 
 use contracts::raft::{ApplyMsg, LogIndex};
 use raft::eraftpb::Entry;
 use raft::{GetEntriesContext, RaftLog, Storage};
 
-use crate::wire::command_of;
+use crate::wire::decode_command;
 
-/// How far the log was handed to the state machine.
+/// The position up to which the log has been passed to the state machine.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Position {
-    /// The last entry, as the library counts.
+pub(crate) struct AppliedPosition {
+    /// Index of the last applied entry, as numbered by the `raft` library.
     entry: u64,
-    /// The last command, as the contract counts.
+    /// Index of the last applied command. This numbering skips entries without a command.
     command: LogIndex,
 }
 
-impl Position {
-    /// Goes on to `entry`, the next one; what is to be applied for it.
-    pub(crate) fn pass(&mut self, entry: &Entry) -> Option<ApplyMsg> {
+impl AppliedPosition {
+    /// Advances the position to `entry`, which must be the next log entry. Returns the message to
+    /// apply, or `None` if the entry contains no command.
+    pub(crate) fn advance_to(&mut self, entry: &Entry) -> Option<ApplyMsg> {
         self.entry = entry.index;
-        let command = command_of(entry)?;
+        let command = decode_command(entry)?;
         self.command += 1;
         Some(ApplyMsg { index: self.command, command })
     }
 
-    /// The index of the last command in `log`, applied or not.
-    pub(crate) fn last_command(self, log: &RaftLog<impl Storage>) -> LogIndex {
-        let ahead = log
+    /// Returns the index of the last command in `log`, including commands that are not applied yet.
+    pub(crate) fn last_command_index(self, log: &RaftLog<impl Storage>) -> LogIndex {
+        let unapplied = log
             .entries(self.entry + 1, None, GetEntriesContext::empty(false))
             .expect("nothing is ever taken out of the log");
-        let commands = ahead.iter().filter(|entry| !entry.data.is_empty()).count();
-        self.command + commands as LogIndex
+        let command_count = unapplied.iter().filter(|entry| !entry.data.is_empty()).count();
+        self.command + command_count as LogIndex
     }
 }

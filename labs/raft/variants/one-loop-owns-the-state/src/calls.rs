@@ -1,4 +1,5 @@
-//! Calls to other servers. Each waits on a thread of its own and comes back as an event.
+//! Makes calls to other servers. Each call blocks a separate thread, and its result reaches the
+//! event loop as an event.
 
 use contracts::raft::{
     APPEND_ENTRIES, AppendEntriesArgs, LogIndex, REQUEST_VOTE, RequestVoteArgs, ServerId,
@@ -7,63 +8,67 @@ use labrpc::ClientEnd;
 use labrt::channel::Sender;
 use labrt::thread;
 
-use crate::event::{Event, Sent};
-use crate::timing::MAX_CALLS;
+use crate::event::{Event, SentAppend};
+use crate::timing::MAX_OUTSTANDING_CALLS;
 
-/// The way to the other servers.
+/// Sends RPCs to the other servers, and counts the unanswered calls.
 #[derive(Debug)]
-pub(crate) struct Calls {
+pub(crate) struct RpcClient {
     peers: Vec<ClientEnd>,
-    /// How many calls to each server wait for an answer.
-    outstanding: Vec<usize>,
+    /// Number of unanswered calls to each server.
+    outstanding_calls: Vec<usize>,
     inbox: Sender<Event>,
 }
 
-impl Calls {
-    /// None outstanding; answers go to `inbox`.
+impl RpcClient {
+    /// Creates a client that sends the result of each call to `inbox`.
     pub(crate) fn new(peers: Vec<ClientEnd>, inbox: Sender<Event>) -> Self {
-        Self { outstanding: vec![0; peers.len()], peers, inbox }
+        Self { outstanding_calls: vec![0; peers.len()], peers, inbox }
     }
 
-    /// The size of the cluster.
-    pub(crate) fn servers(&self) -> usize {
+    /// Returns the number of servers in the cluster.
+    pub(crate) fn server_count(&self) -> usize {
         self.peers.len()
     }
 
-    /// Whether one more call to `peer` may begin: a server that never answers must not collect
-    /// threads.
+    /// Returns whether another call to `peer` may start. The limit prevents threads from piling up
+    /// for a server that never replies.
     pub(crate) fn may_call(&self, peer: ServerId) -> bool {
-        self.outstanding[peer] < MAX_CALLS
+        self.outstanding_calls[peer] < MAX_OUTSTANDING_CALLS
     }
 
-    /// A call to `peer` is over, answered or not.
-    pub(crate) fn ended(&mut self, peer: ServerId) {
-        self.outstanding[peer] -= 1;
+    /// Records that a call to `peer` has finished, with or without a reply.
+    pub(crate) fn end_call(&mut self, peer: ServerId) {
+        self.outstanding_calls[peer] -= 1;
     }
 
-    /// Asks `peer` for its vote.
+    /// Starts a RequestVote call to `peer`.
     pub(crate) fn request_vote(&mut self, peer: ServerId, args: RequestVoteArgs) {
         self.spawn(peer, move |end| {
             let reply = end.call(REQUEST_VOTE, &args).ok();
-            Event::Voted { from: peer, term: args.term, reply }
+            Event::VoteReply { from: peer, term: args.term, reply }
         });
     }
 
-    /// Sends `peer` entries.
+    /// Starts an AppendEntries call to `peer`.
     pub(crate) fn append_entries(&mut self, peer: ServerId, args: AppendEntriesArgs) {
-        let (term, prev) = (args.term, args.prev_log_index);
-        let sent = Sent { term, prev, last: prev + args.entries.len() as LogIndex };
+        let (term, prev_index) = (args.term, args.prev_log_index);
+        let request = SentAppend {
+            term,
+            prev_index,
+            last_index: prev_index + args.entries.len() as LogIndex,
+        };
         self.spawn(peer, move |end| {
             let reply = end.call(APPEND_ENTRIES, &args).ok();
-            Event::Appended { from: peer, sent, reply }
+            Event::AppendReply { from: peer, request, reply }
         });
     }
 
     fn spawn(&mut self, peer: ServerId, call: impl FnOnce(&ClientEnd) -> Event + Send + 'static) {
-        self.outstanding[peer] += 1;
+        self.outstanding_calls[peer] += 1;
         let (end, inbox) = (self.peers[peer].clone(), self.inbox.clone());
         thread::Builder::new().name("call").spawn(move || {
-            // Nobody listens when the server was killed meanwhile.
+            // Ignore the error, which only means that the server was killed during the call.
             let _ = inbox.send(call(&end));
         });
     }

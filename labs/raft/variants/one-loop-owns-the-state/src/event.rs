@@ -1,4 +1,4 @@
-//! Events that can happen to a server.
+//! The events that the event loop of a server handles.
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, Command, LogIndex, RequestVoteArgs, RequestVoteReply,
@@ -6,34 +6,35 @@ use contracts::raft::{
 };
 use labrt::channel::Sender;
 
-/// Something that the loop has to deal with. Who asks leaves a channel for the answer, which takes
-/// one message without waiting.
+/// An input to the event loop. An event that needs a response contains a reply channel with a
+/// capacity of one, so replying never blocks.
 pub(crate) enum Event {
-    /// A candidate asks for a vote.
+    /// A RequestVote request arrived from a candidate.
     RequestVote(RequestVoteArgs, Sender<RequestVoteReply>),
-    /// A leader sends entries.
+    /// An AppendEntries request arrived from a leader.
     AppendEntries(AppendEntriesArgs, Sender<AppendEntriesReply>),
-    /// A client wants a command to be agreed on.
+    /// A client submitted a command for replication.
     Start(Command, Sender<Option<Started>>),
-    /// Somebody asks for the term and whether this server leads it.
-    State(Sender<(Term, bool)>),
-    /// A call for a vote in `term` is over.
-    Voted { from: ServerId, term: Term, reply: Option<RequestVoteReply> },
-    /// A call with entries is over.
-    Appended { from: ServerId, sent: Sent, reply: Option<AppendEntriesReply> },
-    /// The applier has handed over all that it was given.
+    /// A caller asks for the current term, and whether this server is the leader.
+    GetState(Sender<(Term, bool)>),
+    /// A RequestVote call that was sent in `term` has finished. `reply` is `None` if the call
+    /// failed.
+    VoteReply { from: ServerId, term: Term, reply: Option<RequestVoteReply> },
+    /// An AppendEntries call has finished. `reply` is `None` if the call failed.
+    AppendReply { from: ServerId, request: SentAppend, reply: Option<AppendEntriesReply> },
+    /// The applier thread has delivered its whole batch to the state machine.
     ApplierIdle,
-    /// The server is no longer needed.
+    /// The server was killed, so the event loop must exit.
     Kill,
 }
 
-/// Facts about an AppendEntries that a leader needs to understand the answer.
+/// The details of a sent AppendEntries request that the leader needs to interpret the reply.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Sent {
-    /// The leader's term.
+pub(crate) struct SentAppend {
+    /// The leader's term when it sent the request.
     pub(crate) term: Term,
-    /// The index before the first entry.
-    pub(crate) prev: LogIndex,
-    /// The index of the last entry; `prev` when there were none.
-    pub(crate) last: LogIndex,
+    /// The log index before the first entry of the request.
+    pub(crate) prev_index: LogIndex,
+    /// Index of the last entry of the request. Equals `prev_index` if the request had no entries.
+    pub(crate) last_index: LogIndex,
 }

@@ -1,4 +1,4 @@
-//! Replicates the log (§5.3, §5.4.2).
+//! The leader's side of log replication (§5.3, §5.4.2).
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, Command, Entry, LogIndex, ServerId, Started,
@@ -6,19 +6,19 @@ use contracts::raft::{
 use labrt::time::Instant;
 use tracing::debug;
 
-use crate::event::Sent;
+use crate::event::SentAppend;
 use crate::node::{Node, Role};
 use crate::peer::Peer;
 
 impl Node {
-    /// An election was won.
-    pub(crate) fn lead(&mut self) {
+    /// Makes this server the leader after it has won an election.
+    pub(crate) fn become_leader(&mut self) {
         debug!(server = self.me, term = self.term(), "leads");
         let (last, now) = (self.log().last_index(), Instant::now());
-        self.role = Role::Leader(self.others().map(|id| (id, Peer::new(last, now))).collect());
+        self.role = Role::Leader(self.peer_ids().map(|id| (id, Peer::new(last, now))).collect());
     }
 
-    /// Takes a client's command.
+    /// Appends a client's command to the log. Returns `None` if this server is not the leader.
     pub(crate) fn start(&mut self, command: Command) -> Option<Started> {
         if !self.is_leader() {
             return None;
@@ -29,17 +29,18 @@ impl Node {
         Some(Started { index: self.log().last_index(), term })
     }
 
-    /// Sends each follower what is due.
+    /// Sends all AppendEntries requests that are due at `now`.
     pub(crate) fn send_due_appends(&mut self, now: Instant) {
         let Role::Leader(peers) = &mut self.role else { return };
         let log = self.stable.log();
         for (id, peer) in peers {
-            peer.notice_stall(now);
-            while self.calls.may_call(*id) && peer.due(log.last_index()).is_none_or(|at| now >= at)
+            peer.check_for_stall(now);
+            while self.calls.may_call(*id)
+                && peer.due_at(log.last_index()).is_none_or(|due_time| now >= due_time)
             {
-                let first = peer.next();
-                let entries = log.from(first, peer.room()).to_vec();
-                peer.sent(entries.len() as LogIndex, now);
+                let first = peer.next_index();
+                let entries = log.entries_from(first, peer.max_entries_to_send()).to_vec();
+                peer.record_send(entries.len() as LogIndex, now);
                 let args = AppendEntriesArgs {
                     term: self.stable.term(),
                     leader_id: self.me,
@@ -53,45 +54,53 @@ impl Node {
         }
     }
 
-    /// When the next message to any follower is due. Those that were due at once have left.
-    pub(crate) fn next_append(&self) -> Option<Instant> {
+    /// Returns the earliest time at which a request to a follower is due. Requests that are due
+    /// immediately are not considered, because `send_due_appends` has already sent them.
+    pub(crate) fn next_append_time(&self) -> Option<Instant> {
         let Role::Leader(peers) = &self.role else { return None };
         let last = self.log().last_index();
         let callable = peers.iter().filter(|(id, _)| self.calls.may_call(**id));
-        callable.filter_map(|(_, peer)| peer.due(last)).min()
+        callable.filter_map(|(_, peer)| peer.due_at(last)).min()
     }
 
-    /// Handles the answer of `from` to what was `sent`, or that there is none.
-    pub(crate) fn appended(
+    /// Handles the result of an AppendEntries call to server `from`. `reply` is `None` if the call
+    /// failed.
+    pub(crate) fn handle_append_reply(
         &mut self,
         from: ServerId,
-        sent: Sent,
+        request: SentAppend,
         reply: Option<&AppendEntriesReply>,
     ) {
         if let Some(reply) = reply {
             self.observe_term(reply.term);
         }
-        // Of an earlier term it means nothing: the follower may have lost those entries since.
-        if sent.term != self.term() {
+        // Ignore the result of a request from an earlier term, because the follower may have lost
+        // those entries since then.
+        if request.term != self.term() {
             return;
         }
         let Role::Leader(peers) = &mut self.role else { return };
         let Some(peer) = peers.get_mut(&from) else { return };
-        match reply.filter(|reply| reply.term == sent.term) {
-            None => peer.lost(sent),
-            Some(AppendEntriesReply { success: true, .. }) => peer.accepted(sent, Instant::now()),
-            Some(AppendEntriesReply { next_index, .. }) => peer.refused(sent, *next_index),
+        match reply.filter(|reply| reply.term == request.term) {
+            None => peer.record_no_reply(request),
+            Some(AppendEntriesReply { success: true, .. }) => {
+                peer.record_match(request, Instant::now())
+            }
+            Some(AppendEntriesReply { next_index, .. }) => {
+                peer.record_rejection(request, *next_index)
+            }
         }
         self.advance_commit();
     }
 
-    /// Commits what a majority holds, up to an entry of this term (§5.4.2).
+    /// Advances the commit index to the highest entry that a majority has stored, if that entry is
+    /// from the current term (§5.4.2).
     fn advance_commit(&mut self) {
         let Role::Leader(peers) = &self.role else { return };
-        let mut held: Vec<LogIndex> = peers.values().map(Peer::matched).collect();
-        held.push(self.log().last_index());
-        held.sort_unstable();
-        let index = held[held.len() - self.majority()];
+        let mut match_indices: Vec<LogIndex> = peers.values().map(Peer::match_index).collect();
+        match_indices.push(self.log().last_index());
+        match_indices.sort_unstable();
+        let index = match_indices[match_indices.len() - self.majority()];
         if self.log().term_at(index) == Some(self.term()) {
             self.commit_index = self.commit_index.max(index);
         }

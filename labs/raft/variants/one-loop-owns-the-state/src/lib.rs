@@ -1,22 +1,24 @@
-//! A Raft in which one thread owns everything.
+//! A Raft implementation in which one thread owns all state.
 //!
-//! A server is a loop with an inbox. Whatever happens to it is an [`event`]: a request of another
-//! server, an answer to one of its own, a client's command. The [`node`] takes one event after the
-//! other, and whoever wants to know something leaves a channel for the answer. So nothing is
-//! shared, and there is nothing to lock. Whatever may wait has a thread of its own, which tells the
-//! inbox when it is done: each call to another server, and the applier.
+//! Each server is an event loop with an inbox channel. Requests from other servers, replies and
+//! client commands all arrive as an [`event`]. The [`node`] handles one event at a time. A caller
+//! that needs a response includes a reply channel in the event. No state is shared, so no lock is
+//! needed.
 //!
-//! | module | what |
+//! Operations that can block run on separate threads: each call to another server, and the applier.
+//! These threads send an event to the inbox when their work is done.
+//!
+//! | module | purpose |
 //! | --- | --- |
-//! | [`server`] | the contract's trait: puts events into the inbox |
-//! | [`event`] | what can happen to a server |
-//! | [`node`] | the loop and the state that it owns |
-//! | [`follower`], [`candidate`], [`leader`] | what the paper's Figure 2 says of each role |
-//! | [`peer`] | a leader's view of one follower |
-//! | [`calls`] | calls to other servers, each on a thread of its own |
-//! | [`applier`] | hands committed entries to the state machine |
-//! | [`log`], [`stable`] | the log, and what survives a crash |
-//! | [`timing`] | periods and bounds |
+//! | [`server`] | implements the `Raft` trait by sending events to the inbox |
+//! | [`event`] | the inputs of the event loop |
+//! | [`node`] | the event loop and the state that it owns |
+//! | [`follower`], [`candidate`], [`leader`] | the rules for each role from Figure 2 of the paper |
+//! | [`peer`] | the leader's replication state for one follower |
+//! | [`calls`] | calls to other servers, each on a separate thread |
+//! | [`applier`] | sends committed entries to the state machine |
+//! | [`log`], [`stable`] | the log and the persistent state |
+//! | [`timing`] | timeouts and limits |
 
 mod applier;
 mod calls;
@@ -31,7 +33,7 @@ mod server;
 mod stable;
 mod timing;
 
-/// The submission.
+/// Returns this Raft implementation as a submission that the grader can test.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("one-loop-owns-the-state").raft::<server::Server>()
 }

@@ -1,4 +1,4 @@
-//! The loop, and the state that only the loop sees.
+//! The event loop of a server, and the state that the loop owns.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,45 +8,46 @@ use labrt::time::Instant;
 use rand::RngExt;
 use tracing::debug;
 
-use crate::calls::Calls;
+use crate::calls::RpcClient;
 use crate::event::Event;
 use crate::log::Log;
 use crate::peer::Peer;
-use crate::stable::Stable;
-use crate::timing::{ELECTION_TIMEOUT, MAX_APPLY};
+use crate::stable::PersistentState;
+use crate::timing::{ELECTION_TIMEOUT, MAX_APPLY_BATCH};
 
 /// A server's role (Figure 4).
 #[derive(Debug)]
 pub(crate) enum Role {
     Follower,
-    /// Has these votes, its own among them.
+    /// A candidate, with the servers that have voted for it. The set includes the candidate itself.
     Candidate(BTreeSet<ServerId>),
-    /// Has this view of the other servers.
+    /// A leader, with the replication state of each follower.
     Leader(BTreeMap<ServerId, Peer>),
 }
 
-/// A server's state.
+/// The complete state of a Raft server. Only the thread of the event loop accesses it.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) me: ServerId,
-    pub(crate) stable: Stable,
+    pub(crate) stable: PersistentState,
     pub(crate) role: Role,
     pub(crate) commit_index: LogIndex,
-    pub(crate) calls: Calls,
-    /// When it stands for election, unless it leads.
-    election_at: Instant,
-    /// The last entry that the applier was given, and whether it wants more.
-    given: LogIndex,
-    applier_idle: bool,
+    pub(crate) calls: RpcClient,
+    /// Time at which a follower or candidate starts the next election.
+    next_election_at: Instant,
+    /// Index of the last entry that was passed to the applier thread.
+    last_dispatched: LogIndex,
+    /// Whether the applier thread is ready for the next batch.
+    is_applier_idle: bool,
     applier: Sender<Vec<ApplyMsg>>,
 }
 
 impl Node {
-    /// A follower with what `stable` holds.
+    /// Creates a follower with the persistent state `stable`.
     pub(crate) fn new(
         me: ServerId,
-        stable: Stable,
-        calls: Calls,
+        stable: PersistentState,
+        calls: RpcClient,
         applier: Sender<Vec<ApplyMsg>>,
     ) -> Self {
         Self {
@@ -55,19 +56,19 @@ impl Node {
             role: Role::Follower,
             commit_index: 0,
             calls,
-            election_at: election_deadline(),
-            given: 0,
-            applier_idle: true,
+            next_election_at: random_election_deadline(),
+            last_dispatched: 0,
+            is_applier_idle: true,
             applier,
         }
     }
 
-    /// Takes events until the server is killed. Between two of them it does whatever has become
-    /// due.
+    /// Handles events until the server is killed. Before it waits for each event, the loop runs all
+    /// work that is due.
     pub(crate) fn run(mut self, inbox: &Receiver<Event>) {
         loop {
-            self.act(Instant::now());
-            let event = match self.deadline() {
+            self.run_due_work(Instant::now());
+            let event = match self.next_deadline() {
                 Some(deadline) => {
                     inbox.recv_timeout(deadline.saturating_duration_since(Instant::now()))
                 }
@@ -83,69 +84,74 @@ impl Node {
 
     fn handle(&mut self, event: Event) {
         match event {
-            Event::RequestVote(args, answer) => {
+            Event::RequestVote(args, sender) => {
                 let reply = self.request_vote(&args);
-                self.answer(&answer, reply);
+                self.save_and_reply(&sender, reply);
             }
-            Event::AppendEntries(args, answer) => {
+            Event::AppendEntries(args, sender) => {
                 let reply = self.append_entries(args);
-                self.answer(&answer, reply);
+                self.save_and_reply(&sender, reply);
             }
-            Event::Start(command, answer) => {
+            Event::Start(command, sender) => {
                 let started = self.start(command);
-                self.answer(&answer, started);
+                self.save_and_reply(&sender, started);
             }
-            Event::State(answer) => self.answer(&answer, (self.term(), self.is_leader())),
-            Event::Voted { from, term, reply } => {
-                self.calls.ended(from);
+            Event::GetState(sender) => {
+                self.save_and_reply(&sender, (self.term(), self.is_leader()))
+            }
+            Event::VoteReply { from, term, reply } => {
+                self.calls.end_call(from);
                 if let Some(reply) = reply {
-                    self.count_vote(from, term, &reply);
+                    self.handle_vote_reply(from, term, &reply);
                 }
             }
-            Event::Appended { from, sent, reply } => {
-                self.calls.ended(from);
-                self.appended(from, sent, reply.as_ref());
+            Event::AppendReply { from, request, reply } => {
+                self.calls.end_call(from);
+                self.handle_append_reply(from, request, reply.as_ref());
             }
-            Event::ApplierIdle => self.applier_idle = true,
+            Event::ApplierIdle => self.is_applier_idle = true,
             Event::Kill => unreachable!("ends the loop"),
         }
     }
 
-    /// Answers somebody, who must not hear of anything that a crash could undo.
-    fn answer<T>(&mut self, to: &Sender<T>, reply: T) {
+    /// Persists the state and then sends `reply`. The order ensures that a reply never reports a
+    /// change that a crash could undo.
+    fn save_and_reply<T>(&mut self, sender: &Sender<T>, reply: T) {
         self.stable.save();
-        // Who asked may have been killed meanwhile.
-        let _ = to.send(reply);
+        // Ignore the error, because the caller may have been killed while it was waiting.
+        let _ = sender.send(reply);
     }
 
-    /// Does what is due.
-    fn act(&mut self, now: Instant) {
-        if !self.is_leader() && now >= self.election_at {
-            self.stand_for_election();
+    /// Starts an election if the timeout has expired, persists the state, sends due requests, and
+    /// passes committed entries to the applier thread.
+    fn run_due_work(&mut self, now: Instant) {
+        if !self.is_leader() && now >= self.next_election_at {
+            self.start_election();
         }
         self.stable.save();
         self.send_due_appends(now);
         self.feed_applier();
     }
 
-    /// When something will be due, if nothing happens before.
-    fn deadline(&self) -> Option<Instant> {
-        if self.is_leader() { self.next_append() } else { Some(self.election_at) }
+    /// Returns the time of the next heartbeat or election timeout, or `None` if no timer is
+    /// running.
+    fn next_deadline(&self) -> Option<Instant> {
+        if self.is_leader() { self.next_append_time() } else { Some(self.next_election_at) }
     }
 
     fn feed_applier(&mut self) {
-        if !self.applier_idle || self.given == self.commit_index {
+        if !self.is_applier_idle || self.last_dispatched == self.commit_index {
             return;
         }
-        let first = self.given + 1;
-        let count = (self.commit_index - self.given).min(MAX_APPLY as u64) as usize;
-        let entries = (first..).zip(self.log().from(first, count));
+        let first = self.last_dispatched + 1;
+        let count = (self.commit_index - self.last_dispatched).min(MAX_APPLY_BATCH as u64) as usize;
+        let entries = (first..).zip(self.log().entries_from(first, count));
         let batch = entries
             .map(|(index, entry)| ApplyMsg { index, command: entry.command.clone() })
             .collect();
-        self.given += count as LogIndex;
-        self.applier_idle = false;
-        // Fails when nobody takes what is applied any more.
+        self.last_dispatched += count as LogIndex;
+        self.is_applier_idle = false;
+        // Ignore the error, which only means that the applier thread has exited.
         let _ = self.applier.send(batch);
     }
 
@@ -161,26 +167,28 @@ impl Node {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// The numbers of the other servers.
-    pub(crate) fn others(&self) -> impl Iterator<Item = ServerId> + use<> {
+    /// Returns the IDs of the other servers.
+    pub(crate) fn peer_ids(&self) -> impl Iterator<Item = ServerId> + use<> {
         let me = self.me;
-        (0..self.calls.servers()).filter(move |id| *id != me)
+        (0..self.calls.server_count()).filter(move |id| *id != me)
     }
 
     pub(crate) fn majority(&self) -> usize {
-        self.calls.servers() / 2 + 1
+        self.calls.server_count() / 2 + 1
     }
 
-    /// First rule for all servers in Figure 2 (§5.1).
+    /// Advances to `term` and becomes a follower, if `term` is newer than the current term (Figure
+    /// 2, rules for all servers; §5.1).
     pub(crate) fn observe_term(&mut self, term: Term) {
         if term > self.term() {
-            self.stable.enter(term);
-            self.follow();
+            self.stable.enter_term(term);
+            self.become_follower();
         }
     }
 
-    /// Becomes a follower. A leader's timer stood still, so it starts anew.
-    pub(crate) fn follow(&mut self) {
+    /// Makes this server a follower. A former leader restarts its election timer, because the timer
+    /// does not run on a leader.
+    pub(crate) fn become_follower(&mut self) {
         if self.is_leader() {
             debug!(server = self.me, term = self.term(), "no longer leads");
             self.restart_timer();
@@ -189,11 +197,12 @@ impl Node {
     }
 
     pub(crate) fn restart_timer(&mut self) {
-        self.election_at = election_deadline();
+        self.next_election_at = random_election_deadline();
     }
 }
 
-/// Drawn afresh each time, so that servers rarely stand together (§5.2).
-fn election_deadline() -> Instant {
+/// Returns a new random election deadline. The randomness makes it unlikely that servers start
+/// elections at the same time (§5.2).
+fn random_election_deadline() -> Instant {
     Instant::now() + labrt::rand::rng().random_range(ELECTION_TIMEOUT)
 }

@@ -5,32 +5,32 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::Log;
 
-/// Term, vote and log as they are stored.
+/// The term, vote and log, in the form in which they are persisted.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Saved {
+struct SavedState {
     term: Term,
     voted_for: Option<ServerId>,
     log: Log,
 }
 
-/// The persistent state. It changes in memory; [`save`](Self::save) makes the changes durable, and
-/// has to come before anybody hears of them.
+/// The persistent state of a server. Changes are made in memory. Call [`save`](Self::save) before
+/// sending any message that depends on the changes.
 #[derive(Debug)]
-pub(crate) struct Stable {
-    saved: Saved,
+pub(crate) struct PersistentState {
+    saved: SavedState,
     changed: bool,
     persister: Persister,
 }
 
-impl Stable {
-    /// The state that `persister` holds.
+impl PersistentState {
+    /// Loads the state from `persister`.
     ///
     /// # Panics
-    /// When it holds something that no server has saved.
+    /// Panics if the stored bytes are not a valid encoded state.
     pub(crate) fn load(persister: Persister) -> Self {
         let bytes = persister.load();
         let saved = if bytes.is_empty() {
-            Saved::default()
+            SavedState::default()
         } else {
             postcard::from_bytes(&bytes).expect("the storage holds what a server saved")
         };
@@ -49,8 +49,8 @@ impl Stable {
         &self.saved.log
     }
 
-    /// Enters a later term, in which nobody has this server's vote yet.
-    pub(crate) fn enter(&mut self, term: Term) {
+    /// Advances to the later term `term`, and clears the vote.
+    pub(crate) fn enter_term(&mut self, term: Term) {
         (self.saved.term, self.saved.voted_for) = (term, None);
         self.changed = true;
     }
@@ -65,13 +65,13 @@ impl Stable {
         self.changed = true;
     }
 
-    /// Deletes all entries after `last`.
+    /// Deletes all log entries after index `last`.
     pub(crate) fn truncate(&mut self, last: LogIndex) {
         self.saved.log.truncate(last);
         self.changed = true;
     }
 
-    /// Makes the changes durable.
+    /// Persists the state if it has changed since the previous save.
     pub(crate) fn save(&mut self) {
         if std::mem::take(&mut self.changed) {
             let bytes = postcard::to_stdvec(&self.saved).expect("the state can be encoded");

@@ -1,18 +1,18 @@
-//! A Raft with one ticker and one lock.
+//! A Raft implementation with one lock and one ticker thread that drives all timers.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`server`] | the contract's trait, the lock, and the threads |
-//! | [`state`] | what the lock protects, and what is due at a tick |
-//! | [`receive`] | Figure 2's "receiver implementation" of both messages |
-//! | [`reply`] | what a candidate and a leader make of the answers |
+//! | [`server`] | implements the `Raft` trait, and contains the lock and the threads |
+//! | [`state`] | the state that the lock protects, and the work of each tick |
+//! | [`receive`] | handles both RPCs (Figure 2, "receiver implementation") |
+//! | [`reply`] | handles the replies that a candidate or leader receives |
 
 mod receive;
 mod reply;
 mod server;
 mod state;
 
-/// The submission.
+/// Returns this Raft implementation as a submission that the grader can test.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("one-ticker").raft::<server::Server>()
 }

@@ -1,4 +1,4 @@
-//! A server's handling of messages from others (Figure 2, "receiver implementation").
+//! Handles requests from other servers (Figure 2, "receiver implementation").
 
 use contracts::raft::{AppendEntriesArgs, AppendEntriesReply, RequestVoteArgs, RequestVoteReply};
 
@@ -7,7 +7,7 @@ use crate::state::{Role, State};
 impl State {
     pub(crate) fn request_vote(&mut self, args: &RequestVoteArgs) -> RequestVoteReply {
         if args.term > self.term() && !self.killed {
-            self.enter(args.term);
+            self.enter_term(args.term);
         }
         let last = self.last_index();
         let up_to_date =
@@ -27,15 +27,16 @@ impl State {
             return AppendEntriesReply { term: self.term(), success: false, next_index: 0 };
         }
         if args.term > self.term() {
-            self.enter(args.term);
+            self.enter_term(args.term);
         }
         self.role = Role::Follower;
         self.restart_timer();
 
         let (term, prev) = (self.term(), args.prev_log_index);
         match self.term_at(prev) {
-            Some(stored) if stored == args.prev_log_term => {}
-            // What is committed matches in any case; the rest of a log that differs is sent again.
+            Some(local_term) if local_term == args.prev_log_term => {}
+            // Committed entries always match the leader's log, so ask the leader to resend
+            // everything after the commit index.
             Some(_) => {
                 let next_index = self.commit_index + 1;
                 return AppendEntriesReply { term, success: false, next_index };
@@ -45,14 +46,14 @@ impl State {
                 return AppendEntriesReply { term, success: false, next_index };
             }
         }
-        let differs = (prev + 1..)
+        let first_mismatch = (prev + 1..)
             .zip(&args.entries)
             .position(|(index, entry)| self.term_at(index) != Some(entry.term));
-        if let Some(first) = differs {
+        if let Some(first) = first_mismatch {
             self.replace_after(prev + first as u64, &args.entries[first..]);
         }
-        let matched = prev + args.entries.len() as u64;
-        self.commit_index = self.commit_index.max(args.leader_commit.min(matched));
-        AppendEntriesReply { term, success: true, next_index: matched + 1 }
+        let match_index = prev + args.entries.len() as u64;
+        self.commit_index = self.commit_index.max(args.leader_commit.min(match_index));
+        AppendEntriesReply { term, success: true, next_index: match_index + 1 }
     }
 }

@@ -1,4 +1,4 @@
-//! The contract's server: one lock, a ticker, an applier, and a thread for each message.
+//! Implements the `Raft` trait with one lock, a ticker, an applier, and one thread per request.
 
 use std::sync::Arc;
 
@@ -13,33 +13,33 @@ use labrt::time::{Duration, Instant};
 
 use crate::state::{Message, State};
 
-/// How long the ticker sleeps between two looks.
+/// Time that the ticker thread sleeps between two checks of the timers.
 const TICK: Duration = Duration::from_millis(10);
 
-/// A server.
+/// A Raft server whose mutable state is protected by a single lock.
 #[derive(Debug)]
 pub(crate) struct Server {
     state: Mutex<State>,
-    /// Something was committed, or the server was killed.
-    committed: Condvar,
+    /// Wakes the applier thread when the commit index advances or the server is killed.
+    applier_wakeup: Condvar,
     peers: Vec<ClientEnd>,
 }
 
 impl Server {
-    /// Changes the state, and wakes the applier when there is something for it.
-    fn with<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    /// Calls `change` under the lock. Wakes the applier thread after a commit or a kill.
+    fn with_state<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
         let before = state.commit_index;
         let result = change(&mut state);
         if state.commit_index > before || state.killed {
-            self.committed.notify_one();
+            self.applier_wakeup.notify_one();
         }
         result
     }
 
     fn run_ticker(self: &Arc<Self>) {
         while !self.state.lock().killed {
-            for (peer, message) in self.with(|state| state.tick(Instant::now())) {
+            for (peer, message) in self.with_state(|state| state.tick(Instant::now())) {
                 let server = Arc::clone(self);
                 thread::spawn(move || server.send(peer, &message));
             }
@@ -47,17 +47,17 @@ impl Server {
         }
     }
 
-    /// Sends a message and waits for its answer, which may take seconds.
+    /// Sends `message` to `peer` and handles the reply. The call can block for seconds.
     fn send(&self, peer: ServerId, message: &Message) {
         match message {
-            Message::Ballot(args) => {
+            Message::RequestVote(args) => {
                 if let Ok(reply) = self.peers[peer].call(REQUEST_VOTE, args) {
-                    self.with(|state| state.ballot_answered(peer, args, &reply));
+                    self.with_state(|state| state.handle_vote_reply(peer, args, &reply));
                 }
             }
-            Message::Append(args) => {
+            Message::AppendEntries(args) => {
                 if let Ok(reply) = self.peers[peer].call(APPEND_ENTRIES, args) {
-                    self.with(|state| state.append_answered(peer, args, &reply));
+                    self.with_state(|state| state.handle_append_reply(peer, args, &reply));
                 }
             }
         }
@@ -68,14 +68,14 @@ impl Server {
         loop {
             let mut state = self.state.lock();
             while state.commit_index == applied && !state.killed {
-                state = self.committed.wait(state);
+                state = self.applier_wakeup.wait(state);
             }
             if state.killed {
                 return;
             }
-            let commands = state.commands(applied, state.commit_index);
+            let batch = state.commands_between(applied, state.commit_index);
             drop(state);
-            for command in commands {
+            for command in batch {
                 applied += 1;
                 if apply.send(ApplyMsg { index: applied, command }).is_err() {
                     return;
@@ -89,7 +89,7 @@ impl Raft for Server {
     fn make(config: Config) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
         let state = Mutex::new(State::new(me, peers.len(), persister));
-        let server = Arc::new(Self { state, committed: Condvar::new(), peers });
+        let server = Arc::new(Self { state, applier_wakeup: Condvar::new(), peers });
         let (ticker, applier) = (Arc::clone(&server), Arc::clone(&server));
         thread::Builder::new().name("ticker").spawn(move || ticker.run_ticker());
         thread::Builder::new().name("applier").spawn(move || applier.run_applier(&apply));
@@ -97,7 +97,7 @@ impl Raft for Server {
     }
 
     fn start(&self, command: Command) -> Option<Started> {
-        self.with(|state| state.start(command))
+        self.with_state(|state| state.start(command))
     }
 
     fn state(&self) -> (Term, bool) {
@@ -106,15 +106,19 @@ impl Raft for Server {
     }
 
     fn kill(&self) {
-        self.with(|state| state.killed = true);
+        self.with_state(|state| state.killed = true);
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
         let voter = Arc::clone(&self);
         vec![
             Service::new(SERVICE)
-                .method("RequestVote", move |args| voter.with(|state| state.request_vote(&args)))
-                .method("AppendEntries", move |args| self.with(|state| state.append_entries(args))),
+                .method("RequestVote", move |args| {
+                    voter.with_state(|state| state.request_vote(&args))
+                })
+                .method("AppendEntries", move |args| {
+                    self.with_state(|state| state.append_entries(args))
+                }),
         ]
     }
 }

@@ -1,4 +1,4 @@
-//! Answers that travel as messages of their own. Each repeats the request that it answers.
+//! Sends RPC replies as separate one-way messages. Each reply includes the request that it answers.
 
 use std::sync::Arc;
 
@@ -7,9 +7,9 @@ use labrpc::Service;
 
 use crate::server::Server;
 
-/// Excludes the lock.
+/// Handlers for one-way messages. The caller must not hold the server's lock.
 impl Server {
-    /// The methods for votes and entries, and for their answers.
+    /// Returns the service that handles RequestVote, AppendEntries, and the replies to both.
     pub(crate) fn one_way_service(self: &Arc<Self>) -> Service {
         let [voter, candidate, follower, leader] = [(); 4].map(|()| Arc::clone(self));
         Service::new(SERVICE)
@@ -25,21 +25,22 @@ impl Server {
 
     fn answer_ballot(&self, args: &RequestVoteArgs) {
         let mut state = self.lock();
-        let answer = (state.me, args, state.request_vote(args));
+        let response = (state.me, args, state.request_vote(args));
         drop(state);
-        self.peers[args.candidate_id].send("Raft.Voted", &answer);
+        self.peers[args.candidate_id].send("Raft.Voted", &response);
     }
 
     fn answer_append(&self, args: AppendEntriesArgs) {
-        let mut asked = AppendEntriesArgs { entries: Vec::new(), ..args };
-        let count = args.entries.len() as LogIndex;
+        let mut echoed_args = AppendEntriesArgs { entries: Vec::new(), ..args };
+        let entry_count = args.entries.len() as LogIndex;
         let mut state = self.lock();
         let (me, reply) = (state.me, state.append_entries(args));
         drop(state);
-        // The entries do not travel back: a success is that of a heartbeat after the last of them.
+        // The reply does not repeat the entries. On success, the echoed request looks like a
+        // heartbeat that follows the last entry, so the leader computes the right match index.
         if reply.success {
-            asked.prev_log_index += count;
+            echoed_args.prev_log_index += entry_count;
         }
-        self.peers[asked.leader_id].send("Raft.Appended", &(me, &asked, reply));
+        self.peers[echoed_args.leader_id].send("Raft.Appended", &(me, &echoed_args, reply));
     }
 }

@@ -1,4 +1,4 @@
-//! InstallSnapshot in chunks (Figure 13).
+//! Sends and receives InstallSnapshot in chunks (Figure 13).
 
 use contracts::raft::{
     INSTALL_SNAPSHOT, InstallSnapshotArgs, InstallSnapshotReply, LogIndex, ServerId, Term,
@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use crate::server::Server;
 use crate::state::State;
 
-const MOST_BYTES: usize = 4096;
+/// Maximum size of the data in one chunk, in bytes.
+const MAX_CHUNK_BYTES: usize = 4096;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Chunk {
@@ -22,15 +23,16 @@ pub(crate) struct Chunk {
     done: bool,
 }
 
-/// The part of a snapshot that has arrived.
+/// The part of a snapshot that a follower has received so far.
 #[derive(Debug, Default)]
 pub(crate) struct Incoming {
-    /// The leader's term and the snapshot's index, which together fix its bytes.
+    /// The leader's term and the snapshot's last included index. Together they identify the bytes
+    /// of the snapshot.
     id: (Term, LogIndex),
     data: Vec<u8>,
 }
 
-/// Requires the lock.
+/// Methods for snapshot chunks that run while the server's lock is held.
 impl State {
     pub(crate) fn receive_chunk(&mut self, chunk: Chunk) -> InstallSnapshotReply {
         if self.killed || chunk.term < self.current_term() {
@@ -59,7 +61,8 @@ impl State {
         })
     }
 
-    /// Handles the reply to `chunk`. Returns whether this server still leads its term.
+    /// Handles the reply to `chunk`. Returns whether this server is still the leader of the term in
+    /// which it sent the chunk.
     fn chunk_is_answered(&mut self, peer: ServerId, chunk: &Chunk, term: Term) -> bool {
         if self.killed {
             return false;
@@ -69,7 +72,8 @@ impl State {
         let Some(progress) = self.progress_mut(peer).filter(|_| is_current) else { return false };
         progress.record_reply(now);
         if progress.next_index <= chunk.last_included_index {
-            // While the transfer moves, no heartbeat is due, which would begin another.
+            // Postpone the next heartbeat while the transfer makes progress, because a heartbeat
+            // would start a second transfer.
             progress.record_send(1, now);
             if chunk.done {
                 progress.next_index = chunk.last_included_index + 1;
@@ -79,12 +83,12 @@ impl State {
     }
 }
 
-/// Excludes the lock.
+/// The sending side of a chunked snapshot transfer. The caller must not hold the server's lock.
 impl Server {
     pub(crate) fn send_chunks(&self, peer: ServerId, whole: &InstallSnapshotArgs) {
-        let size = whole.data.len().div_ceil(3).clamp(1, MOST_BYTES);
-        for offset in (0..whole.data.len().max(1)).step_by(size) {
-            let end = whole.data.len().min(offset + size);
+        let chunk_size = whole.data.len().div_ceil(3).clamp(1, MAX_CHUNK_BYTES);
+        for offset in (0..whole.data.len().max(1)).step_by(chunk_size) {
+            let end = whole.data.len().min(offset + chunk_size);
             let chunk = Chunk {
                 term: whole.term,
                 leader_id: whole.leader_id,

@@ -1,19 +1,21 @@
-//! Hands committed entries to the state machine, which may be slow.
+//! Sends committed entries to the state machine. This runs on a separate thread, because the state
+//! machine may be slow.
 
 use contracts::raft::{ApplyMsg, LogIndex};
 use labrt::channel::Sender;
 
 use crate::server::Server;
-use crate::timing::MAX_APPLY;
+use crate::timing::MAX_APPLY_BATCH;
 
 impl Server {
-    /// Applies until the server is killed, and never while it holds the lock. It has the only
-    /// sender, so that the channel is closed in the end.
+    /// Sends committed entries to the state machine until the server is killed. The lock is not
+    /// held while sending. This thread owns the only sender, so the channel closes when the thread
+    /// exits.
     pub(crate) fn apply(&self, apply: &Sender<ApplyMsg>) {
-        let mut applied = 0;
-        while let Some(batch) = self.committed(applied) {
+        let mut last_applied = 0;
+        while let Some(batch) = self.wait_for_committed(last_applied) {
             for message in batch {
-                applied = message.index;
+                last_applied = message.index;
                 if apply.send(message).is_err() {
                     return;
                 }
@@ -21,21 +23,22 @@ impl Server {
         }
     }
 
-    /// Committed entries behind `applied`; waits for them. `None` when the server was killed.
-    fn committed(&self, applied: LogIndex) -> Option<Vec<ApplyMsg>> {
+    /// Waits for committed entries after index `last_applied`, and returns the next batch. Returns
+    /// `None` if the server has been killed.
+    fn wait_for_committed(&self, last_applied: LogIndex) -> Option<Vec<ApplyMsg>> {
         let mut state = self.lock();
-        while !state.killed && state.commit == applied {
-            state = self.signals.commit.wait(state);
+        while !state.killed && state.commit_index == last_applied {
+            state = self.signals.commit_advanced.wait(state);
         }
         if state.killed {
             return None;
         }
-        let count = (state.commit - applied).min(MAX_APPLY as u64) as usize;
-        let entries = (applied + 1..).zip(state.stable.from(applied + 1, count));
-        let message = |(index, entry): (LogIndex, &contracts::raft::Entry)| ApplyMsg {
+        let count = (state.commit_index - last_applied).min(MAX_APPLY_BATCH as u64) as usize;
+        let entries = (last_applied + 1..).zip(state.stable.entries_from(last_applied + 1, count));
+        let to_message = |(index, entry): (LogIndex, &contracts::raft::Entry)| ApplyMsg {
             index,
             command: entry.command.clone(),
         };
-        Some(entries.map(message).collect())
+        Some(entries.map(to_message).collect())
     }
 }

@@ -1,5 +1,5 @@
-//! Answers candidates and leaders (Figure 2, "Receiver implementation"). What an answer says is
-//! stored before it leaves.
+//! Handles requests from candidates and leaders (Figure 2, "Receiver implementation"). The state
+//! that a reply reports is persisted before the reply is sent.
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, Entry, LogIndex, RequestVoteArgs, RequestVoteReply, Term,
@@ -9,99 +9,110 @@ use labrt::time::Instant;
 
 use crate::server::Server;
 use crate::state::State;
-use crate::timing::FAITHFUL;
+use crate::timing::RECENT_LEADER_WINDOW;
 
-/// The answer of a server that was killed meanwhile: nobody hears it.
-const NO_VOTE: RequestVoteReply = RequestVoteReply { term: 0, vote_granted: false };
-const NOTHING: AppendEntriesReply = AppendEntriesReply { term: 0, success: false, next_index: 0 };
+/// The reply of a server that was killed while it handled the request. The caller never receives
+/// this reply.
+const KILLED_VOTE_REPLY: RequestVoteReply = RequestVoteReply { term: 0, vote_granted: false };
+const KILLED_APPEND_REPLY: AppendEntriesReply =
+    AppendEntriesReply { term: 0, success: false, next_index: 0 };
 
 impl Server {
-    /// Answers a candidate (§5.2, §5.4.1).
+    /// Handles a RequestVote request and returns the reply (§5.2, §5.4.1).
     pub(crate) fn request_vote(&self, args: &RequestVoteArgs) -> RequestVoteReply {
         let mut state = self.lock();
-        let granted = state.votes_for(args);
-        let Some((term, current)) = self.stored_since(state, args.term) else { return NO_VOTE };
-        RequestVoteReply { term, vote_granted: granted && current }
+        let is_granted = state.try_grant_vote(args);
+        let Some((term, is_current_term)) = self.persist_for_reply(state, args.term) else {
+            return KILLED_VOTE_REPLY;
+        };
+        RequestVoteReply { term, vote_granted: is_granted && is_current_term }
     }
 
-    /// Answers a server that asks before it stands. Nothing changes by it.
+    /// Handles a PreVote request and returns the reply. A PreVote request does not change this
+    /// server's state.
     pub(crate) fn pre_vote(&self, args: &RequestVoteArgs) -> RequestVoteReply {
         let state = self.lock();
         let vote_granted = state.would_vote_for(args, Instant::now());
-        RequestVoteReply { term: state.stored.term, vote_granted }
+        RequestVoteReply { term: state.on_disk.term, vote_granted }
     }
 
-    /// Answers a leader (§5.3).
+    /// Handles an AppendEntries request and returns the reply (§5.3).
     pub(crate) fn append_entries(&self, args: AppendEntriesArgs) -> AppendEntriesReply {
         let mut state = self.lock();
         let term = args.term;
-        let taken = state.takes_in(args);
-        let Some((term, current)) = self.stored_since(state, term) else { return NOTHING };
-        let (success, next_index) = match taken {
-            // Another leader may have replaced the entries before they were stored.
-            _ if !current => (false, 0),
+        let result = state.try_append(args);
+        let Some((term, is_current_term)) = self.persist_for_reply(state, term) else {
+            return KILLED_APPEND_REPLY;
+        };
+        let (success, next_index) = match result {
+            // Reject the request if the term has changed, because another leader may have replaced
+            // the entries before they were persisted.
+            _ if !is_current_term => (false, 0),
             Ok(next) => (true, next),
             Err(hint) => (false, hint),
         };
         AppendEntriesReply { term, success, next_index }
     }
 
-    /// Waits until what `state` has is stored; the term for the answer to a request of `term`, and
-    /// whether that is still the current one. `None` when the server was killed.
-    fn stored_since(&self, state: MutexGuard<'_, State>, term: Term) -> Option<(Term, bool)> {
-        let state = self.store(state)?;
+    /// Waits until the changes in `state` are persisted. Returns the term for the reply, and
+    /// whether the request's `term` is still the current term. Returns `None` if the server has
+    /// been killed.
+    fn persist_for_reply(&self, state: MutexGuard<'_, State>, term: Term) -> Option<(Term, bool)> {
+        let state = self.wait_until_stored(state)?;
         if state.term() == term {
             return Some((term, true));
         }
-        let state = self.store(state)?;
-        Some((state.stored.term, false))
+        let state = self.wait_until_stored(state)?;
+        Some((state.on_disk.term, false))
     }
 }
 
 impl State {
-    fn votes_for(&mut self, args: &RequestVoteArgs) -> bool {
+    fn try_grant_vote(&mut self, args: &RequestVoteArgs) -> bool {
         self.observe_term(args.term);
-        let free = self.stable.voted_for().is_none_or(|id| id == args.candidate_id);
-        let up_to_date = self.stable.is_behind_or_at(args.last_log_term, args.last_log_index);
-        let votes = args.term == self.term() && free && up_to_date;
-        if votes {
+        let is_vote_available = self.stable.voted_for().is_none_or(|id| id == args.candidate_id);
+        let up_to_date = self.stable.is_no_newer_than(args.last_log_term, args.last_log_index);
+        let is_granted = args.term == self.term() && is_vote_available && up_to_date;
+        if is_granted {
             self.stable.vote_for(args.candidate_id);
             self.restart_timer();
         }
-        votes
+        is_granted
     }
 
     fn would_vote_for(&self, args: &RequestVoteArgs, now: Instant) -> bool {
-        let is_led = self.leads()
-            || self.leader_at.is_some_and(|at| now.saturating_duration_since(at) < FAITHFUL);
+        let has_recent_leader = self.is_leader()
+            || self.leader_seen_at.is_some_and(|seen_at| {
+                now.saturating_duration_since(seen_at) < RECENT_LEADER_WINDOW
+            });
         args.term > self.term()
-            && !is_led
-            && self.stable.is_behind_or_at(args.last_log_term, args.last_log_index)
+            && !has_recent_leader
+            && self.stable.is_no_newer_than(args.last_log_term, args.last_log_index)
     }
 
-    /// Takes in what a leader sends; where the leader should go on, if it matches or if it does
-    /// not.
-    fn takes_in(&mut self, args: AppendEntriesArgs) -> Result<LogIndex, LogIndex> {
+    /// Applies an AppendEntries request to the state in memory. Returns `Ok` if the request is
+    /// accepted, and `Err` if it is rejected. Both contain the `next_index` for the reply.
+    fn try_append(&mut self, args: AppendEntriesArgs) -> Result<LogIndex, LogIndex> {
         if args.term < self.term() {
             return Err(0);
         }
         self.observe_term(args.term);
-        // Of the same term: a candidate gives way to the winner.
-        self.follow();
-        self.leader_at = Some(Instant::now());
+        // If this server is a candidate in the same term, the sender has won the election.
+        self.become_follower();
+        self.leader_seen_at = Some(Instant::now());
         self.restart_timer();
-        if let Some(hint) = self.stable.conflict(args.prev_log_index, args.prev_log_term) {
+        if let Some(hint) = self.stable.conflict_hint(args.prev_log_index, args.prev_log_term) {
             return Err(hint);
         }
         let last = args.prev_log_index + args.entries.len() as LogIndex;
-        self.keep(args.prev_log_index, args.entries);
+        self.store_entries(args.prev_log_index, args.entries);
         self.commit_up_to(args.leader_commit.min(last));
         Ok(last + 1)
     }
 
-    /// Puts `entries` after `prev`. What follows them is deleted only when one of them conflicts:
-    /// the message may be old, and later ones may have come before it.
-    fn keep(&mut self, prev: LogIndex, entries: Vec<Entry>) {
+    /// Stores `entries` after index `prev`. The log is truncated only at a conflicting entry,
+    /// because newer requests from the leader may have arrived first.
+    fn store_entries(&mut self, prev: LogIndex, entries: Vec<Entry>) {
         for (index, entry) in (prev + 1..).zip(entries) {
             match self.stable.term_at(index) {
                 Some(term) if term == entry.term => continue,

@@ -1,24 +1,25 @@
-//! A Raft that waits for its disk as little as it may.
+//! A Raft implementation that minimizes the time spent waiting for the disk.
 //!
-//! A disk takes [a while](timing::DISK). So one thread writes, and each write stores everything
-//! that has changed since the one before began (group commit). What leaves a server must be stored
-//! before, with one exception: a leader's entries. It sends them at once, streams more without
-//! waiting for answers, and counts itself among those who hold them only when they are on its disk.
+//! A disk write takes [some time](timing::DISK_WRITE_TIME). One thread does all writes, and each
+//! write stores all changes since the previous write began (group commit). A server persists its
+//! state before it sends a message that depends on that state. The only exception is the leader's
+//! new entries. The leader sends them immediately, and streams more without waiting for replies. It
+//! counts itself towards the majority only after the entries are on its disk.
 //!
-//! A leader that hears of no majority for an election timeout steps down (CheckQuorum, §6.2 of
-//! Ongaro's thesis). Before it stands for election, a server may ask the others whether they would
-//! vote for it (PreVote, §9.6); whether the servers of a run do so is drawn once.
+//! A leader steps down if no majority replies within an election timeout (CheckQuorum, §6.2 of
+//! Ongaro's thesis). Before a server starts an election, it may ask its peers whether they would
+//! vote for it (PreVote, §9.6). PreVote is enabled or disabled at random, once per process.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`server`] | the contract's trait, the lock, and the threads |
-//! | [`state`] | what the lock protects, and the rules for all servers |
-//! | [`stable`], [`writer`] | what survives a crash, and the thread that stores it |
-//! | [`election`] | timers, ballots, and those who ask first (§5.2) |
-//! | [`follower`] | answers candidates and leaders (§5.3, §5.4.1) |
-//! | [`leader`], [`peer`] | replicates the log (§5.3, §5.4.2); a leader's view of one follower |
-//! | [`applier`] | hands committed entries to the state machine |
-//! | [`timing`] | periods and bounds |
+//! | [`server`] | implements the `Raft` trait, and contains the lock and the threads |
+//! | [`state`] | the state that the lock protects, and the rules for all servers |
+//! | [`stable`], [`writer`] | the persistent state, and the thread that writes it |
+//! | [`election`] | timers, vote requests and PreVote (§5.2) |
+//! | [`follower`] | handles requests from candidates and leaders (§5.3, §5.4.1) |
+//! | [`leader`], [`peer`] | log replication (§5.3, §5.4.2), and its state for each follower |
+//! | [`applier`] | sends committed entries to the state machine |
+//! | [`timing`] | timeouts and limits |
 
 mod applier;
 mod election;
@@ -31,7 +32,7 @@ mod state;
 mod timing;
 mod writer;
 
-/// The submission.
+/// Returns this Raft implementation as a submission that the grader can test.
 pub fn submission() -> contracts::Submission {
     contracts::Submission::new("stores-in-groups").raft::<server::Server>()
 }

@@ -1,132 +1,151 @@
-//! A leader's view of one follower.
+//! The leader's replication state for one follower.
 //!
-//! A leader that does not know where the follower's log agrees with its own *probes* it with
-//! messages without entries. Once one is accepted it *streams*: entries leave as they come, each
-//! once, without waiting for the answers to those before. When it turns out that some were lost it
-//! probes again.
+//! While the leader does not know up to which index the follower's log matches, it *probes* with
+//! empty requests. After the follower accepts a probe, the leader *streams*: it sends each new
+//! entry once, without waiting for earlier replies. If entries are lost, the leader returns to
+//! probing.
 
 use contracts::raft::LogIndex;
 use labrt::time::Instant;
 
-use crate::leader::Sent;
-use crate::timing::{HEARTBEAT, MAX_ENTRIES, STALL, WINDOW};
+use crate::leader::SentAppend;
+use crate::timing::{
+    HEARTBEAT_INTERVAL, MAX_ENTRIES_PER_MESSAGE, MAX_IN_FLIGHT_ENTRIES, STALL_TIMEOUT,
+};
 
-/// A leader's knowledge of a follower.
+/// The leader's replication state for one follower.
 #[derive(Debug)]
 pub(crate) struct Peer {
-    next: LogIndex,
-    matched: LogIndex,
-    streaming: bool,
-    /// A message is due whatever the time.
-    hurry: bool,
-    /// When the last message left.
-    sent: Instant,
-    /// When the follower last acknowledged entries, or when the first that it has not acknowledged
-    /// left.
-    progress: Instant,
-    /// When it last answered; at first, when the leadership began.
-    heard: Instant,
+    next_index: LogIndex,
+    match_index: LogIndex,
+    is_streaming: bool,
+    /// Whether the next request is due immediately, without waiting for the heartbeat interval.
+    send_immediately: bool,
+    /// Time at which the last request was sent to the follower.
+    last_sent_at: Instant,
+    /// Time at which the follower last acknowledged new entries. The value is also reset when a
+    /// request is sent while no entries are in flight.
+    last_progress_at: Instant,
+    /// Time of the follower's last reply. Initially, this is the time at which the leader was
+    /// elected.
+    last_reply_at: Instant,
 }
 
 impl Peer {
-    /// One of which a leader, whose log ends at `last`, knows nothing yet. A message is due at once
-    /// (§5.2).
-    pub(crate) fn new(last: LogIndex, now: Instant) -> Self {
+    /// Creates the initial replication state for a follower. `last_index` is the leader's last log
+    /// index. The first request is due immediately (§5.2).
+    pub(crate) fn new(last_index: LogIndex, now: Instant) -> Self {
         Self {
-            next: last + 1,
-            matched: 0,
-            streaming: false,
-            hurry: true,
-            sent: now,
-            progress: now,
-            heard: now,
+            next_index: last_index + 1,
+            match_index: 0,
+            is_streaming: false,
+            send_immediately: true,
+            last_sent_at: now,
+            last_progress_at: now,
+            last_reply_at: now,
         }
     }
 
-    /// The next entry to send.
-    pub(crate) fn next(&self) -> LogIndex {
-        self.next
+    /// Returns the index of the next entry to send to the follower.
+    pub(crate) fn next_index(&self) -> LogIndex {
+        self.next_index
     }
 
-    /// The last entry that it is known to hold.
-    pub(crate) fn matched(&self) -> LogIndex {
-        self.matched
+    /// Returns the highest log index that is known to be replicated on the follower.
+    pub(crate) fn match_index(&self) -> LogIndex {
+        self.match_index
     }
 
-    /// When it last answered.
-    pub(crate) fn heard(&self) -> Instant {
-        self.heard
+    /// Returns the time of the follower's last reply.
+    pub(crate) fn last_reply_at(&self) -> Instant {
+        self.last_reply_at
     }
 
-    /// When the next message is due, to a leader whose log ends at `last`; `None` for at once.
-    pub(crate) fn due(&self, last: LogIndex) -> Option<Instant> {
-        let streams = self.streaming && self.next <= last && self.in_flight() < WINDOW;
-        let at_once = self.hurry || streams;
-        (!at_once).then(|| self.sent + HEARTBEAT)
+    /// Returns the time at which the next request is due, or `None` if it is due immediately.
+    /// `last_index` is the leader's last log index.
+    pub(crate) fn due_at(&self, last_index: LogIndex) -> Option<Instant> {
+        let can_stream = self.is_streaming
+            && self.next_index <= last_index
+            && self.in_flight_count() < MAX_IN_FLIGHT_ENTRIES;
+        let is_due_now = self.send_immediately || can_stream;
+        (!is_due_now).then(|| self.last_sent_at + HEARTBEAT_INTERVAL)
     }
 
-    /// How many entries the next message may carry.
-    pub(crate) fn room(&self) -> usize {
-        if self.streaming && self.in_flight() < WINDOW { MAX_ENTRIES } else { 0 }
-    }
-
-    /// A message with `count` entries leaves.
-    pub(crate) fn sent(&mut self, count: LogIndex, now: Instant) {
-        if self.in_flight() == 0 {
-            self.progress = now;
-        }
-        self.next += count;
-        self.sent = now;
-        self.hurry = false;
-    }
-
-    /// Falls back to probing when nothing was acknowledged for too long.
-    pub(crate) fn notice_stall(&mut self, now: Instant) {
-        if self.in_flight() > 0 && now.saturating_duration_since(self.progress) > STALL {
-            self.probe(self.matched + 1);
+    /// Returns the maximum number of entries that the next request may contain.
+    pub(crate) fn max_entries_to_send(&self) -> usize {
+        if self.is_streaming && self.in_flight_count() < MAX_IN_FLIGHT_ENTRIES {
+            MAX_ENTRIES_PER_MESSAGE
+        } else {
+            0
         }
     }
 
-    /// It holds what was `sent`.
-    pub(crate) fn accepted(&mut self, sent: Sent, now: Instant) {
-        self.heard = now;
-        if sent.last > self.matched {
-            self.matched = sent.last;
-            self.progress = now;
+    /// Records that a request with `count` entries is being sent.
+    pub(crate) fn record_send(&mut self, count: LogIndex, now: Instant) {
+        if self.in_flight_count() == 0 {
+            self.last_progress_at = now;
         }
-        if !self.streaming {
-            self.streaming = true;
-            self.next = self.matched + 1;
-        }
-        self.next = self.next.max(self.matched + 1);
+        self.next_index += count;
+        self.last_sent_at = now;
+        self.send_immediately = false;
     }
 
-    /// It does not hold the entry before what was `sent` and suggests to go on at `hint` (§5.3).
-    /// Old refusals say nothing: of what it has acknowledged since, or of an earlier probe.
-    pub(crate) fn refused(&mut self, sent: Sent, hint: LogIndex, now: Instant) {
-        self.heard = now;
-        let current = self.streaming || sent.prev == self.next - 1;
-        if current && sent.prev > self.matched {
-            self.probe(hint.clamp(self.matched + 1, sent.prev));
-            self.hurry = true;
+    /// Switches back to probing if the entries in flight have not been acknowledged within
+    /// `STALL_TIMEOUT`.
+    pub(crate) fn check_for_stall(&mut self, now: Instant) {
+        if self.in_flight_count() > 0
+            && now.saturating_duration_since(self.last_progress_at) > STALL_TIMEOUT
+        {
+            self.start_probing(self.match_index + 1);
         }
     }
 
-    /// No answer came to what was `sent`. When it carried entries, the follower may lack them now.
-    pub(crate) fn lost(&mut self, sent: Sent) {
-        if self.streaming && sent.last > sent.prev && sent.last > self.matched {
-            self.probe(self.matched + 1);
-            self.hurry = true;
+    /// Records that the follower has stored the entries of `request`.
+    pub(crate) fn record_match(&mut self, request: SentAppend, now: Instant) {
+        self.last_reply_at = now;
+        if request.last_index > self.match_index {
+            self.match_index = request.last_index;
+            self.last_progress_at = now;
+        }
+        if !self.is_streaming {
+            self.is_streaming = true;
+            self.next_index = self.match_index + 1;
+        }
+        self.next_index = self.next_index.max(self.match_index + 1);
+    }
+
+    /// Records that the follower rejected `request` because its log does not match. `hint` is the
+    /// follower's suggestion for the next index (§5.3). The hint is ignored if the rejection refers
+    /// to an index that has matched since, or to an earlier probe.
+    pub(crate) fn record_rejection(&mut self, request: SentAppend, hint: LogIndex, now: Instant) {
+        self.last_reply_at = now;
+        let is_current = self.is_streaming || request.prev_index == self.next_index - 1;
+        if is_current && request.prev_index > self.match_index {
+            self.start_probing(hint.clamp(self.match_index + 1, request.prev_index));
+            self.send_immediately = true;
         }
     }
 
-    fn probe(&mut self, next: LogIndex) {
-        self.streaming = false;
-        self.next = next;
+    /// Records that `request` received no reply. If the request contained unacknowledged entries,
+    /// the follower may be missing them, so the leader returns to probing.
+    pub(crate) fn record_no_reply(&mut self, request: SentAppend) {
+        if self.is_streaming
+            && request.last_index > request.prev_index
+            && request.last_index > self.match_index
+        {
+            self.start_probing(self.match_index + 1);
+            self.send_immediately = true;
+        }
     }
 
-    /// How many entries are on their way. A probe sends none.
-    fn in_flight(&self) -> LogIndex {
-        if self.streaming { self.next - 1 - self.matched } else { 0 }
+    fn start_probing(&mut self, next_index: LogIndex) {
+        self.is_streaming = false;
+        self.next_index = next_index;
+    }
+
+    /// Returns the number of entries that were sent but not yet acknowledged. The number is 0 while
+    /// probing, because probes contain no entries.
+    fn in_flight_count(&self) -> LogIndex {
+        if self.is_streaming { self.next_index - 1 - self.match_index } else { 0 }
     }
 }

@@ -1,4 +1,4 @@
-//! The contract's server: its lock and its threads.
+//! Implements the `Raft` trait. This module contains the server's lock and spawns its threads.
 
 use std::sync::{Arc, OnceLock};
 
@@ -8,10 +8,10 @@ use labrt::sync::{Condvar, Mutex, MutexGuard};
 use labrt::thread;
 use rand::RngExt;
 
-use crate::stable::Stable;
+use crate::stable::PersistentState;
 use crate::state::{Signals, State};
 
-/// A server.
+/// A Raft server that batches its disk writes. All threads of the server share this value.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) peers: Vec<ClientEnd>,
@@ -24,7 +24,7 @@ impl Server {
         self.state.lock()
     }
 
-    /// Starts a thread of this server.
+    /// Spawns a named thread that calls `body` with this server.
     pub(crate) fn spawn(
         self: &Arc<Self>,
         name: &'static str,
@@ -35,22 +35,22 @@ impl Server {
     }
 }
 
-/// Whether the servers of this run ask before they stand for election.
-fn asks_first() -> bool {
-    /// A flag of the program, so to say: drawn once, and the same for all servers and all their
-    /// lives.
-    static ASKS_FIRST: OnceLock<bool> = OnceLock::new();
-    let drawn = labrt::rand::rng().random_bool(0.5);
-    *ASKS_FIRST.get_or_init(|| drawn)
+/// Returns whether the servers of this process use PreVote before they start an election.
+fn uses_pre_vote() -> bool {
+    /// The PreVote setting, which acts like a program flag. It is chosen at random once, and
+    /// applies to all servers in the process, also after a restart.
+    static USES_PRE_VOTE: OnceLock<bool> = OnceLock::new();
+    let random_choice = labrt::rand::rng().random_bool(0.5);
+    *USES_PRE_VOTE.get_or_init(|| random_choice)
 }
 
-fn signals(servers: usize) -> Arc<Signals> {
+fn signals(server_count: usize) -> Arc<Signals> {
     Arc::new(Signals {
-        changed: Condvar::new(),
-        stored: Condvar::new(),
-        timer: Condvar::new(),
-        commit: Condvar::new(),
-        send: (0..servers).map(|_: ServerId| Condvar::new()).collect(),
+        state_changed: Condvar::new(),
+        write_finished: Condvar::new(),
+        timer_wakeup: Condvar::new(),
+        commit_advanced: Condvar::new(),
+        replicator_wakeups: (0..server_count).map(|_: ServerId| Condvar::new()).collect(),
     })
 }
 
@@ -58,12 +58,12 @@ impl Raft for Server {
     fn make(config: Config) -> Arc<Self> {
         let Config { peers, me, persister, apply } = config;
         let signals = signals(peers.len());
-        let stable = Stable::decode(&persister.load());
-        let state = State::new(me, peers.len(), stable, asks_first(), Arc::clone(&signals));
+        let stable = PersistentState::decode(&persister.load());
+        let state = State::new(me, peers.len(), stable, uses_pre_vote(), Arc::clone(&signals));
         let others: Vec<ServerId> = state.others().collect();
         let server = Arc::new(Self { peers, state: Mutex::new(state), signals });
-        server.spawn("writer", move |server| server.write(&persister));
-        server.spawn("timer", Self::keep_time);
+        server.spawn("writer", move |server| server.run_writer(&persister));
+        server.spawn("timer", Self::run_timer);
         server.spawn("applier", move |server| server.apply(&apply));
         for peer in others {
             server.spawn("replicator", move |server| server.replicate(peer));
@@ -75,24 +75,34 @@ impl Raft for Server {
         self.lock().start(command)
     }
 
-    /// Says what is stored. A leader has stored its term before it was elected.
+    /// Returns the term that is on disk, and whether this server is the leader of that term. A
+    /// leader always persists its term before it is elected.
     fn state(&self) -> (Term, bool) {
         let state = self.lock();
-        (state.stored.term, state.leads() && state.stored.term == state.term())
+        (state.on_disk.term, state.is_leader() && state.on_disk.term == state.term())
     }
 
     fn kill(&self) {
         self.lock().killed = true;
-        let Signals { changed, stored, timer, commit, send } = &*self.signals;
-        [changed, stored, timer, commit].into_iter().chain(send).for_each(Condvar::notify_all);
+        let Signals {
+            state_changed,
+            write_finished,
+            timer_wakeup,
+            commit_advanced,
+            replicator_wakeups,
+        } = &*self.signals;
+        [state_changed, write_finished, timer_wakeup, commit_advanced]
+            .into_iter()
+            .chain(replicator_wakeups)
+            .for_each(Condvar::notify_all);
     }
 
     fn services(self: Arc<Self>) -> Vec<Service> {
-        let (voter, asked) = (Arc::clone(&self), Arc::clone(&self));
+        let (voter, pre_voter) = (Arc::clone(&self), Arc::clone(&self));
         vec![
             Service::new(SERVICE)
                 .method("RequestVote", move |args| voter.request_vote(&args))
-                .method("PreVote", move |args| asked.pre_vote(&args))
+                .method("PreVote", move |args| pre_voter.pre_vote(&args))
                 .method("AppendEntries", move |args| self.append_entries(args)),
         ]
     }

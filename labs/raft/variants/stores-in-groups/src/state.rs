@@ -1,4 +1,4 @@
-//! Everything that the lock protects.
+//! The state of a server that its lock protects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,92 +10,96 @@ use rand::RngExt;
 use tracing::debug;
 
 use crate::peer::Peer;
-use crate::stable::Stable;
-use crate::timing::{ELECTION_TIMEOUT, MAX_CALLS};
-use crate::writer::Stored;
+use crate::stable::PersistentState;
+use crate::timing::{ELECTION_TIMEOUT, MAX_OUTSTANDING_CALLS};
+use crate::writer::DiskState;
 
 /// A server's role (Figure 4).
 #[derive(Debug)]
 pub(crate) enum Role {
     Follower,
-    /// Asks the others for their votes, or whether they would give them.
-    Asks(Question),
-    /// Has this view of the other servers.
-    Leads(BTreeMap<ServerId, Peer>),
+    /// A server that is collecting votes, either in a real election or in a PreVote round.
+    Candidate(VoteRound),
+    /// A leader, with the replication state of each follower.
+    Leader(BTreeMap<ServerId, Peer>),
 }
 
-/// The question that the others are asked.
+/// The state of one round of RequestVote or PreVote requests.
 #[derive(Debug)]
-pub(crate) struct Question {
-    /// The term that it is about: the current one, or, where one asks first, the next.
+pub(crate) struct VoteRound {
+    /// The term for which votes are requested. This is the current term in a real election, and the
+    /// next term in a PreVote round.
     pub(crate) term: Term,
-    /// Whether they are only asked what they would do.
-    pub(crate) first: bool,
-    /// The servers that have said yes, this one included.
-    pub(crate) yes: BTreeSet<ServerId>,
+    /// Whether this is a PreVote round, in which the peers only report how they would vote.
+    pub(crate) is_pre_vote: bool,
+    /// The servers that have granted their vote, including this server.
+    pub(crate) votes: BTreeSet<ServerId>,
     pub(crate) unanswered: BTreeSet<ServerId>,
-    /// When those who have not answered are asked.
-    pub(crate) again_at: Instant,
+    /// Time at which the vote request is next sent to the servers in `unanswered`.
+    pub(crate) resend_at: Instant,
 }
 
-/// Conditions that the threads of a server wait for.
+/// The condition variables that the threads of a server wait on.
 #[derive(Debug)]
 pub(crate) struct Signals {
-    /// There is something to store.
-    pub(crate) changed: Condvar,
-    /// Something was stored.
-    pub(crate) stored: Condvar,
-    /// A deadline came nearer.
-    pub(crate) timer: Condvar,
-    /// More is committed.
-    pub(crate) commit: Condvar,
-    /// There may be something to send to each server.
-    pub(crate) send: Vec<Condvar>,
+    /// Wakes the writer thread when the persistent state has changed.
+    pub(crate) state_changed: Condvar,
+    /// Notified when a disk write has finished.
+    pub(crate) write_finished: Condvar,
+    /// Wakes the timer thread when a deadline may have changed.
+    pub(crate) timer_wakeup: Condvar,
+    /// Wakes the applier thread when the commit index advances.
+    pub(crate) commit_advanced: Condvar,
+    /// One condition variable per server. It wakes the replicator thread for that server when a
+    /// request may be due.
+    pub(crate) replicator_wakeups: Vec<Condvar>,
 }
 
-/// The state of a server.
+/// The mutable state of a Raft server, protected by the server's lock.
 #[derive(Debug)]
 pub(crate) struct State {
     pub(crate) me: ServerId,
-    pub(crate) stable: Stable,
-    pub(crate) stored: Stored,
-    /// The part of the log that was there when the last write began, and has not been cut since.
-    pub(crate) uncut: LogIndex,
+    pub(crate) stable: PersistentState,
+    pub(crate) on_disk: DiskState,
+    /// Last log index that the most recent disk write covers. If the log is truncated during the
+    /// write, this index is lowered to match.
+    pub(crate) pending_last_index: LogIndex,
     pub(crate) role: Role,
-    pub(crate) commit: LogIndex,
-    /// Whether it asks before it stands.
-    pub(crate) asks_first: bool,
-    /// When it stands for election, unless it leads.
-    pub(crate) election_at: Instant,
-    /// When it last heard of the current leader.
-    pub(crate) leader_at: Option<Instant>,
-    /// How many calls to each server wait for an answer.
-    calls: Vec<usize>,
+    pub(crate) commit_index: LogIndex,
+    /// Whether this server runs a PreVote round before it starts an election.
+    pub(crate) uses_pre_vote: bool,
+    /// Time at which a follower or candidate starts the next election or PreVote round.
+    pub(crate) next_election_at: Instant,
+    /// Time of the last request from the leader of the current term, if there was any.
+    pub(crate) leader_seen_at: Option<Instant>,
+    /// Number of unanswered calls to each server.
+    outstanding_calls: Vec<usize>,
     pub(crate) killed: bool,
     pub(crate) signals: Arc<Signals>,
 }
 
 impl State {
-    /// A follower with what was stored.
+    /// Creates a follower with the persistent state `stable`.
     pub(crate) fn new(
         me: ServerId,
-        servers: usize,
-        stable: Stable,
-        asks_first: bool,
+        server_count: usize,
+        stable: PersistentState,
+        uses_pre_vote: bool,
         signals: Arc<Signals>,
     ) -> Self {
-        let stored = Stored { version: 0, term: stable.term(), last: stable.last_index() };
+        let on_disk =
+            DiskState { version: 0, term: stable.term(), persisted_index: stable.last_index() };
         Self {
             me,
-            stored,
-            uncut: stable.last_index(),
+            on_disk,
+            pending_last_index: stable.last_index(),
             stable,
             role: Role::Follower,
-            commit: 0,
-            asks_first,
-            election_at: Instant::now() + election_timeout(),
-            leader_at: None,
-            calls: vec![0; servers],
+            commit_index: 0,
+            uses_pre_vote,
+            next_election_at: Instant::now() + random_election_timeout(),
+            leader_seen_at: None,
+            outstanding_calls: vec![0; server_count],
             killed: false,
             signals,
         }
@@ -105,33 +109,35 @@ impl State {
         self.stable.term()
     }
 
-    pub(crate) fn leads(&self) -> bool {
-        matches!(self.role, Role::Leads(_))
+    pub(crate) fn is_leader(&self) -> bool {
+        matches!(self.role, Role::Leader(_))
     }
 
-    /// The numbers of the other servers.
+    /// Returns the IDs of the other servers.
     pub(crate) fn others(&self) -> impl Iterator<Item = ServerId> + use<> {
         let me = self.me;
-        (0..self.calls.len()).filter(move |id| *id != me)
+        (0..self.outstanding_calls.len()).filter(move |id| *id != me)
     }
 
     pub(crate) fn majority(&self) -> usize {
-        self.calls.len() / 2 + 1
+        self.outstanding_calls.len() / 2 + 1
     }
 
-    /// First rule for all servers in Figure 2 (§5.1).
+    /// Advances to `term` and becomes a follower, if `term` is newer than the current term (Figure
+    /// 2, rules for all servers; §5.1).
     pub(crate) fn observe_term(&mut self, term: Term) {
         if term > self.term() {
-            self.stable.enter(term);
-            self.signals.changed.notify_all();
-            self.leader_at = None;
-            self.follow();
+            self.stable.enter_term(term);
+            self.signals.state_changed.notify_all();
+            self.leader_seen_at = None;
+            self.become_follower();
         }
     }
 
-    /// Becomes a follower. A leader's timer stood still, so it starts anew.
-    pub(crate) fn follow(&mut self) {
-        if self.leads() {
+    /// Makes this server a follower. A former leader restarts its election timer, because the timer
+    /// does not run on a leader.
+    pub(crate) fn become_follower(&mut self) {
+        if self.is_leader() {
             debug!(server = self.me, term = self.term(), "no longer leads");
             self.restart_timer();
         }
@@ -139,42 +145,43 @@ impl State {
     }
 
     pub(crate) fn restart_timer(&mut self) {
-        self.election_at = Instant::now() + election_timeout();
-        self.signals.timer.notify_all();
+        self.next_election_at = Instant::now() + random_election_timeout();
+        self.signals.timer_wakeup.notify_all();
     }
 
-    /// Deletes what follows `last`.
-    pub(crate) fn truncate(&mut self, last: LogIndex) {
-        self.stable.truncate(last);
-        self.uncut = self.uncut.min(last);
-        self.stored.last = self.stored.last.min(last);
+    /// Deletes all log entries after `last_index`.
+    pub(crate) fn truncate(&mut self, last_index: LogIndex) {
+        self.stable.truncate(last_index);
+        self.pending_last_index = self.pending_last_index.min(last_index);
+        self.on_disk.persisted_index = self.on_disk.persisted_index.min(last_index);
     }
 
     pub(crate) fn commit_up_to(&mut self, index: LogIndex) {
-        if index > self.commit {
-            self.commit = index;
-            self.signals.commit.notify_all();
+        if index > self.commit_index {
+            self.commit_index = index;
+            self.signals.commit_advanced.notify_all();
         }
     }
 
-    /// Whether one more call to `peer` may begin: a server that never answers must not collect
-    /// threads.
+    /// Returns whether another call to `peer` may start. The limit prevents threads from piling up
+    /// for a server that never replies.
     pub(crate) fn may_call(&self, peer: ServerId) -> bool {
-        self.calls[peer] < MAX_CALLS
+        self.outstanding_calls[peer] < MAX_OUTSTANDING_CALLS
     }
 
-    pub(crate) fn call_begins(&mut self, peer: ServerId) {
-        self.calls[peer] += 1;
+    pub(crate) fn begin_call(&mut self, peer: ServerId) {
+        self.outstanding_calls[peer] += 1;
     }
 
-    /// A call to `peer` is over, answered or not.
-    pub(crate) fn call_ends(&mut self, peer: ServerId) {
-        self.calls[peer] -= 1;
-        self.signals.send[peer].notify_all();
+    /// Records that a call to `peer` has finished, with or without a reply.
+    pub(crate) fn end_call(&mut self, peer: ServerId) {
+        self.outstanding_calls[peer] -= 1;
+        self.signals.replicator_wakeups[peer].notify_all();
     }
 }
 
-/// Drawn afresh each time, so that servers rarely stand together (§5.2).
-fn election_timeout() -> Duration {
+/// Returns a new random election timeout. The randomness makes it unlikely that servers start
+/// elections at the same time (§5.2).
+fn random_election_timeout() -> Duration {
     labrt::rand::rng().random_range(ELECTION_TIMEOUT)
 }

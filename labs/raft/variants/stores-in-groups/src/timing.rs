@@ -1,41 +1,44 @@
-//! Periods and bounds. Periods are on the world's clock.
+//! Timeouts, intervals and size limits. Durations are measured on the `labrt` clock, which may be
+//! simulated.
 
 use std::ops::RangeInclusive;
 
 use labrt::time::Duration;
 
-/// Duration of a write to the disk.
-pub(crate) const DISK: Duration = Duration::from_millis(2);
+/// Duration of one disk write.
+pub(crate) const DISK_WRITE_TIME: Duration = Duration::from_millis(2);
 
-/// A server that hears of no leader for a time drawn from here stands for election (§5.2). The
-/// shortest outlasts three heartbeats.
+/// Range of the random election timeout (§5.2). The minimum is longer than three heartbeat
+/// intervals.
 pub(crate) const ELECTION_TIMEOUT: RangeInclusive<Duration> =
     Duration::from_millis(400)..=Duration::from_millis(800);
 
-/// A leader that no majority has answered for this long steps down (§6.2 of the thesis).
-pub(crate) const QUORUM: Duration = Duration::from_millis(800);
+/// Time after which a leader steps down if no majority has replied (§6.2 of Ongaro's thesis).
+pub(crate) const QUORUM_TIMEOUT: Duration = Duration::from_millis(800);
 
-/// Who has heard of a leader within this time would vote for nobody else (§9.6 of the thesis).
-pub(crate) const FAITHFUL: Duration = Duration::from_millis(400);
+/// Time after a request from the leader during which a server rejects PreVote requests (§9.6 of
+/// Ongaro's thesis).
+pub(crate) const RECENT_LEADER_WINDOW: Duration = Duration::from_millis(400);
 
-/// Who does not answer a ballot is asked again after this time (§5.1).
-pub(crate) const ASK_AGAIN: Duration = Duration::from_millis(150);
+/// Time after which an unanswered vote request is resent (§5.1).
+pub(crate) const VOTE_RESEND_INTERVAL: Duration = Duration::from_millis(150);
 
-/// A follower hears of its leader at least this often: some eight times a second.
-pub(crate) const HEARTBEAT: Duration = Duration::from_millis(120);
+/// Maximum time between two requests from the leader to a follower. This gives about eight
+/// heartbeats per second.
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(120);
 
-/// Entries that have not been acknowledged for this long are taken for lost.
-pub(crate) const STALL: Duration = Duration::from_millis(300);
+/// Time after which unacknowledged entries are considered lost.
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// The most entries in one message.
-pub(crate) const MAX_ENTRIES: usize = 500;
+/// Maximum number of entries in one AppendEntries request.
+pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 500;
 
 /// The most entries on their way to one follower.
-pub(crate) const WINDOW: u64 = 2_000;
+pub(crate) const MAX_IN_FLIGHT_ENTRIES: u64 = 2_000;
 
-/// The most calls to one server that wait for an answer. A call may hang for 7 s, which are 59
-/// heartbeats.
-pub(crate) const MAX_CALLS: usize = 100;
+/// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 59
+/// heartbeat intervals.
+pub(crate) const MAX_OUTSTANDING_CALLS: usize = 100;
 
-/// The most entries that the applier takes at once.
-pub(crate) const MAX_APPLY: usize = 64;
+/// Maximum number of entries that the applier thread reads from the log at a time.
+pub(crate) const MAX_APPLY_BATCH: usize = 64;

@@ -1,4 +1,4 @@
-//! The thread that stores: all that has changed since the last write began, at once.
+//! The writer thread. Each disk write persists all changes since the previous write began.
 
 use contracts::raft::{LogIndex, Persister, Term};
 use labrt::sync::MutexGuard;
@@ -6,55 +6,55 @@ use labrt::thread;
 
 use crate::server::Server;
 use crate::state::State;
-use crate::timing::DISK;
+use crate::timing::DISK_WRITE_TIME;
 
-/// The state on the disk.
+/// A summary of the state that has been written to disk.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Stored {
-    /// Of the changes, so many.
+pub(crate) struct DiskState {
+    /// The value of `PersistentState::version` that has been written to disk.
     pub(crate) version: u64,
     pub(crate) term: Term,
-    /// The part of the log, as it is now, that is there.
-    pub(crate) last: LogIndex,
+    /// Highest index up to which the log in memory is also on disk.
+    pub(crate) persisted_index: LogIndex,
 }
 
 impl Server {
-    /// Writes until the server is killed.
-    pub(crate) fn write(&self, persister: &Persister) {
+    /// Runs the writer thread, which persists changed state until the server is killed.
+    pub(crate) fn run_writer(&self, persister: &Persister) {
         let mut state = self.lock();
         loop {
-            while !state.killed && state.stored.version == state.stable.version() {
-                state = self.signals.changed.wait(state);
+            while !state.killed && state.on_disk.version == state.stable.version() {
+                state = self.signals.state_changed.wait(state);
             }
             if state.killed {
                 return;
             }
             let stable = &state.stable;
             let (bytes, version, term) = (stable.encode(), stable.version(), stable.term());
-            state.uncut = stable.last_index();
+            state.pending_last_index = stable.last_index();
             drop(state);
 
-            thread::sleep(DISK);
+            thread::sleep(DISK_WRITE_TIME);
             persister.save(bytes);
 
             state = self.lock();
-            state.stored = Stored { version, term, last: state.uncut };
+            state.on_disk = DiskState { version, term, persisted_index: state.pending_last_index };
             state.advance_commit();
-            self.signals.stored.notify_all();
-            self.signals.timer.notify_all();
+            self.signals.write_finished.notify_all();
+            self.signals.timer_wakeup.notify_all();
         }
     }
 
-    /// Waits until everything is stored that `state` has now. Meanwhile it may change. `None` when
-    /// the server was killed.
-    pub(crate) fn store<'a>(
+    /// Waits until all changes made to `state` so far are on disk. The lock is released during the
+    /// wait, so the state may change. Returns `None` if the server has been killed.
+    pub(crate) fn wait_until_stored<'a>(
         &'a self,
         mut state: MutexGuard<'a, State>,
     ) -> Option<MutexGuard<'a, State>> {
         let version = state.stable.version();
-        while !state.killed && state.stored.version < version {
-            self.signals.changed.notify_all();
-            state = self.signals.stored.wait(state);
+        while !state.killed && state.on_disk.version < version {
+            self.signals.state_changed.notify_all();
+            state = self.signals.write_finished.wait(state);
         }
         (!state.killed).then_some(state)
     }

@@ -1,4 +1,4 @@
-//! The imports and mentions of a module, as they are written there.
+//! Collects the imports and paths that appear in a module's source, without resolving them.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Item, ItemFn, ItemMod, ItemUse, Macro, Path, UseTree};
 
-use super::modules::is_for_tests;
+use super::modules::is_test_only;
 
-/// A path and the line that it stands in.
-pub(super) type Written = (Vec<String>, usize);
+/// The segments of a Rust path, and the number of the source line on which the path appears.
+pub(super) type PathWithLine = (Vec<String>, usize);
 
-/// The imports and mentions of a module.
+/// The imports and paths that appear in the source of one module.
 #[derive(Default)]
 pub(super) struct Mentions {
-    /// The path that an import gives this name.
+    /// Maps each imported name to the path in its `use` declaration.
     pub(super) imports: BTreeMap<String, Vec<String>>,
-    /// The paths of which everything is imported.
+    /// The path prefixes of glob imports, such as `std::sync` for `use std::sync::*`.
     pub(super) globs: Vec<Vec<String>>,
-    /// Every path, those of imports included.
-    pub(super) paths: Vec<Written>,
+    /// All paths that appear in the module, including the paths in `use` declarations.
+    pub(super) paths: Vec<PathWithLine>,
 }
 
 impl Mentions {
-    /// Those of `items`, in whatever they contain.
-    pub(super) fn of(items: &[Item]) -> Self {
+    /// Collects the imports and paths in `items` and in all code nested inside them.
+    pub(super) fn from_items(items: &[Item]) -> Self {
         let mut mentions = Self::default();
         for item in items {
             mentions.visit_item(item);
@@ -33,48 +33,49 @@ impl Mentions {
         mentions
     }
 
-    fn import(&mut self, prefix: &[String], tree: &UseTree) {
-        let with = |name: &dyn ToString| [prefix, &[name.to_string()]].concat();
+    fn add_use_tree(&mut self, prefix: &[String], tree: &UseTree) {
+        let prefixed = |name: &dyn ToString| [prefix, &[name.to_string()]].concat();
         let line = tree.span().start().line;
         match tree {
-            UseTree::Path(path) => self.import(&with(&path.ident), &path.tree),
+            UseTree::Path(path) => self.add_use_tree(&prefixed(&path.ident), &path.tree),
             UseTree::Name(name) if name.ident == "self" => {
-                self.import_as(prefix.last().cloned(), prefix.to_vec(), line);
+                self.add_import(prefix.last().cloned(), prefix.to_vec(), line);
             }
             UseTree::Name(name) => {
-                self.import_as(Some(name.ident.to_string()), with(&name.ident), line);
+                self.add_import(Some(name.ident.to_string()), prefixed(&name.ident), line);
             }
             UseTree::Rename(rename) => {
                 let path =
-                    if rename.ident == "self" { prefix.to_vec() } else { with(&rename.ident) };
-                self.import_as(Some(rename.rename.to_string()), path, line);
+                    if rename.ident == "self" { prefix.to_vec() } else { prefixed(&rename.ident) };
+                self.add_import(Some(rename.rename.to_string()), path, line);
             }
             UseTree::Glob(_) => {
                 self.globs.push(prefix.to_vec());
-                self.paths.push((with(&"*"), line));
+                self.paths.push((prefixed(&"*"), line));
             }
             UseTree::Group(group) => {
                 for tree in &group.items {
-                    self.import(prefix, tree);
+                    self.add_use_tree(prefix, tree);
                 }
             }
         }
     }
 
-    fn import_as(&mut self, name: Option<String>, path: Vec<String>, line: usize) {
+    fn add_import(&mut self, name: Option<String>, path: Vec<String>, line: usize) {
         self.paths.push((path.clone(), line));
         self.imports.extend(name.map(|name| (name, path)));
     }
 
-    /// Paths among the tokens of a macro call, which have no grammar.
-    fn tokens(&mut self, tokens: TokenStream) {
-        let mut path: Written = Written::default();
+    /// Collects the paths in the arguments of a macro call. The arguments cannot be parsed as Rust,
+    /// so this scans their tokens for identifiers joined by `::`.
+    fn scan_tokens(&mut self, tokens: TokenStream) {
+        let mut path: PathWithLine = PathWithLine::default();
         let mut colons = 0;
         for token in tokens {
             match token {
                 TokenTree::Ident(ident) => {
                     if colons != 2 {
-                        self.end(&mut path);
+                        self.finish_path(&mut path);
                         path.1 = ident.span().start().line;
                     }
                     path.0.push(ident.to_string());
@@ -82,30 +83,30 @@ impl Mentions {
                 }
                 TokenTree::Punct(punct) if punct.as_char() == ':' => colons += 1,
                 TokenTree::Group(group) => {
-                    self.end(&mut path);
-                    self.tokens(group.stream());
+                    self.finish_path(&mut path);
+                    self.scan_tokens(group.stream());
                     colons = 0;
                 }
                 TokenTree::Punct(_) | TokenTree::Literal(_) => {
-                    self.end(&mut path);
+                    self.finish_path(&mut path);
                     colons = 0;
                 }
             }
         }
-        self.end(&mut path);
+        self.finish_path(&mut path);
     }
 
-    fn end(&mut self, path: &mut Written) {
-        let ended = std::mem::take(path);
-        if !ended.0.is_empty() {
-            self.paths.push(ended);
+    fn finish_path(&mut self, path: &mut PathWithLine) {
+        let finished_path = std::mem::take(path);
+        if !finished_path.0.is_empty() {
+            self.paths.push(finished_path);
         }
     }
 }
 
 impl<'ast> Visit<'ast> for Mentions {
     fn visit_item_use(&mut self, item: &'ast ItemUse) {
-        self.import(&[], &item.tree);
+        self.add_use_tree(&[], &item.tree);
     }
 
     fn visit_path(&mut self, path: &'ast Path) {
@@ -115,18 +116,18 @@ impl<'ast> Visit<'ast> for Mentions {
     }
 
     fn visit_macro(&mut self, call: &'ast Macro) {
-        self.tokens(call.tokens.clone());
+        self.scan_tokens(call.tokens.clone());
         visit::visit_macro(self, call);
     }
 
     fn visit_item_mod(&mut self, module: &'ast ItemMod) {
-        if !is_for_tests(&module.attrs) {
+        if !is_test_only(&module.attrs) {
             visit::visit_item_mod(self, module);
         }
     }
 
     fn visit_item_fn(&mut self, function: &'ast ItemFn) {
-        if !is_for_tests(&function.attrs) {
+        if !is_test_only(&function.attrs) {
             visit::visit_item_fn(self, function);
         }
     }

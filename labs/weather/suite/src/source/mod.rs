@@ -1,15 +1,16 @@
-//! A look at a function, for locks that go around the runtime.
+//! Searches the aggregator function for locks that bypass the runtime.
 //!
-//! The grader looks at the code when it compiles a submission. Elsewhere, in a student's `cargo
-//! test`, the source is read, as it is spelt. Where the function stands is known from the debugging
-//! information of this very program. From its file on, every module of the package is read that it
-//! mentions, and those that they mention, but not what is compiled for tests only.
+//! The grader inspects the compiled code when it builds a submission. That result is not available
+//! in a student's `cargo test`, so this module then parses the source text instead. The debug
+//! information of the running program gives the file of the function. The search starts at that
+//! file, and follows references to other modules of the package transitively. Test-only code is
+//! skipped.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `modules` | the modules of a package |
-//! | `mentions` | the imports and mentions of a module |
-//! | `reach` | which modules are reached from a file, and what they mention of other packages |
+//! | `modules` | reads the module tree of a package |
+//! | `mentions` | collects the imports and paths that appear in a module |
+//! | `reach` | finds the modules reachable from a file, and the external paths that they use |
 
 mod mentions;
 mod modules;
@@ -23,8 +24,8 @@ use weather_api::{Function, Solution};
 use modules::Package;
 use reach::Mention;
 
-/// Locks, and packages of locks, that the runtime does not see.
-const LOCKS: &[&str] = &[
+/// Paths of the lock types and lock libraries that the runtime cannot observe.
+const FOREIGN_LOCKS: &[&str] = &[
     "std::sync::Mutex",
     "std::sync::RwLock",
     "std::sync::Condvar",
@@ -43,72 +44,84 @@ const LOCKS: &[&str] = &[
     "tokio::sync",
 ];
 
-/// The result of a look at the source.
+/// The result of searching a solution for locks that bypass the runtime.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum SourceScan {
-    /// Nothing that goes around the runtime.
+    /// The search found no lock that bypasses the runtime.
     Clean,
-    /// Locks that do: `src/lib.rs:3: std::sync::Mutex`.
+    /// The search found locks that bypass the runtime. Each string describes one use, for example
+    /// `src/lib.rs:3: std::sync::Mutex`.
     Found(Vec<String>),
-    /// The source could not be read, for this reason.
+    /// The search was inconclusive, for example because the source could not be read. The string
+    /// contains the reason.
     Unknown(String),
 }
 
-/// Bytes of stack for a look: a parser goes deep, and a lab thread has little.
+/// Stack size for the source search, in bytes. The parser recurses deeply, and the stack of a
+/// `labrt` thread is too small for that.
 const STACK_BYTES: usize = 16 << 20;
 
-/// Looks at the `locks` that were found in the code of `function`, or else at its source.
-pub(super) fn look(function: &Function, which: Solution, locks: Option<&Locks>) -> SourceScan {
-    let unknown = |what: &str| SourceScan::Unknown(format!("its program does not say {what}"));
+/// Searches `function` for locks that bypass the runtime. Uses `locks`, the result of inspecting
+/// the compiled code, if it is available. Otherwise parses the source.
+pub(super) fn find_foreign_locks(
+    function: &Function,
+    solution: Solution,
+    locks: Option<&Locks>,
+) -> SourceScan {
+    let unknown = |missing_fact: &str| {
+        SourceScan::Unknown(format!("its program does not say {missing_fact}"))
+    };
     match (locks, &function.symbol, &function.file) {
-        (Some(locks), Some(symbol), _) => look_up(symbol, which, locks),
+        (Some(locks), Some(symbol), _) => scan_compiled_code(symbol, solution, locks),
         (Some(_), None, _) => unknown("what the aggregator is"),
-        (None, _, Some(file)) => labrt::with_stack(STACK_BYTES, || look_from(Path::new(file))),
+        (None, _, Some(file)) => labrt::with_stack(STACK_BYTES, || scan_source(Path::new(file))),
         (None, _, None) => unknown("where the aggregator stands"),
     }
 }
 
-/// Looks up the locks that were found in the code of the function `name`. A solution with locks has
-/// to take one that the runtime knows; atomics beside it harm nobody.
-fn look_up(name: &str, which: Solution, locks: &Locks) -> SourceScan {
-    let atomic = || locks.atomic.get(name).filter(|_| which == Solution::Channels);
+/// Looks up the function `name` in `locks`, the result of inspecting the compiled code. Atomics are
+/// reported only for the solution with channels. They are harmless in the solution with locks,
+/// which must also take a `labrt` lock.
+fn scan_compiled_code(name: &str, solution: Solution, locks: &Locks) -> SourceScan {
+    let atomic = || locks.atomic.get(name).filter(|_| solution == Solution::Channels);
     match locks.foreign.get(name).or_else(atomic) {
         Some(lock) => SourceScan::Found(vec![lock.clone()]),
         None => SourceScan::Clean,
     }
 }
 
-/// Looks at the source in `file` and at what it uses of its package.
-fn look_from(file: &Path) -> SourceScan {
+/// Searches `file` for locks that bypass the runtime. Also searches the modules of the same package
+/// that are reachable from `file`.
+fn scan_source(file: &Path) -> SourceScan {
     let is_package = |dir: &&Path| dir.join("Cargo.toml").is_file();
     let Some(folder) = file.ancestors().skip(1).find(is_package) else {
         return SourceScan::Unknown(format!("{} is in no package on this machine", file.display()));
     };
     let package = match Package::read(folder) {
         Ok(package) => package,
-        Err(why) => return SourceScan::Unknown(why.to_string()),
+        Err(error) => return SourceScan::Unknown(error.to_string()),
     };
-    let mentioned = match reach::mentioned_from(&package, file) {
-        Ok(Some(mentioned)) => mentioned,
+    let mentions = match reach::reachable_mentions(&package, file) {
+        Ok(Some(mentions)) => mentions,
         Ok(None) => {
             return SourceScan::Unknown(format!("{} is no module of its package", file.display()));
         }
-        Err(why) => return SourceScan::Unknown(why.to_string()),
+        Err(error) => return SourceScan::Unknown(error.to_string()),
     };
-    let mut found: Vec<String> = Vec::new();
-    for mention in &mentioned {
+    let mut locations: Vec<String> = Vec::new();
+    for mention in &mentions {
         let path = mention.path.join("::");
-        if let Some(lock) = LOCKS.iter().find(|lock| is_within(&path, lock)) {
+        if let Some(lock) = FOREIGN_LOCKS.iter().find(|lock| is_within(&path, lock)) {
             let file = mention.file.strip_prefix(folder).unwrap_or(&mention.file).display();
-            let place = format!("{file}:{}: {lock}", mention.line);
-            if !found.contains(&place) {
-                found.push(place);
+            let location = format!("{file}:{}: {lock}", mention.line);
+            if !locations.contains(&location) {
+                locations.push(location);
             }
         }
     }
-    let unclear = mentioned.iter().find(|mention| is_unclear(mention, &mentioned));
-    match unclear {
-        _ if !found.is_empty() => SourceScan::Found(found),
+    let unresolved = mentions.iter().find(|mention| is_unresolved_lock(mention, &mentions));
+    match unresolved {
+        _ if !locations.is_empty() => SourceScan::Found(locations),
         Some(Mention { file, line, path }) => SourceScan::Unknown(format!(
             "a macro decides what `{}` in {}:{line} means; only grading will tell",
             path.join("::"),
@@ -118,22 +131,23 @@ fn look_from(file: &Path) -> SourceScan {
     }
 }
 
-/// Whether this is the name of a lock and nothing says whose: no import, and no module of which
-/// everything is imported.
-fn is_unclear(mention: &Mention, mentioned: &[Mention]) -> bool {
+/// Returns whether `mention` is a bare lock type name, such as `Mutex`, that no import or glob
+/// import resolves.
+fn is_unresolved_lock(mention: &Mention, mentions: &[Mention]) -> bool {
     let [name] = &mention.path[..] else { return false };
-    let is_explained = |other: &Mention| {
-        let place = (&other.file, other.line);
-        place == (&mention.file, mention.line)
+    let resolves_name = |other: &Mention| {
+        let location = (&other.file, other.line);
+        location == (&mention.file, mention.line)
             && other.path.len() > 1
             && other.path.last() == Some(name)
     };
     let is_type = name.starts_with(char::is_uppercase);
-    let is_lock = is_type && LOCKS.iter().any(|lock| lock.rsplit("::").next() == Some(name));
-    is_lock && !mentioned.iter().any(is_explained)
+    let is_lock =
+        is_type && FOREIGN_LOCKS.iter().any(|lock| lock.rsplit("::").next() == Some(name));
+    is_lock && !mentions.iter().any(resolves_name)
 }
 
-/// Whether `path` is `outer` or something in it.
+/// Returns whether the Rust path `path` equals `outer` or refers to an item inside `outer`.
 fn is_within(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }

@@ -1,116 +1,118 @@
-//! The modules of a package, as its library's files declare them.
+//! Reads the module tree of a package's library by following its `mod` declarations.
 
 use std::path::{Path, PathBuf};
 use std::{fmt, fs};
 
 use syn::{Attribute, Item, ItemMod};
 
-/// A module.
+/// A parsed Rust module of the submission's package.
 pub(super) struct Module {
-    /// The path within the package: `["bank", "account"]`; empty for the root.
+    /// The module's path within the package, for example `["bank", "account"]`. Empty for the crate
+    /// root.
     pub(super) path: Vec<String>,
-    /// The file that it is written in.
+    /// The source file that contains the module.
     pub(super) file: PathBuf,
     /// The items that it declares, apart from other modules and from tests; or why they cannot be
     /// read.
-    pub(super) items: Result<Vec<Item>, Unreadable>,
+    pub(super) items: Result<Vec<Item>, UnreadableFile>,
 }
 
-/// A file that cannot be read as Rust.
+/// The error for a source file that could not be read or parsed as Rust.
 #[derive(Clone, Debug)]
-pub(super) struct Unreadable {
+pub(super) struct UnreadableFile {
     file: PathBuf,
-    why: String,
+    reason: String,
 }
 
-impl fmt::Display for Unreadable {
+impl fmt::Display for UnreadableFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "cannot read {}: {}", self.file.display(), self.why)
+        write!(f, "cannot read {}: {}", self.file.display(), self.reason)
     }
 }
 
-/// The modules of a package's library.
+/// All modules of a package's library crate, except test modules.
 pub(super) struct Package {
     pub(super) modules: Vec<Module>,
 }
 
 impl Package {
-    /// That of the package in `folder`, from `src/lib.rs` on.
+    /// Reads the modules of the package in `folder`, starting at `src/lib.rs`.
     ///
     /// # Errors
-    /// When its root file cannot be read. Another that cannot be read is a module of which nothing
-    /// is known; it matters only if it is reached.
-    pub(super) fn read(folder: &Path) -> Result<Self, Unreadable> {
+    /// Returns an error if `src/lib.rs` cannot be read or parsed. An error in another file is
+    /// stored in that file's `Module`, and matters only if the search reaches that module.
+    pub(super) fn read(folder: &Path) -> Result<Self, UnreadableFile> {
         let mut package = Self { modules: Vec::new() };
         let root = folder.join("src/lib.rs");
-        let below = folder.join("src");
-        package.read_file(&root, Vec::new(), &below);
+        let child_dir = folder.join("src");
+        package.read_file(&root, Vec::new(), &child_dir);
         match &package.modules[0].items {
-            Err(why) if package.modules.len() == 1 => Err(why.clone()),
+            Err(error) if package.modules.len() == 1 => Err(error.clone()),
             _ => Ok(package),
         }
     }
 
-    /// Adds the module in `file`; the files of its modules are below the folder `below`.
-    fn read_file(&mut self, file: &Path, path: Vec<String>, below: &Path) {
-        match items_of(file) {
-            Ok(items) => self.add(file, path, below, items),
-            Err(why) => {
-                self.modules.push(Module { path, file: file.to_owned(), items: Err(why) });
+    /// Parses `file`, and adds its module and all submodules. `child_dir` is the directory that
+    /// contains the files of the submodules.
+    fn read_file(&mut self, file: &Path, path: Vec<String>, child_dir: &Path) {
+        match parse_items(file) {
+            Ok(items) => self.add_module(file, path, child_dir, items),
+            Err(error) => {
+                self.modules.push(Module { path, file: file.to_owned(), items: Err(error) });
             }
         }
     }
 
-    fn add(&mut self, file: &Path, path: Vec<String>, below: &Path, items: Vec<Item>) {
-        let mut own = Vec::new();
+    fn add_module(&mut self, file: &Path, path: Vec<String>, child_dir: &Path, items: Vec<Item>) {
+        let mut own_items = Vec::new();
         for item in items {
             match item {
-                Item::Mod(module) if !is_for_tests(&module.attrs) => {
+                Item::Mod(module) if !is_test_only(&module.attrs) => {
                     let mut path = path.clone();
                     path.push(module.ident.to_string());
-                    self.add_child(file, path, below, module);
+                    self.add_child(file, path, child_dir, module);
                 }
                 Item::Mod(_) => {}
-                item => own.push(item),
+                item => own_items.push(item),
             }
         }
-        self.modules.push(Module { path, file: file.to_owned(), items: Ok(own) });
+        self.modules.push(Module { path, file: file.to_owned(), items: Ok(own_items) });
     }
 
-    fn add_child(&mut self, file: &Path, path: Vec<String>, below: &Path, module: ItemMod) {
+    fn add_child(&mut self, file: &Path, path: Vec<String>, child_dir: &Path, module: ItemMod) {
         let name = module.ident.to_string();
-        let folder = below.join(&name);
+        let folder = child_dir.join(&name);
         if let Some((_, items)) = module.content {
-            return self.add(file, path, &folder, items);
+            return self.add_module(file, path, &folder, items);
         }
-        if let Some(named) = path_attribute(&module.attrs) {
-            let file = file.parent().unwrap_or(below).join(named);
-            let below = file.parent().unwrap_or(below).to_owned();
-            return self.read_file(&file, path, &below);
+        if let Some(explicit_path) = path_attribute(&module.attrs) {
+            let file = file.parent().unwrap_or(child_dir).join(explicit_path);
+            let child_dir = file.parent().unwrap_or(child_dir).to_owned();
+            return self.read_file(&file, path, &child_dir);
         }
-        let beside = below.join(format!("{name}.rs"));
-        let within = folder.join("mod.rs");
-        let file = if beside.is_file() { beside } else { within };
+        let named_file = child_dir.join(format!("{name}.rs"));
+        let mod_file = folder.join("mod.rs");
+        let file = if named_file.is_file() { named_file } else { mod_file };
         self.read_file(&file, path, &folder);
     }
 
-    /// The module that `path` leads into: that of its longest beginning that is one.
-    pub(super) fn containing(&self, path: &[String]) -> Option<usize> {
+    /// Returns the index of the innermost module that contains the item at `path`.
+    pub(super) fn find_containing_module(&self, path: &[String]) -> Option<usize> {
         let contains = |module: &Module| path.starts_with(&module.path);
-        let deepest = self.modules.iter().enumerate().filter(|(_, module)| contains(module));
-        deepest.max_by_key(|(_, module)| module.path.len()).map(|(index, _)| index)
+        let candidates = self.modules.iter().enumerate().filter(|(_, module)| contains(module));
+        candidates.max_by_key(|(_, module)| module.path.len()).map(|(index, _)| index)
     }
 }
 
-/// The items that are declared in `file`.
-fn items_of(file: &Path) -> Result<Vec<Item>, Unreadable> {
-    let cannot = |why: String| Unreadable { file: file.to_owned(), why };
-    let text = fs::read_to_string(file).map_err(|error| cannot(error.to_string()))?;
-    Ok(syn::parse_file(&text).map_err(|error| cannot(error.to_string()))?.items)
+/// Reads and parses `file`, and returns its top-level items.
+fn parse_items(file: &Path) -> Result<Vec<Item>, UnreadableFile> {
+    let unreadable = |reason: String| UnreadableFile { file: file.to_owned(), reason };
+    let text = fs::read_to_string(file).map_err(|error| unreadable(error.to_string()))?;
+    Ok(syn::parse_file(&text).map_err(|error| unreadable(error.to_string()))?.items)
 }
 
-/// Whether something is compiled for tests only.
-pub(super) fn is_for_tests(attributes: &[Attribute]) -> bool {
+/// Returns whether `attributes` contains `#[test]` or `#[cfg(test)]`.
+pub(super) fn is_test_only(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| {
         attribute.path().is_ident("test")
             || (attribute.path().is_ident("cfg")
@@ -118,7 +120,7 @@ pub(super) fn is_for_tests(attributes: &[Attribute]) -> bool {
     })
 }
 
-/// The file that `#[path = "…"]` names.
+/// Returns the file name from a `#[path = "…"]` attribute, or `None` if there is no such attribute.
 fn path_attribute(attributes: &[Attribute]) -> Option<String> {
     let attribute = attributes.iter().find(|attribute| attribute.path().is_ident("path"))?;
     let value = &attribute.meta.require_name_value().ok()?.value;

@@ -1,15 +1,17 @@
-//! Which modules are reached from a file, and what they mention of other packages.
+//! Finds the modules that are reachable from a file, and the paths into other packages that those
+//! modules use.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::mentions::Mentions;
-use super::modules::{Module, Package, Unreadable};
+use super::modules::{Module, Package, UnreadableFile};
 
-/// Renamed imports are followed this far; more would be a circle.
-const MOST_RENAMES: usize = 8;
+/// Maximum number of import aliases that are followed for one path. The limit prevents an endless
+/// loop if the imports form a cycle.
+const MAX_ALIAS_DEPTH: usize = 8;
 
-/// Something of another package that is mentioned.
+/// A path in the source that is not known to refer to the local package, with its file and line.
 #[derive(Debug)]
 pub(super) struct Mention {
     pub(super) file: PathBuf,
@@ -17,70 +19,76 @@ pub(super) struct Mention {
     pub(super) path: Vec<String>,
 }
 
-/// The meaning of a path that is written somewhere.
-enum Meaning {
-    /// Something of this package.
-    Own(Vec<String>),
-    /// Something of another.
+/// The result of resolving a Rust path from the source.
+enum ResolvedPath {
+    /// A path to an item of the local package, relative to the crate root.
+    Local(Vec<String>),
+    /// A path that is assumed to refer to another package.
     Foreign(Vec<String>),
 }
 
-/// The mentions of other packages in the modules in `file`, and in those that they reach; `None`
-/// when no module is in that file.
+/// Returns the paths into other packages that are used by the modules in `file`, and by all modules
+/// reachable from them. Returns `None` if `file` contains no module of the package.
 ///
 /// # Errors
-/// When a file that is reached cannot be read.
-pub(super) fn mentioned_from(
+/// Returns an error if a reachable file cannot be read or parsed.
+pub(super) fn reachable_mentions(
     package: &Package,
     file: &Path,
-) -> Result<Option<Vec<Mention>>, Unreadable> {
+) -> Result<Option<Vec<Mention>>, UnreadableFile> {
     let is_in_file = |module: &Module| module.file == file;
-    let first = package.modules.iter().enumerate().filter(|(_, module)| is_in_file(module));
-    let mut waiting: Vec<usize> = first.map(|(index, _)| index).collect();
-    if waiting.is_empty() {
+    let start_modules = package.modules.iter().enumerate().filter(|(_, module)| is_in_file(module));
+    let mut pending: Vec<usize> = start_modules.map(|(index, _)| index).collect();
+    if pending.is_empty() {
         return Ok(None);
     }
-    let mut reached = BTreeSet::new();
-    let mut mentioned = Vec::new();
-    while let Some(index) = waiting.pop() {
-        if !reached.insert(index) {
+    let mut visited = BTreeSet::new();
+    let mut foreign_mentions = Vec::new();
+    while let Some(index) = pending.pop() {
+        if !visited.insert(index) {
             continue;
         }
         let module = &package.modules[index];
-        let mentions = Mentions::of(module.items.as_ref().map_err(Unreadable::clone)?);
+        let mentions = Mentions::from_items(module.items.as_ref().map_err(UnreadableFile::clone)?);
         for (path, line) in &mentions.paths {
-            for meaning in meanings(package, module, &mentions, path) {
-                match meaning {
-                    Meaning::Own(path) => waiting.extend(package.containing(&path)),
-                    Meaning::Foreign(path) => {
-                        mentioned.push(Mention { file: module.file.clone(), line: *line, path });
+            for resolved in resolve_path(package, module, &mentions, path) {
+                match resolved {
+                    ResolvedPath::Local(path) => {
+                        pending.extend(package.find_containing_module(&path));
+                    }
+                    ResolvedPath::Foreign(path) => {
+                        foreign_mentions.push(Mention {
+                            file: module.file.clone(),
+                            line: *line,
+                            path,
+                        });
                     }
                 }
             }
         }
     }
-    Ok(Some(mentioned))
+    Ok(Some(foreign_mentions))
 }
 
-/// The possible meanings of `path` in `module`. There are several where the name may have come with
-/// an import of everything.
-fn meanings(
+/// Resolves `path` as it appears in `module`. Returns several candidates if the name may come from
+/// a glob import.
+fn resolve_path(
     package: &Package,
     module: &Module,
     mentions: &Mentions,
     path: &[String],
-) -> Vec<Meaning> {
-    let path = renamed(mentions, path);
+) -> Vec<ResolvedPath> {
+    let path = expand_imports(mentions, path);
     let Some((first, rest)) = path.split_first() else { return Vec::new() };
-    // As in `pub(crate)`, which mentions nothing.
+    // A path that consists only of keywords, as in `pub(crate)`, does not refer to an item.
     let is_keyword = |segment: &String| matches!(segment.as_str(), "crate" | "self" | "super");
     if path.iter().all(is_keyword) {
         return Vec::new();
     }
     match first.as_str() {
-        "crate" => return vec![Meaning::Own(rest.to_vec())],
-        "self" => return vec![Meaning::Own([&module.path, rest].concat())],
-        "super" => return vec![Meaning::Own(above(&module.path, &path))],
+        "crate" => return vec![ResolvedPath::Local(rest.to_vec())],
+        "self" => return vec![ResolvedPath::Local([&module.path, rest].concat())],
+        "super" => return vec![ResolvedPath::Local(resolve_super(&module.path, &path))],
         _ => {}
     }
     let child = [&module.path[..], &path].concat();
@@ -88,24 +96,24 @@ fn meanings(
         other.path.len() == module.path.len() + 1 && child.starts_with(&other.path)
     };
     if package.modules.iter().any(is_child) {
-        return vec![Meaning::Own(child)];
+        return vec![ResolvedPath::Local(child)];
     }
     let from_globs = mentions.globs.iter().map(|glob| {
-        let glob = renamed(mentions, glob);
+        let glob = expand_imports(mentions, glob);
         [&glob[..], &path].concat()
     });
     let foreign = from_globs.chain([path.clone()]);
-    foreign.map(Meaning::Foreign).collect()
+    foreign.map(ResolvedPath::Foreign).collect()
 }
 
-/// `path` with what the imports call by another name spelt out.
-fn renamed(mentions: &Mentions, path: &[String]) -> Vec<String> {
+/// Returns `path` with imported names expanded to their full paths.
+fn expand_imports(mentions: &Mentions, path: &[String]) -> Vec<String> {
     let mut path = path.to_vec();
-    for _ in 0..MOST_RENAMES {
+    for _ in 0..MAX_ALIAS_DEPTH {
         let Some(import) = path.first().and_then(|first| mentions.imports.get(first)) else {
             break;
         };
-        // `use std;` and the like mean themselves.
+        // Stop at an import such as `use std;`, which would expand to itself.
         if import.first() == path.first() {
             break;
         }
@@ -114,9 +122,9 @@ fn renamed(mentions: &Mentions, path: &[String]) -> Vec<String> {
     path
 }
 
-/// The meaning of `path`, which begins with `super`, in the module `from`.
-fn above(from: &[String], path: &[String]) -> Vec<String> {
-    let supers = path.iter().take_while(|segment| *segment == "super").count();
-    let kept = from.len().saturating_sub(supers);
-    [&from[..kept], &path[supers..]].concat()
+/// Resolves `path`, which begins with `super`, relative to the module at `module_path`.
+fn resolve_super(module_path: &[String], path: &[String]) -> Vec<String> {
+    let super_count = path.iter().take_while(|segment| *segment == "super").count();
+    let ancestor_len = module_path.len().saturating_sub(super_count);
+    [&module_path[..ancestor_len], &path[super_count..]].concat()
 }

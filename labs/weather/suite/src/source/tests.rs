@@ -1,11 +1,11 @@
-//! Packages on disk, and what the look finds in them.
+//! Tests the search for locks on small packages in temporary folders.
 
 use std::fs;
 
 use super::*;
 
-/// Looks from `from` at a package of these files.
-fn look_at(files: &[(&str, &str)], from: &str) -> SourceScan {
+/// Writes `files` to a temporary package, and searches it for locks starting at `start_file`.
+fn scan_package(files: &[(&str, &str)], start_file: &str) -> SourceScan {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("Cargo.toml"), "").expect("written");
     for (name, text) in files {
@@ -13,23 +13,23 @@ fn look_at(files: &[(&str, &str)], from: &str) -> SourceScan {
         fs::create_dir_all(file.parent().expect("a folder")).expect("made");
         fs::write(file, text).expect("written");
     }
-    look_from(&folder.path().join(from))
+    scan_source(&folder.path().join(start_file))
 }
 
-fn found(places: &[&str]) -> SourceScan {
-    SourceScan::Found(places.iter().map(ToString::to_string).collect())
+fn found_at(locations: &[&str]) -> SourceScan {
+    SourceScan::Found(locations.iter().map(ToString::to_string).collect())
 }
 
 #[test]
 fn locks_of_labrt_and_words_in_texts_are_none_of_its_business() {
     let text = "use labrt::sync::{Mutex, RwLock};\nuse std::sync::Arc;\n// std::sync::Mutex\nfn \
                 f() { let _ = (Mutex::new(1), RwLock::new(2), Arc::new(\"std::sync::Mutex\")); }";
-    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
+    assert_eq!(scan_package(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
 fn a_lock_is_found_however_it_is_written() {
-    for (text, places) in [
+    for (text, locations) in [
         ("use std::sync::Mutex;", &["src/lib.rs:1: std::sync::Mutex"][..]),
         ("\nfn f() { std::sync::RwLock::new(1); }", &["src/lib.rs:2: std::sync::RwLock"]),
         (
@@ -48,7 +48,11 @@ fn a_lock_is_found_however_it_is_written() {
             &["src/lib.rs:2: std::sync::Mutex"],
         ),
     ] {
-        assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), found(places), "{text}");
+        assert_eq!(
+            scan_package(&[("src/lib.rs", text)], "src/lib.rs"),
+            found_at(locations),
+            "{text}"
+        );
     }
 }
 
@@ -56,14 +60,18 @@ fn a_lock_is_found_however_it_is_written() {
 fn a_lock_whose_name_a_macro_gets_is_not_called_clean() {
     let text = "macro_rules! of { ($a:ident $b:ident) => { use std::$a::$b as Cell; } }\n\
                 of!(sync Mutex);";
-    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", text)], "src/lib.rs") else {
+    let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", text)], "src/lib.rs") else {
         panic!("a macro decides what the name means");
     };
     let expected = "a macro decides what `Mutex` in src/lib.rs:2 means; only grading will tell";
-    assert_eq!(why, expected);
-    for known in ["use labrt::sync::Mutex;", "use labrt::sync::*;"] {
-        let text = format!("{known}\nfn f() {{ of!(Mutex); }}");
-        assert_eq!(look_at(&[("src/lib.rs", &text)], "src/lib.rs"), SourceScan::Clean, "{known}");
+    assert_eq!(reason, expected);
+    for import in ["use labrt::sync::Mutex;", "use labrt::sync::*;"] {
+        let text = format!("{import}\nfn f() {{ of!(Mutex); }}");
+        assert_eq!(
+            scan_package(&[("src/lib.rs", &text)], "src/lib.rs"),
+            SourceScan::Clean,
+            "{import}"
+        );
     }
 }
 
@@ -83,30 +91,34 @@ fn modules_count_that_are_reached() {
         ("src/tools/hidden.rs", "pub type Cell = std::sync::Mutex<u8>;"),
         ("src/tools/unused.rs", "pub type Cell = std::sync::Mutex<u8>;"),
     ];
-    let hidden = found(&["src/tools/hidden.rs:1: std::sync::Mutex"]);
-    assert_eq!(look_at(&files, "src/channels.rs"), hidden);
-    assert_eq!(look_at(&files, "src/channels/deep.rs"), SourceScan::Clean);
-    assert_eq!(look_at(&files, "src/raft.rs"), found(&["src/raft.rs:1: std::sync::Mutex"]));
-    assert_eq!(look_at(&files, "src/raft/log.rs"), found(&["src/raft.rs:1: std::sync::Mutex"]));
+    let hidden = found_at(&["src/tools/hidden.rs:1: std::sync::Mutex"]);
+    assert_eq!(scan_package(&files, "src/channels.rs"), hidden);
+    assert_eq!(scan_package(&files, "src/channels/deep.rs"), SourceScan::Clean);
+    assert_eq!(scan_package(&files, "src/raft.rs"), found_at(&["src/raft.rs:1: std::sync::Mutex"]));
+    assert_eq!(
+        scan_package(&files, "src/raft/log.rs"),
+        found_at(&["src/raft.rs:1: std::sync::Mutex"])
+    );
 }
 
 #[test]
 fn tests_do_not_count() {
     let text = "#[cfg(test)]\nmod tests {\n    use std::sync::Mutex;\n}\n#[test]\nfn t() { \
                 std::sync::Mutex::new(1); }\nmod inner {\n    pub struct A;\n}";
-    assert_eq!(look_at(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
+    assert_eq!(scan_package(&[("src/lib.rs", text)], "src/lib.rs"), SourceScan::Clean);
 }
 
 #[test]
 fn what_cannot_be_read_is_said() {
-    let uses = "mod gone;\nfn f() { gone::g() }";
-    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", uses)], "src/lib.rs") else {
+    let source = "mod gone;\nfn f() { gone::g() }";
+    let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", source)], "src/lib.rs") else {
         panic!("a module is missing that is used");
     };
-    assert!(why.contains("gone"), "{why}");
-    assert_eq!(look_at(&[("src/lib.rs", "mod gone;")], "src/lib.rs"), SourceScan::Clean);
-    let SourceScan::Unknown(why) = look_at(&[("src/lib.rs", ""), ("a.rs", "")], "a.rs") else {
+    assert!(reason.contains("gone"), "{reason}");
+    assert_eq!(scan_package(&[("src/lib.rs", "mod gone;")], "src/lib.rs"), SourceScan::Clean);
+    let SourceScan::Unknown(reason) = scan_package(&[("src/lib.rs", ""), ("a.rs", "")], "a.rs")
+    else {
         panic!("the file is no module");
     };
-    assert!(why.contains("a.rs is no module of its package"), "{why}");
+    assert!(reason.contains("a.rs is no module of its package"), "{reason}");
 }

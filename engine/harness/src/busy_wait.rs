@@ -1,0 +1,54 @@
+//! Reports threads that busy-wait, which means that they poll in a loop instead of blocking.
+//!
+//! A busy wait causes a warning, or a failure if the course sets a limit and the run exceeds it.
+
+use labrt::world::Busy;
+use protocol::{Failure, FailureKind};
+
+/// Advice that is appended to each message about a busy-waiting thread.
+const ADVICE: &str = "let it sleep, or wait on a condition variable or a channel";
+
+/// Formats the warning for a busy-waiting thread.
+pub(crate) fn format_warning(busy: &Busy) -> String {
+    format!("busy wait: {} at {}; {ADVICE}", describe_thread(busy), busy.at)
+}
+
+/// Returns a failure if the number of busy-waiting threads exceeds `limit`.
+pub(crate) fn check_limit(limit: Option<u64>, busy_threads: &[Busy]) -> Option<Failure> {
+    let first = busy_threads
+        .first()
+        .filter(|_| limit.is_some_and(|limit| busy_threads.len() as u64 > limit))?;
+    let message = format!("{}; {ADVICE}", describe_thread(first));
+    Some(Failure {
+        location: Some(first.at.clone()),
+        ..Failure::new(FailureKind::BusyWait, message)
+    })
+}
+
+fn describe_thread(busy: &Busy) -> String {
+    let name =
+        if busy.thread.is_empty() { "a thread" } else { &format!("thread `{}`", busy.thread) };
+    format!("{name} checks again and again instead of waiting")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_is_a_warning_up_to_the_limit_and_a_failure_beyond() {
+        let busy = Busy { thread: "applier".to_owned(), at: "src/apply.rs:7:9".to_owned() };
+        let expected = "busy wait: thread `applier` checks again and again instead of waiting at \
+                        src/apply.rs:7:9; let it sleep, or wait on a condition variable or a \
+                        channel";
+        assert_eq!(format_warning(&busy), expected);
+        let busy_threads = [busy];
+        assert!(
+            check_limit(None, &busy_threads).is_none()
+                && check_limit(Some(1), &busy_threads).is_none()
+        );
+        let failure = check_limit(Some(0), &busy_threads).expect("one is too many");
+        assert_eq!(failure.kind, FailureKind::BusyWait);
+        assert_eq!(failure.location.as_deref(), Some("src/apply.rs:7:9"));
+    }
+}

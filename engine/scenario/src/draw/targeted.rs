@@ -1,0 +1,90 @@
+//! Generates scenarios that follow up on a `Lead`. A `Lead` is a sign that a server has lost some
+//! state, although no safety property was violated yet.
+
+use protocol::Lead;
+
+use super::absence::ELECTION_TIME_MS;
+use super::{OptionalFault, Options, ScenarioRng, Timeline, mix, storage, tailor};
+use crate::event::{Action, Back, Millis, Victim};
+use crate::{MAX_UNTIL, Scenario};
+
+impl Scenario {
+    /// Returns a scenario in which the suspected bug `lead`, which this scenario revealed, may
+    /// cause a violation.
+    ///
+    /// Some results start with the same events as this scenario, so play them with the same thread
+    /// schedule.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn aimed_at(&self, lead: Lead, seed: u64, options: &Options) -> Self {
+        let Self { servers, clients, mut network, .. } = *self;
+        let rng = ScenarioRng::new(seed);
+        let mut timeline = Timeline { rng, servers, clients, until: MAX_UNTIL, events: Vec::new() };
+        let until = if servers < 3 || timeline.rng.chance(30) {
+            self.replay_and_isolate(&mut timeline)
+        } else {
+            network = mix::mostly_reliable_network(&mut timeline.rng, 85);
+            let targets_votes = match lead {
+                Lead::ForgottenVote => true,
+                Lead::ForgottenTerm => timeline.rng.chance(50),
+                _ => false,
+            };
+            if targets_votes && options.faults.contains(&OptionalFault::Hold) {
+                storage::add_rival_candidates(&mut timeline, network.latency_ms)
+            } else if targets_votes {
+                return self.changed(seed, self);
+            } else if timeline.rng.chance(50) {
+                storage::add_interrupted_saves(&mut timeline, ELECTION_TIME_MS)
+            } else {
+                storage::add_log_repair(&mut timeline, ELECTION_TIME_MS, 0, self.snapshots)
+            }
+        };
+        let targeted =
+            Self { network, until: Millis(until), events: timeline.into_events(), ..self.clone() };
+        tailor::adapt_to_lab(targeted, ScenarioRng::new(!seed), options)
+    }
+
+    /// Repeats this scenario up to an event that may have made a server lose state, and then
+    /// disconnects all servers. Returns the end time in milliseconds.
+    ///
+    /// No leader can repair the loss afterwards, and every server starts an election with the state
+    /// that it has.
+    fn replay_and_isolate(&self, timeline: &mut Timeline) -> u32 {
+        let suspects = self.events.iter().filter(|event| {
+            matches!(
+                event.action,
+                Action::Restart(_)
+                    | Action::CrashAfterSave { .. }
+                    | Action::Start(_)
+                    | Action::Release(_)
+            )
+        });
+        let times: Vec<Millis> = suspects.map(|event| event.at).chain([self.until]).collect();
+        let at = timeline.rng.choose(&times);
+        timeline.events.extend(self.events.iter().filter(|event| event.at <= at).cloned());
+        timeline.schedule(at.0, Action::Start(Back::All));
+        timeline.schedule(at.0, Action::Disconnect(Victim::All));
+        (at.0 + ELECTION_TIME_MS).min(MAX_UNTIL.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::CommonFault;
+
+    #[test]
+    fn an_aimed_scenario_can_be_read_and_has_only_allowed_faults() {
+        for seed in 0..300 {
+            let without = Vec::from_iter((seed % 2 == 0).then_some(CommonFault::Crash));
+            let options = Options { without, ..Options::test_variant(seed) };
+            for lead in [Lead::ForgottenVote, Lead::ForgottenTerm, Lead::ForgottenEntry] {
+                let targeted = Scenario::draw(seed, &options).aimed_at(lead, seed + 1, &options);
+                let text = targeted.to_string();
+                assert_eq!(text.parse(), Ok(targeted));
+                assert!(!options.faults.is_empty() || !text.contains(" hold "), "{text}");
+                assert!(options.without.is_empty() || !text.contains(" restart "), "{text}");
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Helpers that check the result of a bank operation.
+
+use bank_api::{Answer, BankError, Call};
+use labkit::Failure;
+use labkit::expect::check;
+
+use crate::proxy::Bank;
+
+/// Extension methods for checking the result of a bank `Call`.
+pub(super) trait CallExt {
+    /// Makes this call on `bank`, and checks that the result equals `expected`.
+    fn expect_result(self, bank: &Bank, expected: Result<Answer, BankError>)
+    -> Result<(), Failure>;
+
+    /// Returns the test failure for a call that should have succeeded but returned `error`.
+    fn into_failure(self, error: BankError) -> Failure;
+}
+
+impl CallExt for Call {
+    fn expect_result(
+        self,
+        bank: &Bank,
+        expected: Result<Answer, BankError>,
+    ) -> Result<(), Failure> {
+        check_result(&self.to_string(), &bank.perform(self), &expected)
+    }
+
+    fn into_failure(self, error: BankError) -> Failure {
+        Failure::check(format!("expected {self} to succeed; it failed: {error}"))
+    }
+}
+
+/// Checks that `actual` equals `expected`. `label` describes the operation in the failure message.
+pub(super) fn check_result(
+    label: &str,
+    actual: &Result<Answer, BankError>,
+    expected: &Result<Answer, BankError>,
+) -> Result<(), Failure> {
+    let message =
+        || format!("{label}: expected {}, saw {}", format_result(expected), format_result(actual));
+    check(actual == expected, message)
+}
+
+/// Formats `result` as the student's function returned it, for example `Ok(true)`.
+fn format_result(result: &Result<Answer, BankError>) -> String {
+    match result {
+        Ok(Answer::Done) => "Ok(())".to_owned(),
+        Ok(Answer::Was(flag)) => format!("Ok({flag})"),
+        Ok(Answer::Is(balance)) => format!("Ok({balance})"),
+        Err(error) => format!("Err({error:?})"),
+    }
+}

@@ -1,0 +1,196 @@
+//! Checks the commands that state machines apply (State Machine Safety, Figure 3).
+//!
+//! A server must apply every index once and in order. No two servers may apply different commands
+//! at the same index.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry::{Occupied, Vacant};
+use std::fmt::Display;
+
+use raft_trace::Property;
+
+use crate::violation::{SafetyResult, Violation};
+use crate::{CourseRule, LogIndex, ServerId};
+
+/// The commands of type `C` that any server has applied.
+///
+/// Two different commands at the same index are a violation. A single list is therefore enough for
+/// all servers, and each server needs only its last applied index.
+#[derive(Debug)]
+pub struct AppliedLog<C> {
+    /// The applied entries by index. An index is missing if all servers have skipped it.
+    entries: BTreeMap<LogIndex, AppliedEntry<C>>,
+    /// For each server, the last index that the server has applied since it started, or 0 if it has
+    /// applied nothing.
+    last_applied: Vec<LogIndex>,
+    /// For each server, the highest index that the server had applied before any restart or jump to
+    /// a snapshot.
+    max_applied: Vec<LogIndex>,
+}
+
+#[derive(Debug)]
+struct AppliedEntry<C> {
+    command: C,
+    /// The server that applied this entry first.
+    first_server: ServerId,
+}
+
+impl<C: Clone + Display + PartialEq> AppliedLog<C> {
+    /// Creates an empty log for a cluster of `servers` servers.
+    pub fn new(servers: usize) -> Self {
+        Self {
+            entries: BTreeMap::new(),
+            last_applied: vec![0; servers],
+            max_applied: vec![0; servers],
+        }
+    }
+
+    /// Returns the last index that each server has applied since it started.
+    pub fn progress(&self) -> &[LogIndex] {
+        &self.last_applied
+    }
+
+    /// Returns the command that was applied at `index`, if any.
+    pub fn at(&self, index: LogIndex) -> Option<&C> {
+        self.entries.get(&index).map(|entry| &entry.command)
+    }
+
+    /// Returns all applied commands in index order.
+    pub fn commands(&self) -> impl Iterator<Item = &C> {
+        self.entries.values().map(|entry| &entry.command)
+    }
+
+    /// Makes `server` continue after `index`. Pass the last index of its snapshot, or 0 if the
+    /// server starts without a snapshot.
+    pub fn skip_to(&mut self, server: ServerId, index: LogIndex) {
+        self.max_applied[server] = self.max_applied[server].max(self.last_applied[server]);
+        self.last_applied[server] = index;
+    }
+
+    /// Records that `server` applies `command` at `index`. Returns `true` if no server has applied
+    /// `index` before.
+    pub fn record(&mut self, server: ServerId, index: LogIndex, command: &C) -> SafetyResult<bool> {
+        let expected = self.last_applied[server].saturating_add(1);
+        if index != expected {
+            let gap = gap_violation(server, index, expected, command);
+            // A state machine that survives a restart of its server continues at the next index.
+            // That is safe, and breaks only a course rule.
+            let may_continue = expected == 1 && self.max_applied[server] > 0;
+            return Err(match index {
+                0 if expected == 1 => gap.of_rule(CourseRule::Numbering),
+                _ if may_continue && self.at(index.saturating_sub(1)).is_some() => {
+                    gap.of_rule(CourseRule::EveryIndexIsApplied)
+                }
+                _ => gap,
+            });
+        }
+        self.last_applied[server] = index;
+        match self.entries.entry(index) {
+            Occupied(entry) if entry.get().command == *command => Ok(false),
+            Occupied(entry) => Err(conflict_violation(index, entry.get(), server, command)),
+            Vacant(slot) => {
+                slot.insert(AppliedEntry { command: command.clone(), first_server: server });
+                Ok(true)
+            }
+        }
+    }
+}
+
+fn gap_violation(
+    server: ServerId,
+    index: LogIndex,
+    expected: LogIndex,
+    command: &impl Display,
+) -> Violation {
+    let message = format!(
+        "server {server} applied {command} at index {index}, expected index {expected}: since its \
+         start it has applied {}",
+        match expected {
+            1 => "nothing".to_string(),
+            _ => format!("up to index {}", expected - 1),
+        }
+    );
+    Violation::new(Property::NoGaps, message)
+        .servers([server])
+        .index(index)
+        .applied_before(expected - 1)
+}
+
+fn conflict_violation<C: Display>(
+    index: LogIndex,
+    entry: &AppliedEntry<C>,
+    server: ServerId,
+    command: &C,
+) -> Violation {
+    let AppliedEntry { command: earlier, first_server: first } = entry;
+    let message = if *first == server {
+        format!(
+            "server {server} applied {command} at index {index}, where it had applied {earlier} \
+             before its last restart"
+        )
+    } else {
+        format!(
+            "servers {first} and {server} applied different commands at index {index}: server \
+             {first} applied {earlier}, server {server} applied {command}"
+        )
+    };
+    Violation::new(Property::StateMachineSafety, message).servers([*first, server]).index(index)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn in_order_and_the_same_everywhere_is_fine() {
+        let mut state = AppliedLog::new(2);
+        assert_eq!(state.record(0, 1, &7), Ok(true));
+        assert_eq!(state.record(1, 1, &7), Ok(false));
+        assert_eq!(state.record(1, 2, &8), Ok(true));
+    }
+
+    #[test]
+    fn a_gap_names_server_index_command_and_what_was_expected() {
+        let mut state = AppliedLog::new(2);
+        state.record(0, 1, &7).unwrap();
+        assert_eq!(
+            state.record(0, 3, &9).unwrap_err().message,
+            "server 0 applied 9 at index 3, expected index 2: since its start it has applied up to \
+             index 1"
+        );
+        assert_eq!(
+            state.record(1, 0, &9).unwrap_err().message,
+            "server 1 applied 9 at index 0, expected index 1: since its start it has applied \
+             nothing"
+        );
+    }
+
+    #[test]
+    fn applying_an_index_twice_is_a_gap() {
+        let mut state = AppliedLog::new(1);
+        state.record(0, 1, &7).unwrap();
+        assert!(state.record(0, 1, &7).is_err());
+    }
+
+    #[test]
+    fn a_conflict_names_both_servers_and_both_commands() {
+        let mut state = AppliedLog::new(3);
+        state.record(2, 1, &7).unwrap();
+        assert_eq!(
+            state.record(0, 1, &8).unwrap_err().message,
+            "servers 2 and 0 applied different commands at index 1: server 2 applied 7, server 0 \
+             applied 8"
+        );
+    }
+
+    #[test]
+    fn a_server_may_not_change_its_mind_over_a_restart() {
+        let mut state = AppliedLog::new(1);
+        state.record(0, 1, &7).unwrap();
+        state.skip_to(0, 0);
+        assert_eq!(
+            state.record(0, 1, &8).unwrap_err().message,
+            "server 0 applied 8 at index 1, where it had applied 7 before its last restart"
+        );
+    }
+}

@@ -1,0 +1,78 @@
+//! Handles followers that commit early in clusters in which two servers are a majority.
+//!
+//! In such a cluster, a follower that has an entry of its leader's term knows that the entry is
+//! committed, because the leader has the entry too. The follower may act on this before the leader
+//! announces the commit, and even before the follower's reply is observed.
+
+use raft_trace::Property::CommitRule;
+
+use crate::traffic::Position;
+use crate::{Checkers, LogIndex, ServerId, Violation};
+
+impl Checkers {
+    /// Handles a `server` that treats `index` as committed before it can know that from messages.
+    /// If two servers are a majority and a leader has sent it that entry, this is allowed with a
+    /// warning.
+    pub(crate) fn allow_early_commit(&mut self, server: ServerId, index: LogIndex) {
+        let last_committable = self.commits.last_committable();
+        if index <= self.servers[server].known_commit.min(last_committable) {
+            return;
+        }
+        if let Some(end) = self.early_commit_end(server).filter(|end| index <= end.index) {
+            self.record_early_commit(server, index, end, index > last_committable);
+        }
+    }
+
+    /// Returns whether `server` may have committed `command` at or after `index` by counting only
+    /// itself and the leader as a majority. If so, that commit is recorded.
+    pub(crate) fn try_early_commit(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+        command: u64,
+    ) -> bool {
+        let Some(end) = self.early_commit_end(server) else { return false };
+        let log =
+            std::iter::successors(Some(end), |position| self.entry_tree.predecessor(*position));
+        let mut log_suffix = log.take_while(|position| position.index >= index);
+        let has_command =
+            log_suffix.any(|position| self.entry_tree.command_at(position) == Some(command));
+        if has_command {
+            self.record_early_commit(server, index, end, true);
+        }
+        has_command
+    }
+
+    /// Returns the end of the longest log that `server` may have received from a leader, and that
+    /// ends in that leader's term. All entries of the log must have been observed. Returns `None`
+    /// if there is no such log, or if a majority is not two servers.
+    fn early_commit_end(&self, server: ServerId) -> Option<Position> {
+        let newest_entry = self.servers[server].newest_from_leader;
+        let max_index = newest_entry.index.min(self.entry_tree.entry_count() as LogIndex);
+        let mut ends = (1..=max_index).rev().map(|index| Position { index, ..newest_entry });
+        (self.majority() == 2)
+            .then(|| ends.find(|end| self.entry_tree.term_at(*end, 0).is_some()))?
+    }
+
+    /// Records that `server` has concluded by itself that the log up to `end` is committed, and
+    /// issues a warning. If `is_new_ack` is true, this also counts as an acknowledgement of that
+    /// log.
+    fn record_early_commit(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+        end: Position,
+        is_new_ack: bool,
+    ) {
+        if is_new_ack {
+            self.record_ack(server, end.term, end);
+        }
+        let known_commit = &mut self.servers[server].known_commit;
+        *known_commit = end.index.max(*known_commit);
+        let message = format!(
+            "server {server} takes index {index} for committed before its leader says so, which is \
+             safe only where two servers are a majority"
+        );
+        self.record_departure(Violation::new(CommitRule, message).servers([server]));
+    }
+}

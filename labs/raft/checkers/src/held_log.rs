@@ -1,0 +1,141 @@
+//! Checks that a server keeps the entries that it has acknowledged (§5.3).
+//!
+//! Only these observations can prove that a server has lost an entry: a vote that it grants, a vote
+//! request that it sends, its log as leader, and its exposed internal state.
+
+use raft_trace::Property::AcknowledgedEntriesStay;
+
+use crate::traffic::Position;
+use crate::{Checkers, LogIndex, SafetyResult, ServerId, Term, Violation};
+
+/// The log that a server must still have. The server has acknowledged this log, and no message that
+/// could truncate it has arrived since then.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct HeldLog {
+    /// The last entry of the acknowledged log. Its index is 0 if nothing is known.
+    pub(crate) end: Position,
+    /// The term of the latest leader to which the server acknowledged this log.
+    pub(crate) acknowledged_term: Term,
+    /// The number of the server's incarnation in which the acknowledged log reached its length.
+    pub(crate) incarnation: u32,
+    /// Number of received messages that could have truncated the server's log.
+    pub(crate) possible_truncations: u32,
+    /// The earliest end of an AppendEntries request that the server accepted after it had
+    /// acknowledged a longer log. `None` if there is no such request.
+    pub(crate) shortest_append: Option<Position>,
+    /// The last index of the latest snapshot that arrived after the server acknowledged this log.
+    pub(crate) snapshot_index: Option<LogIndex>,
+    /// The `prev` entry of the latest request that the server refused, although it had acknowledged
+    /// that entry. Cleared when the server accepts a request that covers the whole acknowledged
+    /// log.
+    pub(crate) refused_prev: Option<Position>,
+}
+
+impl HeldLog {
+    /// Records that the server has accepted an AppendEntries request that ends at `last`.
+    pub(crate) fn record_acceptance(&mut self, last: Position) {
+        if last.index >= self.end.index {
+            (self.shortest_append, self.refused_prev) = (None, None);
+            self.snapshot_index = None;
+        // Ignore requests that end at index 0, because some leaders send every heartbeat with a
+        // previous index of 0.
+        } else if last.index > 0 {
+            self.shortest_append =
+                Some(self.shortest_append.map_or(last, |shortest| shortest.min(last)));
+        }
+    }
+
+    /// Describes the request that may have made the server wrongly truncate its log at or before
+    /// `index`. Returns `None` if there is no such request.
+    pub(crate) fn describe_truncation(&self, index: LogIndex) -> Option<String> {
+        let last = self.shortest_append.filter(|shortest| shortest.index < index)?.index;
+        if let Some(snapshot) = self.snapshot_index.filter(|snapshot| *snapshot < index) {
+            return Some(format!(
+                "since then it has got a snapshot up to index {snapshot} and an AppendEntries up \
+                 to index {last}, neither of which may cut its log"
+            ));
+        }
+        Some(format!(
+            "since then it has accepted an AppendEntries that goes only up to index {last}, which \
+             must not cut its log"
+        ))
+    }
+}
+
+impl Checkers {
+    /// Returns the end of the longest prefix of the log up to `end` that can still be committed.
+    ///
+    /// An entry that a leader of a later term lacks was not committed, so a server may drop that
+    /// entry.
+    pub(crate) fn committable_prefix(&self, mut end: Position) -> Position {
+        for (term, leader) in self.leaders.iter().rev() {
+            if *term <= end.term {
+                break;
+            }
+            let common =
+                leader.log_at_election.and_then(|log| self.entry_tree.common_prefix_end(end, log));
+            end = common.unwrap_or_default();
+        }
+        end
+    }
+
+    /// Checks whether `server` has lost acknowledged entries that it had to keep. `held` is the end
+    /// of the acknowledged log, and `lacks` tests whether the server lacks a given entry.
+    ///
+    /// Returns the end of the required prefix if the server lacks it, and otherwise `None`. If the
+    /// server lacks only entries that it may drop, these entries are removed from its recorded log.
+    pub(crate) fn find_lost_entry(
+        &mut self,
+        server: ServerId,
+        held: Position,
+        lacks: impl Fn(&Self, Position) -> bool,
+    ) -> Option<Position> {
+        if held.index == 0 || !lacks(self, held) {
+            return None;
+        }
+        let required_end = self.committable_prefix(held);
+        if required_end.index > 0 && lacks(self, required_end) {
+            return Some(required_end);
+        }
+        let recorded_end = &mut self.servers[server].held_log.end;
+        if *recorded_end == held {
+            *recorded_end = required_end;
+        }
+        None
+    }
+
+    /// Checks that a candidate or leader of `term` still has the entries that it acknowledged in
+    /// earlier terms. `last` is the end of its log.
+    pub(crate) fn check_keeps_acked_entries(
+        &mut self,
+        server: ServerId,
+        term: Term,
+        last: Position,
+    ) -> SafetyResult {
+        let Some(held) =
+            self.servers[server].log_acked_before(term).filter(|_| self.sees_votes_and_entries())
+        else {
+            return Ok(());
+        };
+        self.coverage.count_check(AcknowledgedEntriesStay);
+        let lacks = |checkers: &Self, held: Position| {
+            last.index < held.index || checkers.entry_tree.logs_agree(held, last) == Some(false)
+        };
+        let Some(held) = self.find_lost_entry(server, held, lacks) else { return Ok(()) };
+        let state = &self.servers[server];
+        let since = match state.held_log.describe_truncation(held.index) {
+            Some(cut) => format!("; {cut}"),
+            None => ", and no conflicting entry has come since".to_owned(),
+        };
+        let message = format!(
+            "server {server} has lost {held}, which it had acknowledged{}: in term {term} it says \
+             that its log {}{since}",
+            state.restart_suffix(),
+            last.as_end()
+        );
+        Err(Violation::new(AcknowledgedEntriesStay, message)
+            .servers([server])
+            .terms([held.term, term])
+            .index(held.index))
+    }
+}

@@ -1,0 +1,187 @@
+//! Checks that servers know only what they have received in messages or from their own clients.
+//!
+//! A request counts as received when its handler starts. A reply counts as received just before it
+//! is returned to the caller. A server cannot know the content of a message before that moment.
+
+use crate::{Command, LogIndex, ServerId, Term};
+use protocol::cluster::Incarnation;
+use raft_trace::Property::{self, CommitRule, ElectionSafety, NothingButMessages};
+
+use super::Checkers;
+use super::violation::{SafetyResult, Violation};
+use crate::traffic::{Append, Position};
+use protocol::cluster::name_servers;
+
+impl Checkers {
+    /// Records that the candidate `to` receives the vote of `voter` for `term`.
+    pub(crate) fn record_vote_received(&mut self, to: Incarnation, voter: ServerId, term: Term) {
+        let majority = self.majority();
+        let state = &mut self.servers[to.server];
+        let voters = state.votes_received.entry(term).or_default();
+        voters.insert(voter);
+        if voters.len() + 1 >= majority
+            && let Some(candidacy) = self.candidates.get_mut(&(term, to.server))
+        {
+            candidacy.term_at_majority.get_or_insert(state.terms.highest);
+        }
+    }
+
+    /// Records that `to`, the leader of `term`, learns that `follower` has its log up to `index`.
+    pub(crate) fn record_ack_received(
+        &mut self,
+        to: Incarnation,
+        follower: ServerId,
+        term: Term,
+        index: LogIndex,
+    ) {
+        let majority = self.majority();
+        let leader = self.leaders.get_mut(&term).filter(|leader| leader.server == to.server);
+        let Some(leader) = leader else { return };
+        leader.received_acks[follower] = leader.received_acks[follower].max(index);
+        let mut follower_acks = leader.received_acks.clone();
+        follower_acks.swap_remove(to.server);
+        follower_acks.sort_unstable_by_key(|index| std::cmp::Reverse(*index));
+        // The leader also has the entries, so it needs acknowledgements from only `majority - 1`
+        // followers.
+        if let Some(majority_index) =
+            majority.checked_sub(2).and_then(|last| follower_acks.get(last))
+        {
+            let known_commit = &mut self.servers[to.server].known_commit;
+            *known_commit = (*known_commit).max(*majority_index);
+        }
+    }
+
+    /// Checks that `server`, the leader of `term`, has received enough votes for a majority. The
+    /// caller has already checked that these votes were granted.
+    pub(crate) fn check_votes_received(&mut self, server: ServerId, term: Term) -> SafetyResult {
+        let received_votes = self.servers[server].votes_received.get(&term);
+        let voters: Vec<ServerId> = received_votes.into_iter().flatten().copied().collect();
+        if voters.len() + 1 >= self.majority() || self.opaque_explains_votes(server) {
+            return Ok(());
+        }
+        let detail = match voters.as_slice() {
+            [] => "none of their votes had reached it by then".to_owned(),
+            [voter] => format!("only the vote of server {voter} had reached it by then"),
+            voters => format!("only the votes of {} had reached it by then", name_servers(voters)),
+        };
+        let message = format!(
+            "server {server} leads term {term}, and a majority has voted for it; but {detail}"
+        );
+        Err(Violation::new(ElectionSafety, message).servers([server]).terms([term]))
+    }
+
+    /// Checks that a leader has previously received every entry of an earlier term that it sends in
+    /// `append`.
+    pub(crate) fn check_forwarded_entries(
+        &mut self,
+        server: ServerId,
+        append: &Append,
+    ) -> SafetyResult {
+        if !self.sees_votes_and_entries() {
+            return Ok(());
+        }
+        let term = append.term;
+        let mut position = append.prev;
+        let mut positions = vec![position];
+        for entry in &append.entries {
+            position = Position { index: position.index + 1, term: entry.term };
+            positions.push(position);
+        }
+        positions.into_iter().filter(|position| position.term < term).try_for_each(|position| {
+            self.check_entry_origin(server, position, || {
+                format!("sends {position} as leader of term {term}")
+            })
+        })
+    }
+
+    /// Checks that `server` can have the entry at `position`. Either another server sent the entry,
+    /// or `server` created it as leader of the entry's term. Being a candidate of that term is
+    /// enough, because its win may not have been observed yet.
+    ///
+    /// `describe_action` describes the action which shows that `server` has the entry.
+    pub(crate) fn check_entry_origin(
+        &mut self,
+        server: ServerId,
+        position: Position,
+        describe_action: impl FnOnce() -> String,
+    ) -> SafetyResult {
+        if !self.sees_votes_and_entries() || position.index == 0 {
+            return Ok(());
+        }
+        self.coverage.count_check(NothingButMessages);
+        let may_be_author = || {
+            let leads =
+                self.leaders.get(&position.term).is_some_and(|leader| leader.server == server);
+            leads || self.candidates.contains_key(&(position.term, server))
+        };
+        if self.servers[server].possible_entries.may_contain(position)
+            || may_be_author()
+            || self.opaque_explains_entry(server, position)
+        {
+            return Ok(());
+        }
+        let message = format!("server {server} {}, which it was never sent", describe_action());
+        Err(Violation::new(NothingButMessages, message)
+            .servers([server])
+            .terms([position.term])
+            .index(position.index))
+    }
+
+    /// Checks that the `command` that `server` applies at `position` was sent to that server, or
+    /// was submitted to it by a client.
+    pub(crate) fn check_command_origin(
+        &mut self,
+        server: ServerId,
+        position: Position,
+        command: Command<'_>,
+    ) -> SafetyResult {
+        let index = position.index;
+        self.coverage.count_check(NothingButMessages);
+        let hash = command.hash;
+        let has_command = |term| self.entry_tree.command_at(Position { index, term }) == Some(hash);
+        if self.servers[server].possible_entries.terms_at(index).any(has_command)
+            || self.opaque_explains_entry(server, position)
+        {
+            return Ok(());
+        }
+        let message = format!(
+            "server {server} applies {command} at index {index}, but no message has brought it \
+             that command"
+        );
+        Err(Violation::new(NothingButMessages, message).servers([server]).index(index))
+    }
+
+    /// Checks that `server` can know that `index` is committed. Either a leader has announced the
+    /// commit to it, or it has received enough acknowledgements as leader.
+    pub(crate) fn check_commit_is_known(
+        &mut self,
+        server: ServerId,
+        index: LogIndex,
+    ) -> SafetyResult {
+        if !self.sees_entries() || index <= self.servers[server].known_commit {
+            return Ok(());
+        }
+        let has_led = self.leaders.values().any(|leader| leader.server == server);
+        let property = if has_led { CommitRule } else { NothingButMessages };
+        let claim = format!("server {server} applies index {index}");
+        Err(self.unknown_commit_violation(claim, server, property).index(index))
+    }
+
+    /// Builds the violation for a `server` that treats an index as committed, although no received
+    /// message shows that. The message starts with `claim`.
+    pub(crate) fn unknown_commit_violation(
+        &self,
+        claim: String,
+        server: ServerId,
+        property: Property,
+    ) -> Violation {
+        let knowledge = match self.servers[server].known_commit {
+            0 => "nothing is committed yet".to_owned(),
+            index => format!("entries up to index {index} are committed"),
+        };
+        let message = format!(
+            "{claim}; from the messages that have reached it, it can only know that {knowledge}"
+        );
+        Violation::new(property, message).servers([server])
+    }
+}

@@ -1,0 +1,211 @@
+//! Uses the observed messages to explain why leaders are deposed quickly, or do not act as leaders.
+
+use std::time::Duration;
+
+use crate::elections::describe_early_candidacy;
+use crate::server::{Candidate, Leader, TimerRestart};
+use crate::stall::{Scope, Stall};
+use crate::{Checkers, ServerId, Term};
+
+/// A leader that sends nothing for this long has missed one or two heartbeats.
+const MAX_HEARTBEAT_GAP: Duration = Duration::from_millis(300);
+/// The time that a server may need to react to an event, such as a reply, because the responsible
+/// thread has to run first.
+const REACTION_GRACE_PERIOD: Duration = Duration::from_millis(20);
+/// If no leader was deposed for this long, the series of leader changes is considered over.
+const STABLE_LEADER_TIME: Duration = Duration::from_secs(2);
+/// Minimum number of deposed leaders or declined commands for a diagnosis. Fewer cases may happen
+/// by chance.
+const MIN_OCCURRENCES: usize = 3;
+
+const LOOK_AT_HEARTBEATS: &str = ". Look at the loop that sends heartbeats, and what it waits for";
+
+/// The election that deposed a leader.
+struct Challenge<'a> {
+    leader: &'a Leader,
+    challenger: ServerId,
+    candidacy: &'a Candidate,
+}
+
+impl Leader {
+    /// Returns a stall if this leader of `term` keeps sending heartbeats, but reports that it is
+    /// not the leader or accepts no commands.
+    pub(crate) fn inactive_leader_stall(&self, term: Term) -> Option<Stall> {
+        let keeps_sending = |since: &Duration| self.last_sent_at() > *since + MAX_HEARTBEAT_GAP;
+        let (since, problem) = if let Some(since) = self.denies_leading_since.filter(keeps_sending)
+        {
+            (since, "says that it does not lead. Look at the function that tells its state".into())
+        } else {
+            let (count, since) = self.declined_commands.filter(|(count, since)| {
+                *count as usize >= MIN_OCCURRENCES
+                    && keeps_sending(since)
+                    && self.log.observed_at <= *since
+            })?;
+            let problem = format!(
+                "has given no index to the last {count} commands. Look at the function that \
+                 starts a command"
+            );
+            (since, problem)
+        };
+        let server = self.server;
+        let cause =
+            format!("server {server} sends heartbeats as leader of term {term}, but {problem}");
+        Some(Stall { since, cause })
+    }
+}
+
+impl Checkers {
+    /// Returns the most recently elected leader and its term, unless that server has since crashed
+    /// or moved to a later term.
+    pub fn latest_winner(&self) -> Option<(ServerId, Term)> {
+        let server = self.leaders.last_key_value()?.1.server;
+        let (term, _) = self.leader_among(&[server]).filter(|_| self.servers[server].is_alive)?;
+        Some((server, term))
+    }
+
+    /// Returns the latest leader and its term, if that leader is one of `servers` and is still in
+    /// that term.
+    pub(crate) fn leader_among(&self, servers: &[ServerId]) -> Option<(Term, &Leader)> {
+        let (&term, leader) = self.leaders.last_key_value()?;
+        let state = &self.servers[leader.server];
+        let is_still_leader = state.terms_at_start.binding < term && state.terms.highest == term;
+        (is_still_leader && servers.contains(&leader.server)).then_some((term, leader))
+    }
+
+    pub(crate) fn latest_leader_mut(&mut self, server: ServerId) -> Option<&mut Leader> {
+        self.leaders.values_mut().next_back().filter(|leader| leader.server == server)
+    }
+
+    /// Returns a stall that explains frequent leader changes, if several leaders were deposed
+    /// within `scope` and most of them for the same reason.
+    pub(crate) fn leader_churn_stall(&self, scope: Scope<'_>) -> Option<Stall> {
+        let find_challenge = |(term, leader): (&Term, _)| {
+            let next = term.checked_add(1)?;
+            let rivals = self.candidates.range((next, 0)..=(next, ServerId::MAX));
+            let (&(_, challenger), candidacy) =
+                rivals.min_by_key(|(_, candidacy)| candidacy.started_at)?;
+            Some(Challenge { leader, challenger, candidacy })
+        };
+        let is_in_scope = |Challenge { leader, challenger, candidacy }: &Challenge<'_>| {
+            candidacy.started_at >= scope.since
+                && [leader.server, *challenger].iter().all(|server| scope.servers.contains(server))
+        };
+        let challenges: Vec<_> = self
+            .leaders
+            .range(scope.after_term..)
+            .filter_map(find_challenge)
+            .filter(is_in_scope)
+            .collect();
+        if challenges.len() < MIN_OCCURRENCES
+            || self.elapsed_since(challenges.last()?.candidacy.started_at) > STABLE_LEADER_TIME
+        {
+            return None;
+        }
+        let is_most = |count: usize| 2 * count > challenges.len();
+        let self_challenges = challenges
+            .iter()
+            .filter(|challenge| challenge.challenger == challenge.leader.server)
+            .count();
+        let by_followers = || {
+            challenges.iter().filter(|challenge| challenge.challenger != challenge.leader.server)
+        };
+        let silences =
+            by_followers().filter_map(|challenge| Some(challenge.candidacy.leader_silence?.1));
+        let silences: Vec<Duration> =
+            silences.filter(|silence| *silence > MAX_HEARTBEAT_GAP).collect();
+        let waits = by_followers().filter_map(|challenge| match challenge.candidacy.timer_wait? {
+            (TimerRestart::Append, waited) if waited <= MAX_HEARTBEAT_GAP => Some(waited),
+            _ => None,
+        });
+        let waits: Vec<Duration> = waits.collect();
+        let reason = if is_most(silences.len()) {
+            format!(
+                "{} had sent the next candidate no AppendEntries for {:.2} s or more. Look at the \
+                 loop that sends heartbeats",
+                silences.len(),
+                silences.iter().min()?.as_secs_f64()
+            )
+        } else if is_most(waits.len()) {
+            format!(
+                "{} times a follower stood within {} ms of answering the leader. Look at the \
+                 election timer: AppendEntries must restart it, for several heartbeats' time",
+                waits.len(),
+                waits.iter().max()?.as_millis() + 1
+            )
+        } else if is_most(self_challenges) {
+            format!(
+                "{self_challenges} began the next election themselves. Look at the election timer, \
+                 which must not fire on a leader"
+            )
+        } else {
+            return None;
+        };
+        let cause = format!("{} leaders were deposed, and {reason}", challenges.len());
+        Some(Stall { since: challenges.first()?.candidacy.started_at, cause })
+    }
+
+    /// Describes the current leader if it has received a later term in a reply but keeps leading.
+    /// An example is "server 1 still leads term 1, although server 2 has answered it with term 3
+    /// (§5.1)".
+    pub fn ignores_a_later_term(&self) -> Option<String> {
+        let (server, term) = self.latest_winner()?;
+        let (later, from, received_at) = self.servers[server].later_term_reply?;
+        let grace_end = received_at + REACTION_GRACE_PERIOD;
+        (later > term && self.leaders.get(&term)?.last_sent_at() > grace_end).then(|| {
+            format!(
+                "server {server} still leads term {term}, although server {from} has answered it \
+                 with term {later} (§5.1)"
+            )
+        })
+    }
+
+    /// Explains why `server`, the current leader, started its election. An example is "server 1
+    /// stood for election when server 2, the last leader, had sent it no AppendEntries for 0.62 s".
+    pub fn why_it_stood(&self, server: ServerId) -> Option<String> {
+        let (winner, term) = self.latest_winner()?;
+        if let Some(reason) = self.refused_leader(term.saturating_sub(1)) {
+            return Some(reason);
+        }
+        let candidacy = self.candidates.get(&(term, server)).filter(|_| winner == server)?;
+        if let Some(waited) = candidacy.short_wait_after_vote() {
+            return Some(describe_early_candidacy(server, waited));
+        }
+        let (leader, silence) = candidacy.leader_silence?;
+        let hint = if candidacy.was_neglected { LOOK_AT_HEARTBEATS } else { "" };
+        Some(format!(
+            "server {server} stood for election when server {leader}, the last leader, had sent \
+             it no AppendEntries for {:.2} s{hint}",
+            silence.as_secs_f64()
+        ))
+    }
+
+    /// Returns whether there is a current leader that has sent `follower` no AppendEntries for a
+    /// long time, or none at all.
+    pub(crate) fn is_neglected(&self, follower: ServerId) -> bool {
+        self.latest_winner().is_some_and(|(_, term)| {
+            let sent = &self.leaders[&term].sent_to[follower];
+            self.elapsed_since(sent.sent_at)
+                > if sent.end_index.is_none() { REACTION_GRACE_PERIOD } else { MAX_HEARTBEAT_GAP }
+        })
+    }
+
+    /// Returns the ID of the latest leader, and the time since that leader last sent a request to
+    /// `server`. Returns `None` if there has been no leader, or if `server` is that leader.
+    pub(crate) fn leader_silence_for(&self, server: ServerId) -> Option<(ServerId, Duration)> {
+        let (_, leader) = self.leaders.last_key_value()?;
+        let silence = self.history.now.saturating_sub(leader.sent_to[server].sent_at);
+        (leader.server != server).then_some((leader.server, silence))
+    }
+
+    /// Describes how long the leader of `term` has sent no AppendEntries, such as "it has sent no
+    /// AppendEntries for 4.1 s". Returns `None` if that time is short.
+    pub fn silence_of_leader(&self, term: Term) -> Option<String> {
+        let silence = self.elapsed_since(self.leaders.get(&term)?.last_sent_at());
+        (silence > MAX_HEARTBEAT_GAP).then(|| {
+            format!(
+                "it has sent no AppendEntries for {:.1} s{LOOK_AT_HEARTBEATS}",
+                silence.as_secs_f64()
+            )
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! Handles blank (no-op) entries. A new leader may append a blank entry to commit the entries of
+//! earlier terms (§8).
+//!
+//! An entry is blank if no client has submitted its command. Blank entries are correct Raft, but
+//! some course tests expect commands at exact indices. If a blank entry shifts such an index, the
+//! test fails with a violation of that course rule.
+
+use labkit::{Failure, Result};
+use raft_api::{Command, LogIndex};
+use raft_checkers::{CourseRule, Violation};
+
+use super::Cluster;
+
+/// Extends the message of `failure` to report that the blank entry at `index` caused it. Marks the
+/// failure as a violation of a course rule.
+pub(crate) fn explain_added_blank(mut failure: Failure, index: LogIndex, remedy: &str) -> Failure {
+    failure.message = format!(
+        "{}; a leader has added a blank entry at index {index} (§8), which is correct Raft, but \
+         this test counts indices: {remedy}",
+        failure.message
+    );
+    CourseRule::NoBlankEntries.broken(failure)
+}
+
+/// Extends the message of the violation `gap` to report a possible cause. The server has skipped
+/// the entry at `index`, which may be a blank entry.
+pub(super) fn explain_skipped_blank(mut gap: Violation, index: LogIndex) -> Violation {
+    gap.message = format!(
+        "{}; if index {index} holds a blank entry (§8), apply it like any other, or do not count \
+         it",
+        gap.message
+    );
+    gap.of_rule(CourseRule::EveryIndexIsApplied)
+}
+
+impl Cluster {
+    /// Returns the indices of the blank entries that have been applied.
+    fn applied_blank_indices(&self) -> Vec<LogIndex> {
+        let applied = (1..).zip(self.applied().commands());
+        let blank = applied.filter(|(_, command)| self.lab().observers.safety.is_blank(command));
+        blank.map(|(index, _)| index).collect()
+    }
+
+    /// Creates the failure for a test that expected a different entry at `index`. If the log has a
+    /// blank entry at or before `index`, the failure reports that blank entry as the cause.
+    pub(super) fn wrong_index_failure(&self, index: LogIndex, message: String) -> Failure {
+        let (safety, failure) = (&self.lab().observers.safety, self.ctx().failure(message));
+        let applied = self.applied_blank_indices().into_iter().find(|blank| *blank <= index);
+        match applied.or_else(|| (1..=index).find(|blank| safety.is_blank_at(*blank))) {
+            Some(blank) => {
+                explain_added_blank(failure, blank, "add none, or neither apply nor count it")
+            }
+            None => failure,
+        }
+    }
+
+    /// Checks that `command`, which was applied at `index`, is the `nth` command in the log.
+    /// Counting starts at 1 and skips blank entries.
+    pub(super) fn expect_nth_command(
+        &self,
+        command: impl Into<Command>,
+        index: LogIndex,
+        nth: LogIndex,
+    ) -> Result {
+        let blank_count =
+            self.applied_blank_indices().into_iter().filter(|blank| *blank < index).count();
+        let expected = nth + blank_count as LogIndex;
+        if index == expected {
+            return Ok(());
+        }
+        let command = command.into();
+        let message =
+            format!("expected command {command} at index {expected}; it is at index {index}");
+        Err(self.ctx().failure(message))
+    }
+}
