@@ -1,16 +1,17 @@
-//! Reachability: ends that are disabled, servers that go away, and calls that this cuts off.
+//! Tests how calls behave when client ends are disabled or reconnected, and when servers are
+//! removed.
 
-use crate::common::{DOUBLE, Doubler, end, in_both_worlds, network};
+use crate::common::{DOUBLE_METHOD, Doubler, connect_end, new_network, on_both_runtimes};
 use labrpc::{Network, RpcError};
 use labrt::thread;
 
 #[test]
 fn a_call_needs_an_enabled_end_that_leads_to_a_server() {
-    in_both_worlds(|| {
-        let network = network();
+    on_both_runtimes(|| {
+        let network = new_network();
         let doubler = Doubler::default();
         let end = network.make_end("client");
-        let call = || end.call::<_, u64>(DOUBLE, &1_u64);
+        let call = || end.call::<_, u64>(DOUBLE_METHOD, &1_u64);
         assert_eq!(call(), Err(RpcError::Failed), "leads nowhere");
         network.enable("client", true);
         assert_eq!(call(), Err(RpcError::Failed), "leads nowhere");
@@ -24,37 +25,37 @@ fn a_call_needs_an_enabled_end_that_leads_to_a_server() {
         assert_eq!(call(), Ok(2));
         network.delete_server("doubler");
         assert_eq!(call(), Err(RpcError::Failed), "removed");
-        assert_eq!(doubler.told(), [1, 1]);
+        assert_eq!(doubler.received_numbers(), [1, 1]);
         assert_eq!((network.total_count(), network.rpc_count("doubler")), (7, 2));
     });
 }
 
 #[test]
 fn an_end_can_be_led_to_another_server() {
-    in_both_worlds(|| {
-        let network = network();
+    on_both_runtimes(|| {
+        let network = new_network();
         let (left, right) = (Doubler::default(), Doubler::default());
         network.add_server("left", left.server());
         network.add_server("right", right.server());
-        let end = end(&network, "client", "left");
-        assert_eq!(end.call(DOUBLE, &1_u64), Ok(2_u64));
+        let end = connect_end(&network, "client", "left");
+        assert_eq!(end.call(DOUBLE_METHOD, &1_u64), Ok(2_u64));
         network.connect("client", "right");
-        assert_eq!(end.call(DOUBLE, &2_u64), Ok(4_u64));
-        assert_eq!((left.told(), right.told()), (vec![1], vec![2]));
+        assert_eq!(end.call(DOUBLE_METHOD, &2_u64), Ok(4_u64));
+        assert_eq!((left.received_numbers(), right.received_numbers()), (vec![1], vec![2]));
     });
 }
 
 #[test]
 fn calls_never_hang_while_the_server_comes_and_goes() {
-    in_both_worlds(|| {
-        let (network, doubler) = (network(), Doubler::default());
+    on_both_runtimes(|| {
+        let (network, doubler) = (new_network(), Doubler::default());
         network.add_server("doubler", doubler.server());
         let callers: Vec<_> = (0..8)
             .map(|caller| {
-                let end = end(&network, &format!("client {caller}"), "doubler");
+                let end = connect_end(&network, &format!("client {caller}"), "doubler");
                 thread::spawn(move || {
                     for n in 0..50_u64 {
-                        let reply = end.call(DOUBLE, &n);
+                        let reply = end.call(DOUBLE_METHOD, &n);
                         assert!(reply == Ok(2 * n) || reply == Err(RpcError::Failed));
                     }
                 })
@@ -71,14 +72,14 @@ fn calls_never_hang_while_the_server_comes_and_goes() {
         for caller in callers {
             caller.join().unwrap();
         }
-        assert_eq!(network.rpc_count("doubler"), doubler.told().len() as u64);
+        assert_eq!(network.rpc_count("doubler"), doubler.received_numbers().len() as u64);
     });
 }
 
 #[test]
 fn changing_what_is_not_there() {
-    in_both_worlds(|| {
-        let network = network();
+    on_both_runtimes(|| {
+        let network = new_network();
         network.delete_server("nobody");
         assert_eq!(network.rpc_count("nobody"), 0);
     });

@@ -1,18 +1,19 @@
-//! Faults of an unreliable network, and the counters.
+//! Tests the faults of an unreliable network, and the network's traffic counters.
 
-use crate::common::{DOUBLE, Doubler, end, in_both_worlds, network};
+use crate::common::{DOUBLE_METHOD, Doubler, connect_end, new_network, on_both_runtimes};
 use labrpc::knobs::{Chance, Knobs};
 use labrpc::{ClientEnd, Network, RpcError, Server, Service};
 use labrt::thread;
 use labrt::time::Duration;
 use labrt::world::{Config, End, run};
 
-/// Calls with each of `0..calls` at once; the replies in that order.
+/// Makes one concurrent call for each argument in `0..calls`, and returns the replies in argument
+/// order.
 fn call_all_at_once(end: &ClientEnd, calls: u64) -> Vec<Result<u64, RpcError>> {
     let callers: Vec<_> = (0..calls)
         .map(|n| {
             let end = end.clone();
-            thread::spawn(move || end.call(DOUBLE, &n))
+            thread::spawn(move || end.call(DOUBLE_METHOD, &n))
         })
         .collect();
     callers.into_iter().map(|caller| caller.join().unwrap()).collect()
@@ -29,8 +30,8 @@ fn a_request_on_its_way_reaches_its_handler_after_a_disconnect() {
         let doubler = Doubler::default();
         network.add_server("doubler", doubler.server());
         network.reliable(false);
-        let end = end(&network, "client", "doubler");
-        let caller = thread::spawn(move || end.call::<_, u64>(DOUBLE, &1_u64));
+        let end = connect_end(&network, "client", "doubler");
+        let caller = thread::spawn(move || end.call::<_, u64>(DOUBLE_METHOD, &1_u64));
         while network.total_count() == 0 {
             thread::sleep(Duration::from_micros(100));
         }
@@ -38,19 +39,20 @@ fn a_request_on_its_way_reaches_its_handler_after_a_disconnect() {
         network.enable("client", false);
         assert_eq!(caller.join().unwrap(), Err(RpcError::Failed));
         thread::sleep(Duration::from_secs(1));
-        doubler.told()
+        doubler.received_numbers()
     });
-    assert!(matches!(&outcome.end, End::Returned(told) if *told == [1]), "{outcome:?}");
+    assert!(matches!(&outcome.end, End::Returned(arguments) if *arguments == [1]), "{outcome:?}");
 }
 
 #[test]
 fn bytes_of_requests_and_of_delivered_replies_are_counted() {
-    in_both_worlds(|| {
-        let network = network();
+    on_both_runtimes(|| {
+        let network = new_network();
         let echo = Service::new("Echo").method("Twice", |s: String| s.repeat(2));
         network.add_server("echo", Server::new().service(echo));
-        let end = end(&network, "client", "echo");
-        // A string is its bytes behind a varint of their number: 2 bytes for 128 to 16 383.
+        let end = connect_end(&network, "client", "echo");
+        // An encoded string has a varint length prefix, which takes 2 bytes for lengths from 128 to
+        // 16 383.
         let text = "x".repeat(1000);
         assert!(end.call::<_, String>("Echo.Twice", &text).is_ok());
         assert_eq!(network.total_bytes(), 1002 + 2002);
@@ -60,14 +62,15 @@ fn bytes_of_requests_and_of_delivered_replies_are_counted() {
     });
 }
 
-/// The replies of 200 calls at once under `seed`, the time they took, and the trace's hash.
+/// Makes 200 concurrent calls on an unreliable network with `seed`. Returns which calls succeeded,
+/// the simulated duration and the trace hash.
 fn unreliable_run(seed: u64) -> (Vec<bool>, Duration, u64) {
     let outcome = run(Config::sim(seed), || {
-        let network = network();
+        let network = new_network();
         network.add_server("doubler", Doubler::default().server());
         network.reliable(false);
         network.long_reordering(true);
-        let end = end(&network, "client", "doubler");
+        let end = connect_end(&network, "client", "doubler");
         let replies = call_all_at_once(&end, 200);
         replies.iter().map(Result::is_ok).collect()
     });

@@ -1,7 +1,8 @@
-//! The network as servers and tests use it. All tests are one program, which links once.
+//! Integration tests that use the `labrpc` network the way servers and test drivers do. All tests
+//! are modules of this binary, so that they are linked only once.
 //!
-//! The checks of the suite `labrpc` are not repeated here: `labkit` holds this
-//! one to it.
+//! These tests do not repeat the checks of the `labrpc` suite, because `labkit` already runs that
+//! suite on this implementation.
 
 mod common;
 

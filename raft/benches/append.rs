@@ -1,7 +1,7 @@
-//! The cost of storing one more entry durably, by the length of the server's log.
+//! Benchmarks the cost of persisting one more log entry, for several log lengths.
 //!
-//! `append_entries` and `start` patch the encoded image and copy it once; `encoding_anew` is the
-//! cost for a server that encodes its whole log at each change.
+//! `append_entries` and `start` update the already encoded state and copy it once. For comparison,
+//! `encoding_anew` measures a server that encodes its whole log on every change.
 
 use std::cell::Cell;
 
@@ -11,7 +11,7 @@ use contracts::raft::{
 use divan::{Bencher, black_box};
 use raft::Server;
 
-const LENGTHS: [u64; 4] = [100, 1_000, 10_000, 100_000];
+const LOG_LENGTHS: [u64; 4] = [100, 1_000, 10_000, 100_000];
 
 fn main() {
     divan::main();
@@ -21,7 +21,7 @@ fn entry() -> Entry {
     Entry { term: 1, command: Command::Int(1_000_000) }
 }
 
-fn server(role: Role, length: u64) -> Server {
+fn build_server(role: Role, length: u64) -> Server {
     Server::build(State {
         me: 0,
         role,
@@ -34,10 +34,10 @@ fn server(role: Role, length: u64) -> Server {
     })
 }
 
-/// A follower handles AppendEntries with one new entry.
-#[divan::bench(args = LENGTHS)]
+/// Measures how long a follower takes to handle an AppendEntries with one new entry.
+#[divan::bench(args = LOG_LENGTHS)]
 fn append_entries(bencher: Bencher<'_, '_>, length: u64) {
-    let server = server(Role::Follower, length);
+    let server = build_server(Role::Follower, length);
     let last: Cell<LogIndex> = Cell::new(length);
     bencher.bench_local(|| {
         let prev_log_index = last.replace(last.get() + 1);
@@ -52,10 +52,10 @@ fn append_entries(bencher: Bencher<'_, '_>, length: u64) {
     });
 }
 
-/// A follower handles a heartbeat: nothing to store.
-#[divan::bench(args = LENGTHS)]
+/// Measures how long a follower takes to handle a heartbeat, which persists nothing.
+#[divan::bench(args = LOG_LENGTHS)]
 fn heartbeat(bencher: Bencher<'_, '_>, length: u64) {
-    let server = server(Role::Follower, length);
+    let server = build_server(Role::Follower, length);
     bencher.bench_local(|| {
         server.append_entries(AppendEntriesArgs {
             term: 1,
@@ -68,15 +68,15 @@ fn heartbeat(bencher: Bencher<'_, '_>, length: u64) {
     });
 }
 
-/// A leader takes a client's command.
-#[divan::bench(args = LENGTHS)]
+/// Measures how long a leader takes to accept a command from a client.
+#[divan::bench(args = LOG_LENGTHS)]
 fn start(bencher: Bencher<'_, '_>, length: u64) {
-    let server = server(Role::Leader, length);
+    let server = build_server(Role::Leader, length);
     bencher.bench_local(|| server.start(black_box(Command::Int(1_000_000))));
 }
 
-/// For comparison: encodes and saves the whole log.
-#[divan::bench(args = LENGTHS)]
+/// Measures encoding and saving the whole log, as a baseline for the other benchmarks.
+#[divan::bench(args = LOG_LENGTHS)]
 fn encoding_anew(bencher: Bencher<'_, '_>, length: u64) {
     let (persister, log) = (Persister::new(), vec![entry(); length as usize]);
     bencher.bench_local(|| {

@@ -60,10 +60,10 @@ fn measure_elections(size: usize, reliable: bool) -> ElectionStats {
     cluster.network.reliable(reliable);
     let mut stats = ElectionStats::default();
     for _ in 0..REELECTIONS {
-        let (old_leader, old_term) = eventually("a leader", || cluster.leader_now());
+        let (old_leader, old_term) = eventually("a leader", || cluster.current_leader());
         cluster.disconnect(old_leader);
         let disconnected_at = Instant::now();
-        let find_new_leader = || cluster.leader_now().filter(|(_, term)| *term > old_term);
+        let find_new_leader = || cluster.current_leader().filter(|(_, term)| *term > old_term);
         let (_, new_term) = eventually("a new leader", find_new_leader);
         stats.elections += new_term - old_term;
         stats.failed_elections += new_term - old_term - 1;

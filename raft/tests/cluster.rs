@@ -1,10 +1,11 @@
-//! Whole clusters: what no suite asks of a Raft. To what they ask, `raft-suite` holds this one.
+//! Cluster tests of the reference Raft, for behaviour that the course suites do not cover. The
+//! course suites are in `raft-suite`.
 
 mod common;
 
 use std::sync::Arc;
 
-use common::{Cluster, MS, eventually, in_both_worlds, in_simulation, within};
+use common::{Cluster, MS, eventually, in_simulation, on_both_clocks, poll_with_timeout};
 use contracts::raft::{Command, Config, Persister, Raft};
 use labrpc::Network;
 use labrt::channel::{bounded, unbounded};
@@ -12,26 +13,29 @@ use labrt::thread;
 use labrt::time::Duration;
 use raft::Server;
 
-/// Simulated runs of each body.
-const SEEDS: u64 = 30;
+/// Number of seeds with which each test runs on the simulated clock.
+const SEED_COUNT: u64 = 30;
 
-fn int(value: i64) -> Command {
+fn int_command(value: i64) -> Command {
     Command::Int(value)
 }
 
-/// Calls to the lost follower hang for seconds; when it is back, the next heartbeat finds it.
+/// Calls to a disconnected follower hang for several seconds. After the follower reconnects, the
+/// next heartbeat must still reach it.
 #[test]
 fn a_follower_far_behind_catches_up_soon() {
-    in_simulation(SEEDS, || {
+    in_simulation(SEED_COUNT, || {
         let mut cluster = Cluster::new(3);
         cluster.network.long_delays(true);
-        let leader = cluster.leader();
+        let leader = cluster.wait_for_leader();
         let lost = (leader + 1) % 3;
         cluster.disconnect(lost);
         for value in 1..=3000 {
-            cluster.server(leader).start(int(value)).expect("the leader");
+            cluster.server(leader).start(int_command(value)).expect("the leader");
         }
-        eventually("a majority", || (cluster.count(3000, &int(3000)) == 2).then_some(()));
+        eventually("a majority", || {
+            (cluster.count_applied(3000, &int_command(3000)) == 2).then_some(())
+        });
         thread::sleep(MS * 5000);
         let bytes = cluster.network.total_bytes();
         thread::sleep(MS * 1000);
@@ -39,33 +43,38 @@ fn a_follower_far_behind_catches_up_soon() {
         assert!(probes < 1500, "{probes} bytes in an idle second with an unreachable follower");
 
         cluster.connect(lost);
-        // The follower's own term may have grown; the cluster then elects anew.
-        eventually("a leader", || cluster.leader_now());
+        // The follower may have increased its term while disconnected, which causes a new election.
+        eventually("a leader", || cluster.current_leader());
         cluster.agree(0, 3);
-        assert_eq!(cluster.applied(lost)[..3000], (1..=3000).map(int).collect::<Vec<_>>());
+        assert_eq!(
+            cluster.applied_commands(lost)[..3000],
+            (1..=3000).map(int_command).collect::<Vec<_>>()
+        );
     });
 }
 
 #[test]
 fn a_long_log_of_a_healthy_leader_reaches_a_follower_within_a_second() {
-    in_simulation(SEEDS, || {
+    in_simulation(SEED_COUNT, || {
         let mut cluster = Cluster::new(3);
-        let leader = cluster.leader();
+        let leader = cluster.wait_for_leader();
         let late = (leader + 1) % 3;
         cluster.crash(late);
         for value in 1..=3000 {
-            cluster.server(leader).start(int(value)).expect("the leader");
+            cluster.server(leader).start(int_command(value)).expect("the leader");
         }
-        eventually("a majority", || (cluster.count(3000, &int(3000)) == 2).then_some(()));
+        eventually("a majority", || {
+            (cluster.count_applied(3000, &int_command(3000)) == 2).then_some(())
+        });
         cluster.start(late);
         cluster.connect(late);
-        let caught_up = || (cluster.applied(late).len() == 3000).then_some(());
-        within(MS * 1000, caught_up).expect("three messages of 1000 entries are quick");
+        let caught_up = || (cluster.applied_commands(late).len() == 3000).then_some(());
+        poll_with_timeout(MS * 1000, caught_up).expect("three messages of 1000 entries are quick");
     });
 }
 
-/// A server of one, which commits alone.
-fn alone(apply: labrt::channel::Sender<contracts::raft::ApplyMsg>) -> Arc<Server> {
+/// Starts a cluster of a single server, and returns the server once it is the leader.
+fn start_single_server(apply: labrt::channel::Sender<contracts::raft::ApplyMsg>) -> Arc<Server> {
     let peers = vec![Network::new().make_end("unused")];
     let server = Server::make(Config { peers, me: 0, persister: Persister::new(), apply });
     eventually("a leader", || server.state().1.then_some(()));
@@ -74,11 +83,11 @@ fn alone(apply: labrt::channel::Sender<contracts::raft::ApplyMsg>) -> Arc<Server
 
 #[test]
 fn a_killed_server_closes_its_apply_channel() {
-    in_both_worlds(SEEDS, || {
+    on_both_clocks(SEED_COUNT, || {
         let (apply, messages) = unbounded();
-        let server = alone(apply);
-        server.start(int(7)).expect("the leader");
-        assert_eq!(messages.recv().map(|m| (m.index, m.command)), Ok((1, int(7))));
+        let server = start_single_server(apply);
+        server.start(int_command(7)).expect("the leader");
+        assert_eq!(messages.recv().map(|m| (m.index, m.command)), Ok((1, int_command(7))));
         server.kill();
         assert!(messages.recv().is_err(), "the last sender is gone");
         assert!(!server.state().1, "a killed server leads nobody");
@@ -87,11 +96,11 @@ fn a_killed_server_closes_its_apply_channel() {
 
 #[test]
 fn a_killed_server_that_was_blocked_on_a_full_channel_ends_once_it_is_drained() {
-    in_both_worlds(SEEDS, || {
+    on_both_clocks(SEED_COUNT, || {
         let (apply, messages) = bounded(0);
-        let server = alone(apply);
+        let server = start_single_server(apply);
         for value in 1..=500 {
-            server.start(int(value)).expect("a slow state machine holds up nobody");
+            server.start(int_command(value)).expect("a slow state machine holds up nobody");
         }
         thread::sleep(Duration::from_millis(20));
         server.kill();

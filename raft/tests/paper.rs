@@ -1,8 +1,8 @@
-//! The paper's sentences as tests, by section, through the white-box trait.
+//! Tests the reference Raft against statements of the Raft paper, section by section, through the
+//! white-box trait `RaftInternals`.
 //!
-//! The suite `p2unit` asks what a course asks of any submission. Here the reference is held to the
-//! paper's own words, and strictly: where the suite tolerates a published test that differs from
-//! the paper, this file does not.
+//! The suite `p2unit` checks what a course requires of any submission. That suite is lenient if a
+//! published course test differs from the paper. The tests in this file follow the paper strictly.
 
 use contracts::raft::{
     AppendEntriesArgs, AppendEntriesReply, Command, Entry, Follower, LogIndex, RaftInternals,
@@ -10,28 +10,29 @@ use contracts::raft::{
 };
 use raft::Server;
 
-fn log(terms: &[Term]) -> Vec<Entry> {
+fn log_with_terms(terms: &[Term]) -> Vec<Entry> {
     let entry = |term: &Term| Entry { term: *term, command: Command::Int(1) };
     terms.iter().map(entry).collect()
 }
 
-/// Server 0 of three, a follower in term 5.
-fn follower(terms: &[Term]) -> State {
+/// Returns the state of server 0 in a cluster of three, as a follower in term 5. The log has one
+/// entry for each element of `terms`.
+fn follower_state(terms: &[Term]) -> State {
     let other = |id| Follower { id, next_index: 1, match_index: 0 };
     State {
         me: 0,
         role: Role::Follower,
         current_term: 5,
         voted_for: None,
-        log: log(terms),
+        log: log_with_terms(terms),
         commit_index: 0,
         last_applied: 0,
         followers: vec![other(1), other(2)],
     }
 }
 
-fn leader(terms: &[Term]) -> State {
-    let mut state = follower(terms);
+fn leader_state(terms: &[Term]) -> State {
+    let mut state = follower_state(terms);
     state.role = Role::Leader;
     state.voted_for = Some(0);
     for other in &mut state.followers {
@@ -40,7 +41,7 @@ fn leader(terms: &[Term]) -> State {
     state
 }
 
-fn append(
+fn append_args(
     term: Term,
     prev: (LogIndex, Term),
     terms: &[Term],
@@ -51,131 +52,133 @@ fn append(
         leader_id: 1,
         prev_log_index: prev.0,
         prev_log_term: prev.1,
-        entries: log(terms),
+        entries: log_with_terms(terms),
         leader_commit: commit,
     }
 }
 
-fn ask(term: Term, last: (LogIndex, Term)) -> RequestVoteArgs {
+fn vote_args(term: Term, last: (LogIndex, Term)) -> RequestVoteArgs {
     RequestVoteArgs { term, candidate_id: 1, last_log_index: last.0, last_log_term: last.1 }
 }
 
-fn terms(server: &Server) -> Vec<Term> {
+fn log_terms(server: &Server) -> Vec<Term> {
     server.state().log.iter().map(|e| e.term).collect()
 }
 
-fn role(server: &Server) -> (Role, Term) {
+fn role_and_term(server: &Server) -> (Role, Term) {
     let state = server.state();
     (state.role, state.current_term)
 }
 
-// §5.1 Raft basics
+// Tests for §5.1 of the Raft paper, "Raft basics".
 
 #[test]
 fn s5_1_if_a_servers_current_term_is_smaller_it_updates_to_the_larger_value() {
-    let server = Server::build(follower(&[]));
-    assert_eq!(server.append_entries(append(7, (0, 0), &[], 0)).term, 7);
-    assert_eq!(server.request_vote(ask(9, (0, 0))).term, 9);
-    assert_eq!(role(&server), (Role::Follower, 9));
+    let server = Server::build(follower_state(&[]));
+    assert_eq!(server.append_entries(append_args(7, (0, 0), &[], 0)).term, 7);
+    assert_eq!(server.request_vote(vote_args(9, (0, 0))).term, 9);
+    assert_eq!(role_and_term(&server), (Role::Follower, 9));
 }
 
 #[test]
 fn s5_1_a_leader_that_discovers_its_term_is_out_of_date_reverts_to_follower() {
-    let server = Server::build(leader(&[]));
+    let server = Server::build(leader_state(&[]));
     let reply = AppendEntriesReply { term: 6, success: false, next_index: 0 };
-    server.handle_append_reply(1, append(5, (0, 0), &[], 0), reply);
-    assert_eq!(role(&server), (Role::Follower, 6));
+    server.handle_append_reply(1, append_args(5, (0, 0), &[], 0), reply);
+    assert_eq!(role_and_term(&server), (Role::Follower, 6));
 }
 
 #[test]
 fn s5_1_a_request_with_a_stale_term_is_rejected() {
-    let server = Server::build(follower(&[1]));
+    let server = Server::build(follower_state(&[1]));
     let before = server.state();
-    assert!(!server.append_entries(append(4, (0, 0), &[4, 4], 2)).success);
-    assert!(!server.request_vote(ask(4, (9, 4))).vote_granted);
+    assert!(!server.append_entries(append_args(4, (0, 0), &[4, 4], 2)).success);
+    assert!(!server.request_vote(vote_args(4, (9, 4))).vote_granted);
     assert_eq!(server.state(), before);
 }
 
-// §5.2 Leader election
+// Tests for §5.2 of the Raft paper, "Leader election".
 
 #[test]
 fn s5_2_to_begin_an_election_a_follower_increments_its_term_and_votes_for_itself() {
-    let server = Server::build(follower(&[2, 3]));
+    let server = Server::build(follower_state(&[2, 3]));
     let ballot = server.start_election();
     assert_eq!((ballot.term, ballot.candidate_id), (6, 0));
     assert_eq!((ballot.last_log_index, ballot.last_log_term), (2, 3));
-    assert_eq!(role(&server), (Role::Candidate, 6));
+    assert_eq!(role_and_term(&server), (Role::Candidate, 6));
     assert_eq!(server.state().voted_for, Some(0));
 }
 
 #[test]
 fn s5_2_a_candidate_wins_with_votes_from_a_majority() {
-    let server = Server::build(follower(&[2]));
+    let server = Server::build(follower_state(&[2]));
     let ballot = server.start_election();
     let granted = RequestVoteReply { term: 6, vote_granted: true };
     server.handle_vote_reply(2, ballot, granted);
-    assert_eq!(role(&server), (Role::Leader, 6));
+    assert_eq!(role_and_term(&server), (Role::Leader, 6));
 }
 
 #[test]
 fn s5_2_a_server_alone_in_its_cluster_elects_itself_and_commits_alone() {
-    let mut alone = follower(&[]);
+    let mut alone = follower_state(&[]);
     alone.followers.clear();
     let server = Server::build(alone);
     server.start_election();
-    assert_eq!(role(&server), (Role::Leader, 6));
+    assert_eq!(role_and_term(&server), (Role::Leader, 6));
     assert!(contracts::raft::Raft::start(&server, Command::Int(1)).is_some());
     assert_eq!(server.state().commit_index, 1);
 }
 
 #[test]
 fn s5_2_each_server_votes_for_at_most_one_candidate_in_a_given_term() {
-    let server = Server::build(follower(&[]));
-    assert!(server.request_vote(ask(5, (0, 0))).vote_granted);
-    let other = RequestVoteArgs { candidate_id: 2, ..ask(5, (0, 0)) };
+    let server = Server::build(follower_state(&[]));
+    assert!(server.request_vote(vote_args(5, (0, 0))).vote_granted);
+    let other = RequestVoteArgs { candidate_id: 2, ..vote_args(5, (0, 0)) };
     assert!(!server.request_vote(other).vote_granted);
-    assert!(server.request_vote(ask(5, (0, 0))).vote_granted, "the first may ask again");
+    assert!(server.request_vote(vote_args(5, (0, 0))).vote_granted, "the first may ask again");
 }
 
 #[test]
 fn s5_2_a_candidate_recognizes_a_leader_whose_term_is_at_least_its_own() {
-    let server = Server::build(follower(&[]));
+    let server = Server::build(follower_state(&[]));
     server.start_election();
-    assert!(!server.append_entries(append(5, (0, 0), &[], 0)).success);
-    assert_eq!(role(&server), (Role::Candidate, 6));
-    assert!(server.append_entries(append(6, (0, 0), &[], 0)).success);
-    assert_eq!(role(&server), (Role::Follower, 6));
+    assert!(!server.append_entries(append_args(5, (0, 0), &[], 0)).success);
+    assert_eq!(role_and_term(&server), (Role::Candidate, 6));
+    assert!(server.append_entries(append_args(6, (0, 0), &[], 0)).success);
+    assert_eq!(role_and_term(&server), (Role::Follower, 6));
 }
 
 #[test]
 fn s5_2_a_candidate_that_times_out_starts_a_new_election() {
-    let server = Server::build(follower(&[]));
+    let server = Server::build(follower_state(&[]));
     assert_eq!(server.start_election().term, 6);
     assert_eq!(server.start_election().term, 7);
-    assert_eq!(role(&server), (Role::Candidate, 7));
+    assert_eq!(role_and_term(&server), (Role::Candidate, 7));
 }
 
-// §5.3 Log replication
+// Tests for §5.3 of the Raft paper, "Log replication".
 
 #[test]
 fn s5_3_a_leader_appends_the_command_to_its_log() {
-    let server = Server::build(leader(&[2]));
+    let server = Server::build(leader_state(&[2]));
     let started = contracts::raft::Raft::start(&server, Command::Int(1)).unwrap();
     assert_eq!((started.index, started.term), (2, 5));
-    assert_eq!(terms(&server), [2, 5]);
+    assert_eq!(log_terms(&server), [2, 5]);
 }
 
 #[test]
 fn s5_3_a_leader_never_overwrites_or_deletes_entries_in_its_log() {
-    let server = Server::build(leader(&[1, 1, 5]));
-    assert!(!server.append_entries(append(4, (0, 0), &[4], 1)).success);
-    assert_eq!(terms(&server), [1, 1, 5]);
+    let server = Server::build(leader_state(&[1, 1, 5]));
+    assert!(!server.append_entries(append_args(4, (0, 0), &[4], 1)).success);
+    assert_eq!(log_terms(&server), [1, 1, 5]);
 }
 
 #[test]
 fn s5_3_a_follower_that_finds_no_entry_at_prev_refuses_the_new_entries() {
     let table: &[(&[Term], (LogIndex, Term), LogIndex)] = &[
-        // log, prev, hint: cases (a) to (f) of Figure 7 and the borders
+        // Each row has the terms of the follower's log, the request's previous index and term, and
+        // the expected `next_index` in the reply. The rows cover the kinds of mismatch in Figure 7
+        // of the paper, and boundary cases.
         (&[], (1, 1), 1),
         (&[1, 1], (5, 1), 3),
         (&[1, 1, 2, 2], (4, 3), 3),
@@ -183,17 +186,18 @@ fn s5_3_a_follower_that_finds_no_entry_at_prev_refuses_the_new_entries() {
         (&[1, 2, 3, 4], (4, 5), 4),
     ];
     for (entries, prev, hint) in table {
-        let server = Server::build(follower(entries));
-        let reply = server.append_entries(append(5, *prev, &[5], 1));
+        let server = Server::build(follower_state(entries));
+        let reply = server.append_entries(append_args(5, *prev, &[5], 1));
         assert_eq!((reply.success, reply.next_index), (false, *hint), "{entries:?}, {prev:?}");
-        assert_eq!(terms(&server), *entries);
+        assert_eq!(log_terms(&server), *entries);
         assert_eq!(server.state().commit_index, 0);
     }
 }
 
 #[test]
 fn s5_3_conflicting_entries_are_overwritten_with_entries_from_the_leaders_log() {
-    // Figure 7: what the leader of term 8 makes of its followers' logs.
+    // These are the logs of Figure 7 of the paper. The leader of term 8 must overwrite each
+    // follower's log with its own log.
     const LEADER: &[Term] = &[1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
     let followers: &[&[Term]] = &[
         &[1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -204,16 +208,16 @@ fn s5_3_conflicting_entries_are_overwritten_with_entries_from_the_leaders_log() 
         &[1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
     ];
     for (name, entries) in ('a'..).zip(followers) {
-        let mut state = follower(entries);
+        let mut state = follower_state(entries);
         state.current_term = 7;
         let server = Server::build(state);
-        // The leader of Figure 7 has appended an entry of its own term.
+        // The leader of Figure 7 has also appended an entry of its own term, 8.
         let full = [LEADER, &[8]].concat();
         let (mut next, mut rounds) = (11, 0);
         loop {
             rounds += 1;
             let prev = next as usize - 1;
-            let args = append(8, (next - 1, full[prev - 1]), &full[prev..], 0);
+            let args = append_args(8, (next - 1, full[prev - 1]), &full[prev..], 0);
             let reply = server.append_entries(args);
             if reply.success {
                 break;
@@ -221,27 +225,28 @@ fn s5_3_conflicting_entries_are_overwritten_with_entries_from_the_leaders_log() 
             assert!(reply.next_index < next, "follower {name} makes progress");
             next = reply.next_index;
         }
-        assert_eq!(terms(&server), full, "follower {name}");
-        // One refusal for each conflicting term, one for a log that is too short.
+        assert_eq!(log_terms(&server), full, "follower {name}");
+        // The follower may refuse once for each conflicting term, and once if its log is too short.
         assert!(rounds <= 4, "follower {name} took {rounds} rounds");
     }
 }
 
 #[test]
 fn s5_3_raft_rpcs_are_idempotent() {
-    let server = Server::build(follower(&[1]));
-    let args = append(5, (1, 1), &[5, 5], 2);
+    let server = Server::build(follower_state(&[1]));
+    let args = append_args(5, (1, 1), &[5, 5], 2);
     let first = server.append_entries(args.clone());
     let state = server.state();
     assert_eq!(server.append_entries(args), first);
     assert_eq!(server.state(), state);
 }
 
-/// The strict twin of `TestAppendEntriesEmptyLogP2Unit`.
+/// A stricter version of the course test `TestAppendEntriesEmptyLogP2Unit`.
 #[test]
 fn fig_2_commit_index_is_the_lesser_of_leader_commit_and_the_last_new_entry() {
     let table = [
-        // entries of the log, prev, number of new entries, leader's commit index, ours
+        // Each row has the follower's log length, the previous index, the number of new entries,
+        // the leader's commit index, and the follower's expected commit index.
         (0, 0, 0, 10, 0),
         (0, 0, 1, 2, 1),
         (3, 2, 0, 3, 2),
@@ -249,21 +254,22 @@ fn fig_2_commit_index_is_the_lesser_of_leader_commit_and_the_last_new_entry() {
         (3, 3, 0, 0, 0),
     ];
     for (entries, prev, new, leader_commit, expected) in table {
-        let server = Server::build(follower(&vec![5; entries]));
+        let server = Server::build(follower_state(&vec![5; entries]));
         let prev_term = if prev == 0 { 0 } else { 5 };
-        let args = append(5, (prev, prev_term), &vec![5; new], leader_commit);
+        let args = append_args(5, (prev, prev_term), &vec![5; new], leader_commit);
         assert!(server.append_entries(args).success);
         let commit_index = server.state().commit_index;
         assert_eq!(commit_index, expected, "{entries} entries, prev {prev}, {new} new");
     }
 }
 
-// §5.4 Safety
+// Tests for §5.4 of the Raft paper, "Safety".
 
 #[test]
 fn s5_4_1_the_log_with_the_later_last_term_is_more_up_to_date_then_the_longer_one() {
     let table = [
-        // the candidate's last entry, granted by a voter with log 2 3 3
+        // Each row has the index and term of the candidate's last entry, and whether a voter whose
+        // log has the terms 2, 3, 3 grants its vote.
         ((3, 3), true),
         ((4, 3), true),
         ((1, 4), true),
@@ -272,22 +278,24 @@ fn s5_4_1_the_log_with_the_later_last_term_is_more_up_to_date_then_the_longer_on
         ((0, 0), false),
     ];
     for (last, granted) in table {
-        let server = Server::build(follower(&[2, 3, 3]));
-        assert_eq!(server.request_vote(ask(6, last)).vote_granted, granted, "{last:?}");
+        let server = Server::build(follower_state(&[2, 3, 3]));
+        assert_eq!(server.request_vote(vote_args(6, last)).vote_granted, granted, "{last:?}");
     }
 }
 
 #[test]
 fn s5_4_2_entries_from_previous_terms_are_committed_only_with_one_of_the_current_term() {
-    // Figure 8: in (c) the entry of term 2 is on a majority, and must not be committed.
-    let mut state = leader(&[1, 2]);
+    // In Figure 8 (c) of the paper, the entry of term 2 is stored on a majority, but must not be
+    // committed.
+    let mut state = leader_state(&[1, 2]);
     state.commit_index = 1;
     let server = Server::build(state);
     let success = AppendEntriesReply { term: 5, success: true, next_index: 3 };
-    server.handle_append_reply(1, append(5, (1, 1), &[2], 1), success.clone());
+    server.handle_append_reply(1, append_args(5, (1, 1), &[2], 1), success.clone());
     assert_eq!(server.state().commit_index, 1);
-    // In (e) the leader has replicated an entry of its own term, which commits both.
+    // In Figure 8 (e), the leader has replicated an entry of its own term, which commits both
+    // entries.
     contracts::raft::Raft::start(&server, Command::Int(1)).unwrap();
-    server.handle_append_reply(1, append(5, (2, 2), &[5], 1), success);
+    server.handle_append_reply(1, append_args(5, (2, 2), &[5], 1), success);
     assert_eq!(server.state().commit_index, 3);
 }

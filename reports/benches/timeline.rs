@@ -1,8 +1,8 @@
-//! How many frames a second a timeline of 100 000 events is drawn with while it is panned, in a
-//! real browser: over the whole run, where it shows how much happens, and in windows that show each
-//! message.
+//! Measures the frame rate of the HTML timeline in a real browser, while a timeline of 100 000
+//! events is panned. It measures a view of almost the whole run, which shows only the amount of
+//! activity, and zoomed views that show each message.
 //!
-//! `cargo bench -p reports --bench timeline`
+//! Run it with `cargo bench -p reports --bench timeline`.
 
 #![allow(clippy::disallowed_methods, reason = "benches live outside every world")]
 
@@ -14,8 +14,8 @@ use browser::{Appearance, Page};
 use reports::Timeline;
 use reports::html::{self, Run};
 
-/// Pans for two seconds and counts the frames that were drawn.
-const PAN: &str = "
+/// A script that pans the timeline for two seconds and returns the frames drawn per second.
+const PAN_SCRIPT: &str = "
     const done = arguments[arguments.length - 1];
     const line = document.querySelector('.timeline').timeline;
     const whole = 24.9e6, width = whole * FRACTION;
@@ -33,7 +33,7 @@ fn main() {
         Ok(tools) => tools,
         Err(missing) => return eprintln!("skipped: {missing}"),
     };
-    let timeline = Timeline::of(&traces::long(100_000));
+    let timeline = Timeline::of(&traces::long_trace(100_000));
     let run = Run {
         title: "bench",
         outcome: "failed",
@@ -50,14 +50,14 @@ fn main() {
     page.until("the timeline is drawn", |page| {
         page.eval("return !!document.querySelector('.timeline').timeline?.settled()") == true
     });
-    for (fraction, what) in
+    for (fraction, label) in
         [(0.9, "nearly all of it"), (0.05, "a twentieth"), (0.01, "a hundredth")]
     {
-        let pan = PAN.replace("FRACTION", &fraction.to_string());
+        let pan = PAN_SCRIPT.replace("FRACTION", &fraction.to_string());
         let mut rates: Vec<f64> = (0..5).filter_map(|_| page.eval_async(&pan).as_f64()).collect();
         rates.sort_by(f64::total_cmp);
         println!(
-            "{what:18} {:5.1} frames a second (median of {})",
+            "{label:18} {:5.1} frames a second (median of {})",
             rates[rates.len() / 2],
             rates.len()
         );

@@ -193,7 +193,7 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
             seed: report.seed,
             started: report.started,
         }),
-        ..base_results(points, &summary(report, score, options))
+        ..parse_results(points, &summary(report, score, options))
     };
     serialize_results(&results)
 }
@@ -203,10 +203,10 @@ pub fn render(report: &Report, options: Options<'_>) -> String {
 pub fn render_failure(reason: &str, details: &str) -> String {
     let details = details.trim_end();
     let gap = if details.is_empty() { "" } else { "\n\n" };
-    serialize_results(&base_results(0.0, &format!("{reason}{gap}{details}")))
+    serialize_results(&parse_results(0.0, &format!("{reason}{gap}{details}")))
 }
 
-fn base_results(score: f64, output: &str) -> Results {
+fn parse_results(score: f64, output: &str) -> Results {
     Results {
         score,
         execution_time: None,

@@ -107,7 +107,7 @@ impl Parts {
         let sessions: Vec<Session> = parts.into_iter().map(|part| part.session).collect();
         let interrupted =
             is_missing || !unfinished.is_empty() || ends.iter().any(|(_, end)| end.interrupted);
-        let session = merge_sessions(&sessions, &ends);
+        let session = session_without_logs(&sessions, &ends);
         let mut report = aggregate.report(&session, total_wall_time(&session, &ends), interrupted);
         let given_up: BTreeSet<&String> = ends.iter().flat_map(|(_, end)| &end.given_up).collect();
         let mut timelines: BTreeMap<&str, Vec<&RunTimeline>> = BTreeMap::new();
@@ -305,7 +305,7 @@ fn aggregate_next_part(
 
 /// Combines the session metadata of all shards. The result has the earliest start time, the
 /// deduplicated notes and the weakest sandbox.
-fn merge_sessions(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
+fn session_without_logs(sessions: &[Session], ends: &[(Timestamp, End)]) -> Session {
     let mut notes: Vec<String> = Vec::new();
     let end_notes = ends.iter().flat_map(|(_, end)| &end.notes);
     for note in sessions.iter().flat_map(|session| &session.notes).chain(end_notes) {

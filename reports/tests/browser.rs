@@ -1,4 +1,4 @@
-//! Pages as a person sees and uses them, in a real browser.
+//! Tests the appearance and the controls of the HTML reports in a real browser.
 
 #![allow(clippy::disallowed_methods, reason = "tests live outside every world")]
 
@@ -22,7 +22,9 @@ use reports::{Report, Timeline, Trace};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use fixtures::{all_pass, flaky, part2, passed, read, unsafe_and_slow};
+use fixtures::{
+    flaky_report, part2_suite, passed_run, passing_report, style_report, unsafe_and_slow_report,
+};
 
 fn main() -> ExitCode {
     browser::run(&[
@@ -51,13 +53,13 @@ fn main() -> ExitCode {
     ])
 }
 
-/// A page on its own disk, opened.
-struct Open {
+/// A page that is open in the browser, together with the temporary folder that contains its file.
+struct OpenPage {
     page: Page,
     _folder: TempDir,
 }
 
-impl std::ops::Deref for Open {
+impl std::ops::Deref for OpenPage {
     type Target = Page;
 
     fn deref(&self) -> &Page {
@@ -65,17 +67,20 @@ impl std::ops::Deref for Open {
     }
 }
 
-fn open(tools: &BrowserTools, html: &str, look: Appearance) -> Open {
+fn open_html(tools: &BrowserTools, html: &str, appearance: Appearance) -> OpenPage {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("report.html");
     fs::write(&file, html).expect("a page");
-    Open { page: Page::open(tools, &file, look), _folder: folder }
+    OpenPage { page: Page::open(tools, &file, appearance), _folder: folder }
 }
 
-impl Open {
-    /// It has asked for nothing, said nothing, and shuts nobody out. A picture of it is kept where
-    /// the variable `LAB_BROWSER_PICTURES` names a folder.
-    fn is_fine(&self, name: &str) {
+impl OpenPage {
+    /// Asserts that the page made no network requests, logged no console warnings or errors, has no
+    /// serious accessibility problems, and needs no horizontal scrolling.
+    ///
+    /// Also saves a screenshot if the environment variable `LAB_BROWSER_PICTURES` specifies a
+    /// folder.
+    fn assert_no_problems(&self, name: &str) {
         if let Some(folder) = env::var_os("LAB_BROWSER_PICTURES") {
             self.picture(&Path::new(&folder).join(format!("{name}.png")));
         }
@@ -85,34 +90,35 @@ impl Open {
         assert!(!self.is_too_wide(), "{name} has to be scrolled sideways");
     }
 
-    /// Waits until the picture of an element has been drawn.
-    fn drawn(&self, picture: &str) {
+    /// Waits until the timeline in the element that matches `selector` has been drawn.
+    fn wait_for_timeline(&self, selector: &str) {
         let script = format!(
-            "const line = document.querySelector('{picture}').timeline; return !!line && \
+            "const line = document.querySelector('{selector}').timeline; return !!line && \
              line.settled()"
         );
         self.until("the timeline is drawn", |page| page.eval(&script) == Value::Bool(true));
     }
 
-    /// The picture's own account of itself: `visible()`.
-    fn line(&self, call: &str) -> Value {
-        self.drawn(".timeline");
+    /// Calls a method of the page's JavaScript timeline object, such as `visible()`, and returns
+    /// the result.
+    fn call_timeline(&self, call: &str) -> Value {
+        self.wait_for_timeline(".timeline");
         self.eval(&format!("return document.querySelector('.timeline').timeline.{call}"))
     }
 
-    /// How long its window is, in microseconds.
+    /// Returns the length of the time range that the timeline shows, in microseconds.
     fn window_us(&self) -> f64 {
-        let window = self.line("window()");
+        let window = self.call_timeline("window()");
         window["to_us"].as_f64().expect("a time") - window["from_us"].as_f64().expect("a time")
     }
 }
 
-/// A page of `report`.
-fn page_of(report: &Report) -> String {
+/// Renders `report` as an HTML page without timelines.
+fn render_report(report: &Report) -> String {
     html::render(report, &Timelines::none())
 }
 
-/// `report` with a timeline of `trace` for the first failure of its first failing test.
+/// Writes a timeline of `trace` into `folder`, and attaches it to the first failure in `report`.
 fn with_timeline(mut report: Report, trace: &Trace, folder: &Path) -> Report {
     let file: PathBuf = folder.join("run.timeline");
     fs::write(&file, Timeline::of(trace).to_bytes()).expect("a timeline");
@@ -123,33 +129,34 @@ fn with_timeline(mut report: Report, trace: &Trace, folder: &Path) -> Report {
 }
 
 fn a_passing_report(tools: &BrowserTools) {
-    let page = open(tools, &page_of(&all_pass()), Appearance::LAPTOP);
+    let page = open_html(tools, &render_report(&passing_report()), Appearance::LAPTOP);
     assert_eq!(page.text(".headline"), "✓ all 3 tests passed");
     assert_eq!(page.text(".counts"), "✓ 3 pass");
     assert_eq!(page.count("details.test"), 3);
     assert_eq!(page.count("details.failure"), 0);
-    page.is_fine("passing");
+    page.assert_no_problems("passing");
     page.click("[data-test='part2/consensus-no-failure'] > summary");
     page.until("charts are drawn", |page| page.count(".chart canvas") >= 2);
     assert!(
         page.text("[data-test='part2/consensus-no-failure'] .pick output")
             .starts_with("run 1 · passed")
     );
-    page.is_fine("passing-open");
+    page.assert_no_problems("passing-open");
 }
 
 fn a_flaky_report(tools: &BrowserTools) {
-    let page = open(tools, &page_of(&flaky()), Appearance::LAPTOP);
+    let page = open_html(tools, &render_report(&flaky_report()), Appearance::LAPTOP);
     assert_eq!(page.text(".headline"), "✗ 1 of 3 tests passed, 1 flaky, 1 fail");
     let test = "[data-test='part2/reconcile-long-logs']";
     assert!(page.text(&format!("{test} > summary")).contains("47 of 50 runs passed"));
     assert!(page.text(&format!("{test} .rate")).contains("6 % (1.3–17 %)"));
-    // What did not pass is open already, and so is its most frequent failure.
+    // A test that did not pass is expanded from the start, and so is its most frequent failure.
     let failure = format!("{test} [data-failure='1']");
     assert!(page.text(&failure).contains("check failed in 2 of 50 runs"));
     assert!(page.text(&failure).contains("What led there"));
     page.allow_clipboard();
-    // The button shows its new label for only three seconds, so the page records the label.
+    // The button shows its new label for only three seconds, so a script records the label when it
+    // changes.
     page.eval(&format!(
         "const button = document.querySelector(\"{failure} .copy\"); \
          const record = () => {{ window.firstNewLabel ??= button.textContent; }}; \
@@ -161,7 +168,7 @@ fn a_flaky_report(tools: &BrowserTools) {
         page.clipboard()
             .starts_with("grader replay -S ../my-raft --test part2/reconcile-long-logs --seed ")
     );
-    // A failed run leads to its failure.
+    // Selecting a failed run expands the failure that occurred in that run.
     assert_eq!(page.count(&format!("{test} [data-failure='2'] .again")), 0);
     page.click(&format!("{test} .next-failed"));
     page.click(&format!("{test} .next-failed"));
@@ -169,54 +176,56 @@ fn a_flaky_report(tools: &BrowserTools) {
         page.text(&format!("{test} .pick output")).starts_with("run 18 · failed (failure 2 above)")
     );
     assert_eq!(page.count(&format!("{test} [data-failure='2'] .again")), 1);
-    page.is_fine("flaky");
+    page.assert_no_problems("flaky");
 }
 
 fn a_failing_report_opens_on_its_failures(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
-    let report = with_timeline(unsafe_and_slow(), &traces::story(5), folder.path());
-    let page = open(tools, &html::render(&report, &Timelines::read(&report)), Appearance::LAPTOP);
+    let report = with_timeline(unsafe_and_slow_report(), &traces::sample_trace(5), folder.path());
+    let page =
+        open_html(tools, &html::render(&report, &Timelines::read(&report)), Appearance::LAPTOP);
     assert!(page.text(".remarks").contains("took longer than the"));
     page.eval("document.querySelector('.timeline').scrollIntoView()");
-    page.drawn(".timeline");
+    page.wait_for_timeline(".timeline");
     assert!(page.text(".tl-story").contains("; fails at 2."), "{}", page.text(".tl-story"));
-    page.is_fine("failing");
+    page.assert_no_problems("failing");
     page.eval("document.querySelector('.tl-picture').scrollIntoView()");
-    page.is_fine("failing-timeline");
+    page.assert_no_problems("failing-timeline");
 }
 
 fn what_sources_were_read_for(tools: &BrowserTools) {
-    let page = open(tools, &page_of(&read()), Appearance::LAPTOP);
+    let page = open_html(tools, &render_report(&style_report()), Appearance::LAPTOP);
     assert_eq!(page.count("[data-suite='style'] svg.runs"), 0, "nothing was run");
     assert!(page.text("[data-test='style/todo-comments'] > summary").contains("failed"));
-    page.is_fine("read");
+    page.assert_no_problems("read");
 }
 
 fn on_a_phone_and_in_the_dark(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
-    let report = with_timeline(flaky(), &traces::story(5), folder.path());
+    let report = with_timeline(flaky_report(), &traces::sample_trace(5), folder.path());
     let html = html::render(&report, &Timelines::read(&report));
-    for (look, name) in [
+    for (appearance, name) in [
         (Appearance::PHONE, "phone"),
         (Appearance::LAPTOP.dark(), "dark"),
         (Appearance::PHONE.dark(), "phone-dark"),
     ] {
-        let page = open(tools, &html, look);
-        page.is_fine(name);
+        let page = open_html(tools, &html, appearance);
+        page.assert_no_problems(name);
         page.eval("document.querySelector('.timeline').scrollIntoView()");
-        page.drawn(".timeline");
-        page.is_fine(&format!("{name}-timeline"));
+        page.wait_for_timeline(".timeline");
+        page.assert_no_problems(&format!("{name}-timeline"));
     }
-    let page = open(tools, &html, Appearance::LAPTOP);
-    let paper = |page: &Page| page.eval("return getComputedStyle(document.body).backgroundColor");
-    let light = paper(&page);
+    let page = open_html(tools, &html, Appearance::LAPTOP);
+    let background =
+        |page: &Page| page.eval("return getComputedStyle(document.body).backgroundColor");
+    let light = background(&page);
     page.click("#theme");
     assert_eq!(page.text("#theme"), "Colours: dark");
-    assert_ne!(paper(&page), light);
+    assert_ne!(background(&page), light);
 }
 
 fn tests_are_filtered_and_linked(tools: &BrowserTools) {
-    let page = open(tools, &page_of(&flaky()), Appearance::LAPTOP);
+    let page = open_html(tools, &render_report(&flaky_report()), Appearance::LAPTOP);
     page.type_into("#filter", "Quorum");
     assert_eq!(page.count("details.test"), 1);
     assert_eq!(page.text("#shown"), "1 of 3 shown");
@@ -233,8 +242,8 @@ fn tests_are_filtered_and_linked(tools: &BrowserTools) {
     page.until("the test is open", |page| page.count(".description") == 1);
 }
 
-/// A run of which only the timeline matters.
-const FAILED: Run<'static> = Run {
+/// A failed run with placeholder details, for tests that check only the timeline.
+const FAILED_RUN: Run<'static> = Run {
     title: "part2/x, seed 7",
     outcome: "failed",
     passed: false,
@@ -243,53 +252,61 @@ const FAILED: Run<'static> = Run {
 };
 
 fn a_timeline_is_zoomed_panned_and_filtered(tools: &BrowserTools) {
-    let page =
-        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(5))), Appearance::LAPTOP);
-    page.drawn(".timeline");
+    let page = open_html(
+        tools,
+        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(5))),
+        Appearance::LAPTOP,
+    );
+    page.wait_for_timeline(".timeline");
     page.click("[data-do='whole']");
-    let (all, whole_us) = (page.line("visible()"), page.window_us());
+    let (all, whole_us) = (page.call_timeline("visible()"), page.window_us());
     page.click("[data-do='in']");
     assert!(page.window_us() < whole_us);
-    let before = page.line("window().from_us").as_f64();
+    let before = page.call_timeline("window().from_us").as_f64();
     page.drag(".tl-picture canvas", (-200, 0));
     assert!(
-        page.line("window().from_us").as_f64() > before,
+        page.call_timeline("window().from_us").as_f64() > before,
         "dragging to the left shows what comes later"
     );
     page.click("[data-do='whole']");
     page.click(".tl-filter > summary");
     page.click("[data-log-topic='1']");
-    assert_eq!(page.line("visible()").as_u64(), all.as_u64().map(|all| all - 1), "raft::election");
+    assert_eq!(
+        page.call_timeline("visible()").as_u64(),
+        all.as_u64().map(|all| all - 1),
+        "raft::election"
+    );
     page.click("[data-log-topic='1']");
     page.click("[data-topic='0']");
-    let fewer = page.line("visible()");
+    let fewer = page.call_timeline("visible()");
     assert!(fewer.as_u64() < all.as_u64(), "{fewer} of {all}");
     page.click("[data-topic='2']");
-    assert!(page.line("visible()").as_u64() > fewer.as_u64(), "idle heartbeats");
+    assert!(page.call_timeline("visible()").as_u64() > fewer.as_u64(), "idle heartbeats");
     page.type_into("[data-find]", "unreachable");
-    assert_eq!(page.line("visible()"), 1);
+    assert_eq!(page.call_timeline("visible()"), 1);
     page.click(".tl-list > summary");
-    page.drawn(".timeline");
+    page.wait_for_timeline(".timeline");
     page.click(".tl-list button");
     assert!(page.text(".tl-detail").contains("unreachable: 2"), "{}", page.text(".tl-detail"));
-    page.is_fine("timeline-filtered");
+    page.assert_no_problems("timeline-filtered");
 }
 
-/// One of the story's requests reaches nobody, so its words have a colon before the message.
+/// Checks that an arrow's label contains only the message. The trace has an undelivered request,
+/// whose description has an extra prefix and a colon before the message.
 fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
-    let mut timeline = Timeline::of(&traces::story(3));
+    let mut timeline = Timeline::of(&traces::sample_trace(3));
     timeline.is_sequence = true;
-    let page = open(tools, &html::run(&FAILED, &timeline), Appearance::LAPTOP);
-    page.drawn(".timeline");
+    let page = open_html(tools, &html::run(&FAILED_RUN, &timeline), Appearance::LAPTOP);
+    page.wait_for_timeline(".timeline");
     page.eval(
         "window.labels = [];
          CanvasRenderingContext2D.prototype.strokeText = (text) => labels.push(text);",
     );
     page.click("[data-do='whole']");
-    let end = page.line("window().to_us").as_f64().expect("a number") as u64;
+    let end = page.call_timeline("window().to_us").as_f64().expect("a number") as u64;
     for from in (0..end).step_by(4000) {
-        page.line(&format!("show({from}, {from} + 8000)"));
-        page.drawn(".timeline");
+        page.call_timeline(&format!("show({from}, {from} + 8000)"));
+        page.wait_for_timeline(".timeline");
     }
     let labels = page.eval("return labels");
     let labels: Vec<_> =
@@ -299,38 +316,47 @@ fn an_arrow_is_labelled_with_its_message(tools: &BrowserTools) {
 }
 
 fn a_timeline_is_used_with_keys_alone(tools: &BrowserTools) {
-    let page =
-        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Appearance::LAPTOP);
-    page.drawn(".timeline");
+    let page = open_html(
+        tools,
+        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(3))),
+        Appearance::LAPTOP,
+    );
+    page.wait_for_timeline(".timeline");
     page.eval("document.querySelector('.tl-picture').focus()");
     let press = |key: &str| {
         page.press(key);
-        page.drawn(".timeline");
+        page.wait_for_timeline(".timeline");
     };
     press("0");
     let whole_us = page.window_us();
     press("+");
     assert!(page.window_us() < whole_us);
     press("p");
-    let last = page.line("selected()").as_u64().expect("an event");
+    let last = page.call_timeline("selected()").as_u64().expect("an event");
     press("p");
-    assert!(page.line("selected()").as_u64() < Some(last));
+    assert!(page.call_timeline("selected()").as_u64() < Some(last));
     press("n");
-    assert_eq!(page.line("selected()").as_u64(), Some(last));
+    assert_eq!(page.call_timeline("selected()").as_u64(), Some(last));
     assert!(page.text(".tl-detail").contains(" s "), "{}", page.text(".tl-detail"));
 }
 
 fn logs_are_those_at_the_cursor(tools: &BrowserTools) {
-    let page =
-        open(tools, &html::run(&FAILED, &Timeline::of(&traces::story(3))), Appearance::PHONE);
-    let said = |page: &Page, what: &str| {
+    let page = open_html(
+        tools,
+        &html::run(&FAILED_RUN, &Timeline::of(&traces::sample_trace(3))),
+        Appearance::PHONE,
+    );
+    let logs_contain = |page: &Page, expected: &str| {
         let logs = page.eval("return document.querySelector('.timeline').timeline.logs()");
-        logs.as_str().is_some_and(|logs| logs.contains(what))
+        logs.as_str().is_some_and(|logs| logs.contains(expected))
     };
-    page.drawn(".timeline");
-    assert!(said(&page, "server 1: leader in term 1, entries 1–2 of term 1, commit 1, applied 1"));
+    page.wait_for_timeline(".timeline");
+    assert!(logs_contain(
+        &page,
+        "server 1: leader in term 1, entries 1–2 of term 1, commit 1, applied 1"
+    ));
     page.click("[data-do='whole']");
-    // A finger points at the beginning, when there was no entry.
+    // Simulate a touch at the start of the timeline, when the logs were still empty.
     page.eval(
         "const canvas = document.querySelector('.tl-picture canvas'); \
          const { left, top } = canvas.getBoundingClientRect(); \
@@ -339,41 +365,42 @@ fn logs_are_those_at_the_cursor(tools: &BrowserTools) {
          PointerEvent(type, { pointerType: 'touch', clientX: left + 36, clientY: top + 5 }))",
     );
     page.until("the logs are empty", |page| {
-        said(page, "server 1: follower, no entry, commit 0, applied 0")
+        logs_contain(page, "server 1: follower, no entry, commit 0, applied 0")
     });
-    page.is_fine("timeline-logs");
+    page.assert_no_problems("timeline-logs");
 }
 
 fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
     let folder = tempfile::tempdir().expect("a folder");
-    let keep = |name: &str, timeline: &Timeline| {
+    let save_timeline = |name: &str, timeline: &Timeline| {
         let file = folder.path().join(name);
         fs::write(&file, timeline.to_bytes()).expect("a timeline");
         Some(file.to_string_lossy().into_owned())
     };
-    let story = Timeline::of(&traces::story(3));
+    let story = Timeline::of(&traces::sample_trace(3));
     let longer = Timeline { end_us: story.end_us * 2, failure: None, ..story.clone() };
-    let mut report = flaky();
+    let mut report = flaky_report();
     let test = &mut report.suites[0].tests[2];
-    test.failures[0].timeline = keep("one", &story);
-    test.failures[1].timeline = keep("other", &story);
-    let again = ComparedRun { seed: Seed(5), timeline: keep("again", &story) };
+    test.failures[0].timeline = save_timeline("one", &story);
+    test.failures[1].timeline = save_timeline("other", &story);
+    let again = ComparedRun { seed: Seed(5), timeline: save_timeline("again", &story) };
     test.failures[0].other_run = Some(again);
-    test.passed_run = Some(ComparedRun { seed: Seed(7), timeline: keep("passed", &longer) });
+    test.passed_run =
+        Some(ComparedRun { seed: Seed(7), timeline: save_timeline("passed", &longer) });
     let html = html::render(&report, &Timelines::read(&report));
-    for (look, name) in
+    for (appearance, name) in
         [(Appearance::LAPTOP, "compared"), (Appearance::PHONE.dark(), "compared-phone")]
     {
-        let page = open(tools, &html, look);
+        let page = open_html(tools, &html, appearance);
         let choose = |option: u32, pictures: usize, title: &str| {
             page.click(&format!(".timeline [data-compare] option[value='{option}']"));
             page.until("the pictures are there", |page| {
                 page.count(".tl-picture") == pictures && page.text(".timeline").contains(title)
             });
-            page.drawn(".timeline");
+            page.wait_for_timeline(".timeline");
         };
         page.eval("document.querySelector('.timeline').scrollIntoView()");
-        page.drawn(".timeline");
+        page.wait_for_timeline(".timeline");
         page.click("[data-do='whole']");
         let alone_us = page.window_us();
         choose(1, 2, "nother run of failure 1, seed 5: 3 servers, ");
@@ -381,15 +408,15 @@ fn a_failure_is_compared_with_other_runs(tools: &BrowserTools) {
         choose(3, 2, " run that passed, seed 7: 3 servers, ");
         page.click("[data-do='whole']");
         assert!(page.window_us() > 1.9 * alone_us, "the axis is as long as the longer run");
-        // Whoever points into one picture sees the moment in both.
-        let before = page.line("cursor()");
+        // Pointing at one of the two timelines must move the cursor in both.
+        let before = page.call_timeline("cursor()");
         page.drag(".timeline > div > div + div > .tl-picture > canvas", (0, 0));
-        assert_ne!(page.line("cursor()"), before);
+        assert_ne!(page.call_timeline("cursor()"), before);
         let cursors = "return [...document.querySelectorAll('.timeline .tl-cursor')].map(cursor \
                        => cursor.style.left)";
         let cursors = page.eval(cursors);
         assert_eq!(cursors[0], cursors[1], "{cursors}");
-        page.is_fine(name);
+        page.assert_no_problems(name);
         choose(0, 1, "");
         page.click("[data-do='whole']");
         assert!((page.window_us() - alone_us).abs() < 1.0);
@@ -404,66 +431,68 @@ fn a_huge_run_stays_usable(tools: &BrowserTools) {
         replay: "grader replay",
         story: &[],
     };
-    let timeline = Timeline::of(&traces::long(100_000));
+    let timeline = Timeline::of(&traces::long_trace(100_000));
     let html = html::run(&run, &timeline);
     assert!(timeline.events.len() >= 100_000);
     assert!(html.len() < 5 << 20, "{} bytes", html.len());
-    let page = open(tools, &html, Appearance::LAPTOP);
-    page.drawn(".timeline");
+    let page = open_html(tools, &html, Appearance::LAPTOP);
+    page.wait_for_timeline(".timeline");
     page.click("[data-do='whole']");
-    assert!(page.line("visible()").as_u64() > Some(50_000));
-    page.is_fine("huge-run");
-    // Each frame draws: dragging is not caught up with later.
-    let before = page.line("draws()").as_u64();
+    assert!(page.call_timeline("visible()").as_u64() > Some(50_000));
+    page.assert_no_problems("huge-run");
+    // Dragging must redraw the timeline immediately, not after a delay.
+    let before = page.call_timeline("draws()").as_u64();
     page.click("[data-do='in']");
     page.drag(".tl-picture canvas", (-200, 0));
-    assert!(page.line("draws()").as_u64() > before);
+    assert!(page.call_timeline("draws()").as_u64() > before);
     page.click("[data-do='failure']");
-    page.is_fine("huge-run-failure");
+    page.assert_no_problems("huge-run-failure");
 }
 
 fn a_huge_report_stays_usable(tools: &BrowserTools) {
-    let runs = (0..3).flat_map(|test| (0..1000).map(move |iteration| passed(test, iteration)));
-    let report = fixtures::report(vec![part2(3)], 1000, runs, false);
-    let page = open(tools, &page_of(&report), Appearance::PHONE);
+    let runs = (0..3).flat_map(|test| (0..1000).map(move |iteration| passed_run(test, iteration)));
+    let report = fixtures::build_report(vec![part2_suite(3)], 1000, runs, false);
+    let page = open_html(tools, &render_report(&report), Appearance::PHONE);
     page.click("#expand");
     page.until("charts are drawn", |page| page.count(".chart canvas") >= 6);
-    page.is_fine("huge-report");
+    page.assert_no_problems("huge-report");
 }
 
-/// Code that somebody would like to run in an instructor's browser.
-const HOSTILE: &str = "</script><script>document.title='owned'</script><img src=x \
+/// A string with script injections, markup and control characters. None of it may take effect in an
+/// instructor's browser.
+const HOSTILE_TEXT: &str = "</script><script>document.title='owned'</script><img src=x \
                        onerror=\"document.title='owned'\"><a href=javascript:alert(1)>x</a> {{ 7 * \
                        7 }} <!-- ]]> \u{1b}[31mred\u{7} \u{202e}backwards `*_[x](javascript:1)";
 
 fn nothing_hostile_runs(tools: &BrowserTools) {
-    let mut report = flaky();
-    HOSTILE.clone_into(&mut report.submission.name);
-    report.notes.push(HOSTILE.to_owned());
+    let mut report = flaky_report();
+    HOSTILE_TEXT.clone_into(&mut report.submission.name);
+    report.notes.push(HOSTILE_TEXT.to_owned());
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
-        test.id = format!("{}{HOSTILE}", test.id);
-        HOSTILE.clone_into(&mut test.description);
+        test.id = format!("{}{HOSTILE_TEXT}", test.id);
+        HOSTILE_TEXT.clone_into(&mut test.description);
         for failure in &mut test.failures {
-            failure.message = HOSTILE.repeat(20_000);
-            failure.details = vec![HOSTILE.to_owned(); 3];
-            failure.log = Some(HOSTILE.to_owned());
-            HOSTILE.clone_into(&mut failure.replay);
+            failure.message = HOSTILE_TEXT.repeat(20_000);
+            failure.details = vec![HOSTILE_TEXT.to_owned(); 3];
+            failure.log = Some(HOSTILE_TEXT.to_owned());
+            HOSTILE_TEXT.clone_into(&mut failure.replay);
         }
     }
-    let mut trace = traces::story(3);
-    trace.end.as_mut().expect("an end").failure = Some(vec![HOSTILE.to_owned()]);
+    let mut trace = traces::sample_trace(3);
+    trace.end.as_mut().expect("an end").failure = Some(vec![HOSTILE_TEXT.to_owned()]);
     let folder = tempfile::tempdir().expect("a folder");
     let report = with_timeline(report, &trace, folder.path());
-    let page = open(tools, &html::render(&report, &Timelines::read(&report)), Appearance::PHONE);
+    let page =
+        open_html(tools, &html::render(&report, &Timelines::read(&report)), Appearance::PHONE);
     page.click("#expand");
     page.eval("document.querySelectorAll('details').forEach(details => { details.open = true })");
     page.eval("document.querySelector('.timeline').scrollIntoView()");
-    page.drawn(".timeline");
+    page.wait_for_timeline(".timeline");
     assert!(page.title().starts_with("</script>"), "{}", page.title());
     assert_eq!(page.count("img"), 0);
     assert_eq!(page.count("a[href^='javascript']"), 0);
     assert!(page.text(".headline").contains("1 of 3 tests passed"));
-    page.is_fine("hostile");
+    page.assert_no_problems("hostile");
 }
 
 fn one_run(tools: &BrowserTools) {
@@ -476,67 +505,73 @@ fn one_run(tools: &BrowserTools) {
         replay: "grader replay --seed 7",
         story: &["step: 2. Agree".to_owned()],
     };
-    let page = open(tools, &html::run(&run, &Timeline::of(&traces::story(3))), Appearance::LAPTOP);
+    let page = open_html(
+        tools,
+        &html::run(&run, &Timeline::of(&traces::sample_trace(3))),
+        Appearance::LAPTOP,
+    );
     assert_eq!(page.text("h1"), "part2/x, seed 7");
     assert_eq!(page.text(".headline"), "✗ check failed: servers 0 and 2 disagree");
     assert_eq!(page.text(".led"), "step: 2. Agree");
-    page.drawn(".timeline");
-    page.is_fine("one-run");
+    page.wait_for_timeline(".timeline");
+    page.assert_no_problems("one-run");
 }
 
 fn an_audit_in_every_look(tools: &BrowserTools) {
-    let html = html::audit::render(&audits::large());
-    for (look, name) in [
+    let html = html::audit::render(&audits::large_audit());
+    for (appearance, name) in [
         (Appearance::LAPTOP, "audit"),
         (Appearance::LAPTOP.dark(), "audit-dark"),
         (Appearance::PHONE, "audit-phone"),
         (Appearance::PHONE.dark(), "audit-phone-dark"),
     ] {
-        let page = open(tools, &html, look);
+        let page = open_html(tools, &html, appearance);
         let headline = "✗ 2 of 7 bugs caught, 1 of 3 correct variants passed";
         assert_eq!(page.text(".headline"), headline);
-        page.is_fine(name);
+        page.assert_no_problems(name);
         page.click("#expand");
         page.eval(
             "document.getElementById('bug-raft/elsewhere').scrollIntoView({behavior: 'instant'})",
         );
-        page.is_fine(&format!("{name}-open"));
+        page.assert_no_problems(&format!("{name}-open"));
     }
 }
 
 fn a_class_in_every_look(tools: &BrowserTools) {
-    let mut class = classes::sample();
-    class.submissions[2].name = Some(HOSTILE.to_owned());
-    let html = html::class::render(&class, &classes::survey(&class));
-    for (look, name) in [
+    let mut class = classes::sample_class();
+    class.submissions[2].name = Some(HOSTILE_TEXT.to_owned());
+    let html = html::class::render(&class, &classes::sample_survey(&class));
+    for (appearance, name) in [
         (Appearance::LAPTOP, "class"),
         (Appearance::LAPTOP.dark(), "class-dark"),
         (Appearance::PHONE, "class-phone"),
         (Appearance::PHONE.dark(), "class-phone-dark"),
     ] {
-        let page = open(tools, &html, look);
+        let page = open_html(tools, &html, appearance);
         assert_eq!(page.count("#tests a"), 0, "closed");
         page.click("#tests summary");
         assert!(page.text("#tests .common[open] a").starts_with("=cmd()"));
         page.eval("document.querySelectorAll('details').forEach(of => { of.open = true })");
         assert_eq!(page.count("img"), 0);
-        page.is_fine(name);
+        page.assert_no_problems(name);
     }
 }
 
-/// The page of a class with `many` questions, beside the files that they are about.
-fn open_questions(tools: &BrowserTools, many: usize) -> Open {
+/// Opens the page of a class that has `count` questions for the instructor. The files that the
+/// questions refer to are created next to the page.
+fn open_questions(tools: &BrowserTools, count: usize) -> OpenPage {
     let folder = tempfile::tempdir().expect("a folder");
     let (class, grades) =
-        (classes::under_review(folder.path(), many), folder.path().join("grades"));
+        (classes::class_with_questions(folder.path(), count), folder.path().join("grades"));
     let file = grades.join("index.html");
-    let html = html::class::render_in(&grades, &class, &classes::survey(&class));
+    let html = html::class::render_in(&grades, &class, &classes::sample_survey(&class));
     fs::write(&file, html).expect("a page");
-    Open { page: Page::open(tools, &file, Appearance::LAPTOP), _folder: folder }
+    OpenPage { page: Page::open(tools, &file, Appearance::LAPTOP), _folder: folder }
 }
 
-/// The answers that a shell finds in the command of [`classes::question`].
-fn answers_in(command: &str) -> Vec<String> {
+/// Runs `command`, which comes from [`classes::question`], in a shell. Returns the values of its
+/// `--answer` arguments as the shell parsed them.
+fn parse_answers(command: &str) -> Vec<String> {
     let printed = Command::new("sh").args(["-c", command]).output().expect("a shell").stdout;
     let printed = String::from_utf8(printed).expect("a text");
     printed.split_terminator("--answer\n").skip(1).map(|word| word.trim_end().to_owned()).collect()
@@ -546,10 +581,13 @@ fn questions_in_every_look(tools: &BrowserTools) {
     let page = open_questions(tools, 1);
     assert!(page.text("#open").starts_with("1 of 1 question still open"));
     assert_eq!((page.count(":checked"), page.count(".replay")), (0, 0));
-    page.is_fine("question");
+    page.assert_no_problems("question");
     page.reload_without_scripts();
     assert_eq!((page.count("#review .replay"), page.count("#review :is(input, button)")), (2, 0));
-    assert_eq!(answers_in(&page.text("#review .replay")), [format!("q0={}", classes::ODD)]);
+    assert_eq!(
+        parse_answers(&page.text("#review .replay")),
+        [format!("q0={}", classes::SPECIAL_NAME)]
+    );
     drop(page);
 
     let page = open_questions(tools, 20);
@@ -557,27 +595,27 @@ fn questions_in_every_look(tools: &BrowserTools) {
     page.click("[data-id=q3] label");
     assert_eq!(page.text("#open"), "18 of 20 questions still open");
     page.dress(Appearance::LAPTOP.dark());
-    page.is_fine("questions-dark");
+    page.assert_no_problems("questions-dark");
     page.dress(Appearance::PHONE);
-    page.is_fine("questions-phone");
+    page.assert_no_problems("questions-phone");
 }
 
 fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
     let (tab, down, enter) = ("\u{e004}", "\u{e015}", "\u{e007}");
     let page = open_questions(tools, 3);
     let tab_to = |selector: &str| {
-        let is_there = |_: &usize| {
+        let tab_reaches_target = |_: &usize| {
             page.press(tab);
             page.eval(&format!("return document.activeElement.matches('{selector}')")) == true
         };
-        assert!((0..20).find(is_there).is_some(), "Tab does not lead to {selector}");
+        assert!((0..20).find(tab_reaches_target).is_some(), "Tab does not lead to {selector}");
     };
     page.allow_clipboard();
     tab_to("[data-id=q0] input");
     page.press(" ");
     tab_to("[data-id=q1] input");
     page.press(down);
-    assert_eq!(answers_in(&page.text("#command code"))[1], "q1=accept");
+    assert_eq!(parse_answers(&page.text("#command code"))[1], "q1=accept");
     tab_to(".students");
     page.press("o'neil $HOME, s2,");
     assert_eq!(page.count("[data-id=q1] :checked"), 0, "the ids replace the choice");
@@ -590,10 +628,10 @@ fn questions_are_answered_with_keys_alone(tools: &BrowserTools) {
     tab_to("#command .copy");
     page.press(enter);
     page.until("the command is copied", |page| !page.clipboard().is_empty());
-    let odd = format!("q0={}", classes::ODD);
-    assert_eq!(answers_in(&page.clipboard()), [&odd, "q1=o'neil $HOME,s2"]);
+    let odd = format!("q0={}", classes::SPECIAL_NAME);
+    assert_eq!(parse_answers(&page.clipboard()), [&odd, "q1=o'neil $HOME,s2"]);
     page.click("[data-id=q1] label");
-    assert_eq!(answers_in(&page.text("#command code")), [&odd, "q1=s0"]);
+    assert_eq!(parse_answers(&page.text("#command code")), [&odd, "q1=s0"]);
 }
 
 fn questions_lead_to_their_files_and_back(tools: &BrowserTools) {
@@ -616,10 +654,10 @@ fn questions_lead_to_their_files_and_back(tools: &BrowserTools) {
 }
 
 fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
-    let page = open(tools, &html::audit::render(&audits::large()), Appearance::LAPTOP);
+    let page = open_html(tools, &html::audit::render(&audits::large_audit()), Appearance::LAPTOP);
     let (rows, entries) = (".matrix tbody tr", "details.entry");
     assert_eq!((page.count(rows), page.count(entries)), (7, 10));
-    // What a row leads to opens.
+    // Clicking the link in a row of the matrix expands the entry of that bug.
     assert_eq!(page.count(".bug .description"), 0, "too much is not as it should be");
     page.click(".matrix a[href$='seldom']");
     page.until("the bug is open", |page| page.count(".bug .description") == 1);
@@ -629,39 +667,40 @@ fn an_audit_is_filtered_and_linked(tools: &BrowserTools) {
     page.until("the command is copied", |page| {
         page.clipboard().starts_with("grader audit --only '^raft/seldom$' --count 50 ")
     });
-    // Cells can be heard.
-    let said = page.eval("return document.querySelector('.matrix .cell .sr-only').textContent");
-    assert_eq!(said, "part2 saw it in 50 of 50 iterations, over 94 % (should see it)");
-    // The filter finds rows and entries alike.
+    // Each cell of the matrix has a text for screen readers.
+    let spoken_text =
+        page.eval("return document.querySelector('.matrix .cell .sr-only').textContent");
+    assert_eq!(spoken_text, "part2 saw it in 50 of 50 iterations, over 94 % (should see it)");
+    // The filter applies to both the rows of the matrix and the detailed entries.
     page.click("#show option[value='bad']");
     assert_eq!((page.count(rows), page.count(entries)), (4, 6));
     page.type_into("#filter", "ELSEWHERE");
     assert_eq!((page.count(rows), page.count(entries)), (1, 1));
     assert_eq!(page.text("#shown"), "1 of 10 shown");
     assert_eq!(page.count("[data-lab]"), 1, "labs without entries are hidden");
-    page.is_fine("audit-filtered");
+    page.assert_no_problems("audit-filtered");
 }
 
 fn nothing_hostile_runs_in_an_audit(tools: &BrowserTools) {
-    let mut audit = audits::large();
+    let mut audit = audits::large_audit();
     for bug in &mut audit.bugs {
-        bug.about.name.push_str(HOSTILE);
+        bug.about.name.push_str(HOSTILE_TEXT);
         let about = &mut bug.about;
-        for said in [&mut about.title, &mut about.breaks, &mut about.origin] {
-            HOSTILE.clone_into(said);
+        for field in [&mut about.title, &mut about.breaks, &mut about.origin] {
+            HOSTILE_TEXT.clone_into(field);
         }
-        bug.reason = Some(HOSTILE.to_owned());
+        bug.reason = Some(HOSTILE_TEXT.to_owned());
         for test in &mut bug.by_test {
-            test.message = Some(HOSTILE.repeat(20_000));
+            test.message = Some(HOSTILE_TEXT.repeat(20_000));
         }
     }
     for alarm in audit.variants.iter_mut().flat_map(|variant| &mut variant.alarms) {
-        HOSTILE.clone_into(&mut alarm.message);
+        HOSTILE_TEXT.clone_into(&mut alarm.message);
     }
-    let page = open(tools, &html::audit::render(&audit), Appearance::PHONE);
+    let page = open_html(tools, &html::audit::render(&audit), Appearance::PHONE);
     page.click("#expand");
     assert!(page.title().starts_with("raft, bank, weather: "), "{}", page.title());
     assert_eq!(page.count("img"), 0);
     assert_eq!(page.count("a[href^='javascript']"), 0);
-    page.is_fine("audit-hostile");
+    page.assert_no_problems("audit-hostile");
 }

@@ -1,4 +1,4 @@
-//! The summary of a class, as people, spreadsheets and machines read it.
+//! Tests the summary of a class in the text, CSV and JSON formats.
 
 use protocol::Failure;
 use reports::Seed;
@@ -7,35 +7,35 @@ use reports::class::survey::Survey;
 use reports::class::{self, Class, Status};
 use reports::terminal::Options;
 
-use crate::classes::{row, sample};
-use crate::fixtures::{disagreement, failed, part2, passed, report};
-use crate::schemas::{obeys, schema};
+use crate::classes::{sample_class, submission_row};
+use crate::fixtures::{build_report, disagreement_failure, failed_run, part2_suite, passed_run};
+use crate::schemas::{load_schema, parse_and_validate};
 
 #[test]
 fn a_person_reads_a_line_each() {
     let options = Options { width: 80, color: false };
-    insta::assert_snapshot!(class::to_text(&sample(), options));
+    insta::assert_snapshot!(class::to_text(&sample_class(), options));
 }
 
 #[test]
 fn a_spreadsheet_reads_cells_and_computes_none() {
-    insta::assert_snapshot!(class::to_csv(&sample()));
+    insta::assert_snapshot!(class::to_csv(&sample_class()));
 }
 
 #[test]
 fn a_machine_reads_it_back_and_the_schema_holds() {
-    let json = sample().to_json();
+    let json = sample_class().to_json();
     let back: Class = serde_json::from_str(&json).expect("a summary");
-    assert_eq!(back, sample());
-    let validator = schema(include_str!("../schema/class-1.schema.json"));
-    let mut wrong = obeys(&validator, &json);
+    assert_eq!(back, sample_class());
+    let validator = load_schema(include_str!("../schema/class-1.schema.json"));
+    let mut wrong = parse_and_validate(&validator, &json);
     wrong["submissions"][0]["status"] = "excellent".into();
     assert!(!validator.is_valid(&wrong));
 }
 
 #[test]
 fn a_column_of_a_list_is_none_of_ours() {
-    let mut class = sample();
+    let mut class = sample_class();
     for row in &mut class.submissions {
         row.columns.insert("Score".to_owned(), "7".to_owned());
     }
@@ -51,7 +51,7 @@ fn lateness_and_other_points_have_columns_where_there_are_any() {
         let csv = class::to_csv(class);
         csv.lines().next().expect("headings").to_owned()
     };
-    let mut late = sample();
+    let mut late = sample_class();
     assert!(headings(&late).contains(",score,of,part1,"));
     late.submissions[2].days_late = Some(2);
     late.submissions[2].earned = Some(20.0);
@@ -61,18 +61,20 @@ fn lateness_and_other_points_have_columns_where_there_are_any() {
     assert!(csv.contains("ann@example.org,graded,33,33,33,,"), "{csv}");
 }
 
-/// Two gradings of the sample: in the later one bob builds, a test of ann fails, and others came
-/// and went.
-fn gradings() -> Classes {
-    let before = sample();
-    let mut after = sample();
+/// Returns a comparison of two gradings of the sample class. In the later grading, bob's submission
+/// builds, one of ann's tests fails, and one student is replaced by another.
+fn compared_gradings() -> Classes {
+    let before = sample_class();
+    let mut after = sample_class();
     after.seed = Seed(7);
     after.submissions[0].score.points = 24.5;
-    after.submissions[1] = row("bob", 30.0, Status::Graded, None);
-    after.submissions[3] = row(&"long".repeat(20), 1.0, Status::Graded, None);
+    after.submissions[1] = submission_row("bob", 30.0, Status::Graded, None);
+    after.submissions[3] = submission_row(&"long".repeat(20), 1.0, Status::Graded, None);
     let runs = |failures: u64| {
-        let run = |i| if i < failures { failed(0, i, disagreement(i)) } else { passed(0, i) };
-        report(vec![part2(1)], 20, (0..20).map(run), false)
+        let run = |i| {
+            if i < failures { failed_run(0, i, disagreement_failure(i)) } else { passed_run(0, i) }
+        };
+        build_report(vec![part2_suite(1)], 20, (0..20).map(run), false)
     };
     Classes::of(&before, &after, 0.05, |was, _| (was.id == "ann").then(|| (runs(0), runs(20))))
 }
@@ -80,29 +82,31 @@ fn gradings() -> Classes {
 #[test]
 fn of_two_gradings_a_person_reads_who_has_other_points_and_why() {
     let options = Options { width: 80, color: false };
-    assert!(gradings().regressed());
-    let (before, mut after) = (sample(), sample());
+    assert!(compared_gradings().regressed());
+    let (before, mut after) = (sample_class(), sample_class());
     assert!(!Classes::of(&before, &after, 0.05, |_, _| None).regressed());
-    after.submissions[0] = row("ann", 0.0, Status::DoesNotBuild, Some("mismatched types"));
+    after.submissions[0] =
+        submission_row("ann", 0.0, Status::DoesNotBuild, Some("mismatched types"));
     assert!(Classes::of(&before, &after, 0.05, |_, _| None).regressed(), "ann does not build");
-    insta::assert_snapshot!(gradings().to_text(options));
+    insta::assert_snapshot!(compared_gradings().to_text(options));
 }
 
 #[test]
 fn the_schema_of_two_gradings_holds() {
-    let json = gradings().to_json();
-    let validator = schema(include_str!("../schema/class-comparison-1.schema.json"));
-    let back: Classes = serde_json::from_value(obeys(&validator, &json)).expect("a comparison");
-    assert_eq!(back, gradings());
+    let json = compared_gradings().to_json();
+    let validator = load_schema(include_str!("../schema/class-comparison-1.schema.json"));
+    let back: Classes =
+        serde_json::from_value(parse_and_validate(&validator, &json)).expect("a comparison");
+    assert_eq!(back, compared_gradings());
 }
 
 #[test]
 fn what_submissions_did_not_do_is_one_failure_whatever_they_did_instead() {
-    let class = sample();
+    let class = sample_class();
     let failure = |instead: &str| {
         let message = format!("expected 3 servers to agree on command 12; {instead}");
-        let failure = Failure { message, ..disagreement(0) };
-        report(vec![part2(1)], 1, [failed(0, 0, failure)], false)
+        let failure = Failure { message, ..disagreement_failure(0) };
+        build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, failure)], false)
     };
     let survey = Survey::of(&class, |row| {
         Some(failure(if row.id == "ann" { "nobody accepted it" } else { "server 1 has not" }))

@@ -1,4 +1,4 @@
-//! Two reports, compared.
+//! Tests the comparison of two reports.
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
@@ -8,41 +8,42 @@ use reports::terminal::Options;
 use reports::{Report, RunOutcome};
 use unicode_width::UnicodeWidthStr;
 
-use crate::schemas::{obeys, schema};
+use crate::schemas::{load_schema, parse_and_validate};
 
 use crate::fixtures::{
-    all_pass, disagreement, error, failed, flaky, limited, panic, part2, passed, read, report,
-    unsafe_and_slow,
+    build_report, disagreement_failure, failed_run, flaky_report, internal_error_run,
+    panic_failure, part2_suite, passed_run, passing_report, style_report, suite_with_time_limit,
+    unsafe_and_slow_report,
 };
 
 const ALPHA: f64 = 0.05;
 
-/// One test, of whose `runs` the first `failures` fail.
-fn with(failures: u64, runs: u64) -> Report {
+/// Returns a report with one test that ran `runs` times. The first `failures` runs failed.
+fn report_with_failures(failures: u64, runs: u64) -> Report {
     let run = |iteration| {
         if iteration < failures {
-            failed(0, iteration, disagreement(iteration))
+            failed_run(0, iteration, disagreement_failure(iteration))
         } else {
-            passed(0, iteration)
+            passed_run(0, iteration)
         }
     };
-    report(vec![part2(1)], runs, (0..runs).map(run), false)
+    build_report(vec![part2_suite(1)], runs, (0..runs).map(run), false)
 }
 
 fn compare(before: &Report, after: &Report) -> Comparison {
     Comparison::of(before, after, ALPHA)
 }
 
-fn change(before: &Report, after: &Report) -> Change {
+fn first_test_change(before: &Report, after: &Report) -> Change {
     compare(before, after).tests[0].change
 }
 
 #[test]
 fn graders_of_one_version_are_told_apart_by_their_commits() {
-    let mut after = all_pass();
+    let mut after = passing_report();
     after.tool.commit = Some("47d6c30f12ab34cd".to_owned());
     let note = "the grader was 0.1.0 and is 0.1.0 (47d6c30f12ab): its tests may differ, too";
-    assert_eq!(compare(&all_pass(), &after).notes, [note]);
+    assert_eq!(compare(&passing_report(), &after).notes, [note]);
 }
 
 #[test]
@@ -50,11 +51,20 @@ fn noise_is_no_regression() {
     for (before, after) in
         [((0, 50), (1, 50)), ((0, 1), (1, 1)), ((3, 50), (7, 50)), ((0, 3), (3, 3))]
     {
-        let comparison = compare(&with(before.0, before.1), &with(after.0, after.1));
+        let comparison = compare(
+            &report_with_failures(before.0, before.1),
+            &report_with_failures(after.0, after.1),
+        );
         assert!(!comparison.regressed(), "{before:?} {after:?}");
     }
-    assert_eq!(change(&with(0, 50), &with(1, 50)), Change::Undecided);
-    assert_eq!(change(&with(3, 50), &with(7, 50)), Change::Same);
+    assert_eq!(
+        first_test_change(&report_with_failures(0, 50), &report_with_failures(1, 50)),
+        Change::Undecided
+    );
+    assert_eq!(
+        first_test_change(&report_with_failures(3, 50), &report_with_failures(7, 50)),
+        Change::Same
+    );
 }
 
 #[test]
@@ -67,8 +77,9 @@ fn a_change_beyond_noise_has_a_name() {
         ((50, 50), (10, 50), Change::Steadier),
     ];
     for (before, after, expected) in cases {
-        let (before, after) = (with(before.0, before.1), with(after.0, after.1));
-        assert_eq!(change(&before, &after), expected);
+        let (before, after) =
+            (report_with_failures(before.0, before.1), report_with_failures(after.0, after.1));
+        assert_eq!(first_test_change(&before, &after), expected);
         let regressed = matches!(expected, Change::Worse | Change::Flakier);
         assert_eq!(compare(&before, &after).regressed(), regressed);
     }
@@ -76,7 +87,7 @@ fn a_change_beyond_noise_has_a_name() {
 
 #[test]
 fn a_report_is_like_itself() {
-    for report in [all_pass(), flaky(), unsafe_and_slow(), read()] {
+    for report in [passing_report(), flaky_report(), unsafe_and_slow_report(), style_report()] {
         let comparison = compare(&report, &report);
         assert!(!comparison.regressed());
         let changes: Vec<Change> = comparison.tests.iter().map(|test| test.change).collect();
@@ -85,30 +96,32 @@ fn a_report_is_like_itself() {
 }
 
 /// `report` whose runs cost so much more.
-fn dearer(factor: f64) -> Report {
+fn report_with_scaled_time(factor: f64) -> Report {
     let run = |iteration| {
-        let mut run: RunOutcome = passed(0, iteration);
+        let mut run: RunOutcome = passed_run(0, iteration);
         let record = run.record.as_mut().unwrap();
         record.virtual_s *= factor;
         run
     };
-    report(vec![part2(1)], 50, (0..50).map(run), false)
+    build_report(vec![part2_suite(1)], 50, (0..50).map(run), false)
 }
 
 #[test]
 fn what_costs_more_has_regressed() {
-    let comparison = compare(&dearer(1.0), &dearer(1.5));
+    let comparison = compare(&report_with_scaled_time(1.0), &report_with_scaled_time(1.5));
     let text = render(&comparison, Options { width: 80, color: false });
     assert!(text.contains("worse: 1 of 1 test; 0 of 1 test unchanged"), "{text}");
-    let test = |factor| -> Compared { compare(&dearer(1.0), &dearer(factor)).tests.remove(0) };
+    let test = |factor| -> Compared {
+        compare(&report_with_scaled_time(1.0), &report_with_scaled_time(factor)).tests.remove(0)
+    };
     let dear = test(1.5);
     assert_eq!((dear.costs.len(), dear.costs[0].figure), (1, Figure::VirtualTime));
     assert!(dear.regressed() && dear.change == Change::Same);
     assert!(!test(0.5).regressed() && !test(0.5).costs.is_empty());
     assert_eq!(test(1.05).costs, [], "less than a tenth");
-    let mut real = dearer(1.5);
+    let mut real = report_with_scaled_time(1.5);
     real.clock = Clock::Real;
-    let comparison = compare(&dearer(1.0), &real);
+    let comparison = compare(&report_with_scaled_time(1.0), &real);
     assert!(!comparison.regressed());
     assert!(
         comparison.notes[0].starts_with("the clock was sim and is real"),
@@ -119,8 +132,13 @@ fn what_costs_more_has_regressed() {
 
 #[test]
 fn new_failures_are_told() {
-    let other = report(vec![part2(1)], 50, (0..50).map(|i| failed(0, i, panic())), false);
-    let comparison = compare(&with(50, 50), &other);
+    let other = build_report(
+        vec![part2_suite(1)],
+        50,
+        (0..50).map(|i| failed_run(0, i, panic_failure())),
+        false,
+    );
+    let comparison = compare(&report_with_failures(50, 50), &other);
     assert_eq!(comparison.tests[0].change, Change::Same);
     assert_eq!(
         comparison.tests[0].new_failures,
@@ -130,31 +148,31 @@ fn new_failures_are_told() {
 
 #[test]
 fn tests_come_go_and_are_not_known() {
-    let two = report(vec![part2(2)], 1, [passed(0, 0), passed(1, 0)], false);
+    let two = build_report(vec![part2_suite(2)], 1, [passed_run(0, 0), passed_run(1, 0)], false);
     let changes = |before: &Report, after: &Report| -> Vec<Change> {
         compare(before, after).tests.iter().map(|test| test.change).collect()
     };
-    assert_eq!(changes(&with(0, 1), &two), [Change::Same, Change::New]);
-    assert_eq!(changes(&two, &with(0, 1)), [Change::Same, Change::Gone]);
-    let broken = report(vec![part2(1)], 1, [error(0, 0)], false);
-    assert_eq!(changes(&with(0, 1), &broken), [Change::Unknown]);
-    let mut left_out = part2(1);
+    assert_eq!(changes(&report_with_failures(0, 1), &two), [Change::Same, Change::New]);
+    assert_eq!(changes(&two, &report_with_failures(0, 1)), [Change::Same, Change::Gone]);
+    let broken = build_report(vec![part2_suite(1)], 1, [internal_error_run(0, 0)], false);
+    assert_eq!(changes(&report_with_failures(0, 1), &broken), [Change::Unknown]);
+    let mut left_out = part2_suite(1);
     left_out.implemented = false;
-    let left_out = report(vec![left_out], 1, [], false);
-    assert_eq!(changes(&left_out, &with(1, 1)), [Change::New]);
-    assert_eq!(changes(&with(0, 1), &left_out), [Change::Worse]);
+    let left_out = build_report(vec![left_out], 1, [], false);
+    assert_eq!(changes(&left_out, &report_with_failures(1, 1)), [Change::New]);
+    assert_eq!(changes(&report_with_failures(0, 1), &left_out), [Change::Worse]);
 }
 
 #[test]
 fn a_time_limit_is_no_test() {
     let took = |virtual_s: f64| {
         let run = move |(iteration, test)| {
-            let mut run = passed(test, iteration);
+            let mut run = passed_run(test, iteration);
             run.record.as_mut().unwrap().virtual_s = virtual_s;
             run
         };
         let runs = (0..50).flat_map(|iteration| [(iteration, 0), (iteration, 1)]);
-        report(vec![limited(2, 10.0)], 50, runs.map(run), false)
+        build_report(vec![suite_with_time_limit(2, 10.0)], 50, runs.map(run), false)
     };
     let comparison = compare(&took(4.9), &took(5.1));
     let text = render(&comparison, Options { width: 80, color: false });
@@ -163,32 +181,36 @@ fn a_time_limit_is_no_test() {
     assert!(text.contains("worse: 1 time limit; 2 of 2 tests unchanged"), "{text}");
 }
 
-/// A comparison with something in every section.
-fn rich() -> Comparison {
-    let mut comparison = compare(&all_pass(), &flaky());
-    comparison.tests.extend(compare(&with(20, 50), &with(0, 50)).tests);
-    comparison.tests.extend(compare(&dearer(1.0), &dearer(1.5)).tests);
+/// Returns a comparison that has content in every section of the output.
+fn full_comparison() -> Comparison {
+    let mut comparison = compare(&passing_report(), &flaky_report());
+    comparison
+        .tests
+        .extend(compare(&report_with_failures(20, 50), &report_with_failures(0, 50)).tests);
+    comparison
+        .tests
+        .extend(compare(&report_with_scaled_time(1.0), &report_with_scaled_time(1.5)).tests);
     comparison
 }
 
 #[test]
 fn as_text() {
-    assert_snapshot!(render(&rich(), Options { width: 80, color: false }));
+    assert_snapshot!(render(&full_comparison(), Options { width: 80, color: false }));
 }
 
 #[test]
 fn as_json_it_obeys_its_schema() {
-    let schema = schema(include_str!("../schema/comparison-1.schema.json"));
-    let json = obeys(&schema, &rich().to_json());
+    let schema = load_schema(include_str!("../schema/comparison-1.schema.json"));
+    let json = parse_and_validate(&schema, &full_comparison().to_json());
     let back: Comparison = serde_json::from_value(json).unwrap();
-    assert_eq!(back.tests.len(), rich().tests.len());
+    assert_eq!(back.tests.len(), full_comparison().tests.len());
 }
 
 proptest! {
     #[test]
     #[ignore = "slow"]
     fn it_fits_any_window(width in 80_usize..200, text in "\\PC{0,80}|.{0,40}") {
-        let mut comparison = rich();
+        let mut comparison = full_comparison();
         comparison.notes.push(text.clone());
         for test in &mut comparison.tests {
             test.new_failures.push(text.clone());

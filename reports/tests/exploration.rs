@@ -1,4 +1,4 @@
-//! An exploration as text and as JSON.
+//! Tests the report of an exploration in the text and JSON formats.
 
 use insta::assert_snapshot;
 use protocol::{Failure, FailureKind, Policy};
@@ -10,20 +10,20 @@ use reports::terminal::{self, Options};
 use reports::verdict::PropertyVerdict;
 use reports::{Seed, SubmissionInfo, Tool};
 
-use crate::schemas::{obeys, schema};
+use crate::schemas::{load_schema, parse_and_validate};
 
 fn render(exploration: &Exploration) -> String {
     terminal::exploration::render(exploration, Options { width: 80, color: false })
 }
 
-fn property(
+fn property_report(
     name: &str,
     standing: PropertyVerdict,
     checks: u64,
-    why: Option<&str>,
+    reason_text: Option<&str>,
 ) -> PropertyReport {
-    let runs = |when| if standing == when { 1_200 } else { 0 };
-    let reason = |why: &str| Reason { reason: why.to_owned(), runs: 1_200 };
+    let runs = |verdict| if standing == verdict { 1_200 } else { 0 };
+    let reason = |text: &str| Reason { reason: text.to_owned(), runs: 1_200 };
     PropertyReport {
         property: name.to_owned(),
         standing,
@@ -31,12 +31,12 @@ fn property(
         not_observed: runs(PropertyVerdict::NotObserved),
         violated: runs(PropertyVerdict::Violated),
         checks,
-        reasons: why.map(reason).into_iter().collect(),
+        reasons: reason_text.map(reason).into_iter().collect(),
         avoidable: None,
     }
 }
 
-fn clean() -> Exploration {
+fn clean_exploration() -> Exploration {
     Exploration {
         schema: SCHEMA.to_owned(),
         tool: Tool { name: "grader".to_owned(), version: "1.2.3".to_owned(), commit: None },
@@ -54,8 +54,13 @@ fn clean() -> Exploration {
         virtual_s: 9_600.0,
         mixes: 1_150,
         properties: vec![
-            property("election safety", PropertyVerdict::Held, 52_000, None),
-            property("log matching", PropertyVerdict::NotObserved, 0, Some("no traffic was seen")),
+            property_report("election safety", PropertyVerdict::Held, 52_000, None),
+            property_report(
+                "log matching",
+                PropertyVerdict::NotObserved,
+                0,
+                Some("no traffic was seen"),
+            ),
         ],
         violations: Vec::new(),
         warnings: Vec::new(),
@@ -65,7 +70,7 @@ fn clean() -> Exploration {
     }
 }
 
-fn case(
+fn failed_case(
     failure: Failure,
     scenario: &str,
     events: usize,
@@ -90,7 +95,7 @@ fn case(
     }
 }
 
-fn safety() -> Failure {
+fn safety_failure() -> Failure {
     Failure {
         property: Some("election safety".into()),
         details: vec!["   0.350 s  server 1 asks for votes in term 2".to_owned()],
@@ -98,13 +103,19 @@ fn safety() -> Failure {
     }
 }
 
-fn violations() -> Exploration {
-    let shrunk = case(safety(), "servers 3; until 1.2s; 0.5 submit; 0.502 crash leader", 2, 3, 1.2);
+fn exploration_with_violations() -> Exploration {
+    let shrunk = failed_case(
+        safety_failure(),
+        "servers 3; until 1.2s; 0.5 submit; 0.502 crash leader",
+        2,
+        3,
+        1.2,
+    );
     let first = Violation {
         runs: 3,
         run: 16,
         reproduced: Some(true),
-        found: case(safety(), "servers 7; until 8s; …", 61, 7, 8.0),
+        found: failed_case(safety_failure(), "servers 7; until 8s; …", 61, 7, 8.0),
         shrunk: Some(shrunk),
         tries: 512,
         shrink_s: 2.5,
@@ -115,20 +126,20 @@ fn violations() -> Exploration {
         runs: 1,
         run: 99,
         reproduced: Some(false),
-        found: case(no_progress, "servers 3; until 8s; 1 heal", 1, 3, 8.0),
+        found: failed_case(no_progress, "servers 3; until 8s; 1 heal", 1, 3, 8.0),
         shrunk: None,
         tries: 1,
         shrink_s: 0.1,
     };
-    let mut exploration = clean();
+    let mut exploration = clean_exploration();
     exploration.outcome = Conclusion::Violation;
     exploration.properties[0] =
-        property("election safety", PropertyVerdict::Violated, 52_000, None);
+        property_report("election safety", PropertyVerdict::Violated, 52_000, None);
     exploration.violations = vec![first, second];
     exploration
 }
 
-fn undetermined() -> Exploration {
+fn undetermined_exploration() -> Exploration {
     Exploration {
         outcome: Conclusion::Undetermined,
         interrupted: true,
@@ -145,28 +156,28 @@ fn undetermined() -> Exploration {
                 "grader replay -S me --scenario 'servers 3; until 1s' --seed 1".to_owned(),
             ),
         },
-        ..clean()
+        ..clean_exploration()
     }
 }
 
 #[test]
 fn a_clean_exploration_claims_no_more_than_it_saw() {
-    assert_snapshot!(render(&clean()));
+    assert_snapshot!(render(&clean_exploration()));
 }
 
 #[test]
 fn a_violation_is_told_by_its_smallest_case() {
-    assert_snapshot!(render(&violations()));
+    assert_snapshot!(render(&exploration_with_violations()));
 }
 
 #[test]
 fn what_was_not_judged_is_no_pass() {
-    assert_snapshot!(render(&undetermined()));
+    assert_snapshot!(render(&undetermined_exploration()));
 }
 
 #[test]
 fn a_long_history_is_shown_from_its_end() {
-    let mut exploration = violations();
+    let mut exploration = exploration_with_violations();
     let history = (0..200).map(|i| format!("{i} heal")).collect();
     exploration.violations.truncate(1);
     exploration.violations[0].shrunk.as_mut().unwrap().history = history;
@@ -180,16 +191,21 @@ fn a_long_history_is_shown_from_its_end() {
 
 #[test]
 fn what_is_written_obeys_the_schema() {
-    let schema = schema(include_str!("../schema/exploration-1.schema.json"));
+    let schema = load_schema(include_str!("../schema/exploration-1.schema.json"));
     let part = Part {
         shard: "2/8".parse().unwrap(),
         terms: [("--runs".to_owned(), "8".to_owned())].into(),
         mixes: [1, u64::MAX >> 11].into(),
     };
-    let of_a_shard = Exploration { part: Some(part), ..clean() };
-    for exploration in [clean(), violations(), undetermined(), of_a_shard] {
+    let shard_exploration = Exploration { part: Some(part), ..clean_exploration() };
+    for exploration in [
+        clean_exploration(),
+        exploration_with_violations(),
+        undetermined_exploration(),
+        shard_exploration,
+    ] {
         let text = exploration::json(&exploration);
-        obeys(&schema, &text);
+        parse_and_validate(&schema, &text);
         assert_eq!(serde_json::from_str::<Exploration>(&text).unwrap(), exploration);
     }
 }

@@ -1,10 +1,12 @@
-//! Formats as those read them who they are for.
+//! Tests the export formats (JUnit, TAP, CSV, Markdown, GitHub and the classroom platforms), mostly
+//! by parsing the output as its consumers do.
 
 use std::path::Path;
 
 use crate::fixtures::{
-    all_pass, error, failed, flaky, killed, panic, part2, passed, read, report, unfinished,
-    unsafe_and_slow,
+    build_report, failed_run, flaky_report, internal_error_run, killed_run, panic_failure,
+    part2_suite, passed_run, passing_report, style_report, unfinished_report,
+    unsafe_and_slow_report,
 };
 use crate::schemas;
 use insta::assert_snapshot;
@@ -17,23 +19,23 @@ use reports::score::{Flaky, Scheme};
 use reports::{Report, classroom50, csv, github, gradescope, html, junit, markdown, tap};
 use serde_json::Value;
 
-/// Reports of all kinds.
-fn all() -> Vec<Report> {
-    let mut left_out = part2(3);
+/// Returns sample reports with all kinds of outcomes.
+fn sample_reports() -> Vec<Report> {
+    let mut left_out = part2_suite(3);
     left_out.implemented = false;
     vec![
-        all_pass(),
-        flaky(),
-        unsafe_and_slow(),
-        read(),
-        report(vec![left_out], 50, [], false),
-        report(vec![part2(2)], 4, [error(0, 0), killed(1, 0)], true),
-        unfinished(),
+        passing_report(),
+        flaky_report(),
+        unsafe_and_slow_report(),
+        style_report(),
+        build_report(vec![left_out], 50, [], false),
+        build_report(vec![part2_suite(2)], 4, [internal_error_run(0, 0), killed_run(1, 0)], true),
+        unfinished_report(),
     ]
 }
 
-/// `report` in which a submission says `text` wherever it can.
-fn saying(mut report: Report, text: &str) -> Report {
+/// Returns `report` with `text` inserted into the fields that a submission can influence.
+fn with_untrusted_text(mut report: Report, text: &str) -> Report {
     text.clone_into(&mut report.submission.name);
     report.notes.push(text.to_owned());
     for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
@@ -49,7 +51,7 @@ fn saying(mut report: Report, text: &str) -> Report {
 
 #[test]
 fn what_did_not_end_is_passed_nowhere() {
-    let (report, scheme) = (unfinished(), Scheme::default());
+    let (report, scheme) = (unfinished_report(), Scheme::default());
     let ids: Vec<&str> = report.tests().map(|test| &*test.id).collect();
     let visible = |_: &str| gradescope::Visibility::Visible;
     let output = gradescope::Output::Text;
@@ -60,9 +62,9 @@ fn what_did_not_end_is_passed_nowhere() {
         results["tests"].as_array().unwrap().iter().map(|test| &test[key]).collect()
     };
     assert_eq!(column("status"), ["passed", "failed", "failed"]);
-    let told = column("output");
-    assert!(told[1].as_str().unwrap().ends_with("Passed in 1 run. 1 planned run was not made."));
-    assert!(told[2].as_str().unwrap().ends_with("Not run: no run finished."));
+    let outputs = column("output");
+    assert!(outputs[1].as_str().unwrap().ends_with("Passed in 1 run. 1 planned run was not made."));
+    assert!(outputs[2].as_str().unwrap().ends_with("Not run: no run finished."));
     assert!(results["output"].as_str().unwrap().contains("2 pass, 1 not run"), "{results}");
 
     let tap = tap::render(&report);
@@ -89,7 +91,7 @@ fn what_did_not_end_is_passed_nowhere() {
 #[test]
 #[ignore = "slow"]
 fn ten_megabytes_in_one_line_stay_small_in_every_format() {
-    let report = saying(flaky(), &"<b>\u{1b}[31m`|".repeat(1 << 20));
+    let report = with_untrusted_text(flaky_report(), &"<b>\u{1b}[31m`|".repeat(1 << 20));
     let (scheme, now) = (Scheme::default(), "2026-11-26T10:00:00Z".parse().unwrap());
     let text = |_: &str| gradescope::Visibility::Visible;
     let options = |output| gradescope::Options {
@@ -105,7 +107,10 @@ fn ten_megabytes_in_one_line_stay_small_in_every_format() {
         ("csv", csv::render(&report)),
         ("markdown", markdown::render(&report, 1 << 20)),
         ("annotations", github::annotations(&report, Path::new(""))),
-        ("classroom50", classroom50::render(&report, &scheme, &of_classroom50::about(), now)),
+        (
+            "classroom50",
+            classroom50::render(&report, &scheme, &of_classroom50::assignment_info(), now),
+        ),
         ("gradescope", gradescope::render(&report, options(gradescope::Output::Text))),
         ("gradescope in md", gradescope::render(&report, options(gradescope::Output::Markdown))),
     ];
@@ -117,20 +122,21 @@ fn ten_megabytes_in_one_line_stay_small_in_every_format() {
 mod of_junit {
     use super::*;
 
-    fn parsed(report: &Report, flaky: junit::Flaky) -> quick_junit::Report {
+    fn render_and_parse(report: &Report, flaky: junit::Flaky) -> quick_junit::Report {
         let xml = junit::render(report, flaky);
-        quick_junit::Report::deserialize_from_str(&xml).unwrap_or_else(|why| panic!("{why}: {xml}"))
+        quick_junit::Report::deserialize_from_str(&xml)
+            .unwrap_or_else(|error| panic!("{error}: {xml}"))
     }
 
     #[test]
     fn layout_is_stable() {
-        assert_snapshot!(junit::render(&flaky(), junit::Flaky::Fails));
+        assert_snapshot!(junit::render(&flaky_report(), junit::Flaky::Fails));
     }
 
     #[test]
     fn counts_are_those_of_the_report() {
-        for report in all() {
-            let junit = parsed(&report, junit::Flaky::Fails);
+        for report in sample_reports() {
+            let junit = render_and_parse(&report, junit::Flaky::Fails);
             let over = report.iterations.iter().filter(|all| all.over > 0).count();
             assert_eq!(junit.tests, report.tests().count() + over);
             let totals = &report.totals;
@@ -141,8 +147,9 @@ mod of_junit {
 
     #[test]
     fn a_flaky_test_fails_unless_somebody_only_collects() {
-        let case =
-            |flaky_counts| parsed(&flaky(), flaky_counts).test_suites[0].test_cases[2].clone();
+        let case = |flaky_counts| {
+            render_and_parse(&flaky_report(), flaky_counts).test_suites[0].test_cases[2].clone()
+        };
         let TestCaseStatus::NonSuccess { kind, reruns, .. } = case(junit::Flaky::Fails).status
         else {
             panic!("it failed")
@@ -159,7 +166,7 @@ mod of_junit {
 mod of_classroom50 {
     use super::*;
 
-    pub(super) fn about() -> About {
+    pub(super) fn assignment_info() -> About {
         let text = |text: &str| text.to_owned();
         About {
             classroom: text("cs350"),
@@ -173,37 +180,66 @@ mod of_classroom50 {
         }
     }
 
-    fn obeys(json: &str) -> Value {
-        schemas::obeys(&schemas::schema(include_str!("../schema/classroom50.schema.json")), json)
+    fn assert_matches_schema(json: &str) -> Value {
+        schemas::parse_and_validate(
+            &schemas::load_schema(include_str!("../schema/classroom50.schema.json")),
+            json,
+        )
     }
 
     #[test]
     fn what_is_written_obeys_the_schema() {
         let now = "2026-11-26T10:00:00.5Z".parse().unwrap();
-        for report in all() {
+        for report in sample_reports() {
             let scheme = Scheme::default();
-            let json = obeys(&classroom50::render(&report, &scheme, &about(), now));
+            let json = assert_matches_schema(&classroom50::render(
+                &report,
+                &scheme,
+                &assignment_info(),
+                now,
+            ));
             let tests = json["tests"].as_array().unwrap().iter();
             let sum: u64 = tests.map(|test| test["score"].as_u64().unwrap()).sum();
             assert_eq!(json["score"].as_u64(), Some(sum));
         }
-        // Three tests that are worth a third of a point each.
+        // The suite is worth one point, so each of its three tests is worth a third of a point.
         let scheme = Scheme { suites: [("part2".to_owned(), 1.0)].into(), ..Scheme::default() };
-        let whole = obeys(&classroom50::render(&all_pass(), &scheme, &about(), now));
+        let whole = assert_matches_schema(&classroom50::render(
+            &passing_report(),
+            &scheme,
+            &assignment_info(),
+            now,
+        ));
         assert_eq!((&whole["score"], &whole["max-score"]), (&1.into(), &1.into()));
         assert_eq!(whole["tests"].as_array().unwrap().len(), 4);
-        // Three of which three quarters of the runs pass: not three points, but 2.25.
-        let runs =
-            |test| (0..3).map(move |run| passed(test, run)).chain([failed(test, 3, panic())]);
-        let quarters = report(vec![part2(3)], 4, (0..3).flat_map(runs), false);
+        // Each of three tests passes in three of four runs. The score is the rounded sum of 2.25
+        // points, not the sum of three rounded scores.
+        let runs = |test| {
+            (0..3).map(move |run| passed_run(test, run)).chain([failed_run(
+                test,
+                3,
+                panic_failure(),
+            )])
+        };
+        let quarters = build_report(vec![part2_suite(3)], 4, (0..3).flat_map(runs), false);
         let scheme = Scheme {
             flaky: Flaky::Proportional,
             suites: [("part2".to_owned(), 3.0)].into(),
             ..Scheme::default()
         };
-        let parts = obeys(&classroom50::render(&quarters, &scheme, &about(), now));
+        let parts = assert_matches_schema(&classroom50::render(
+            &quarters,
+            &scheme,
+            &assignment_info(),
+            now,
+        ));
         assert_eq!((&parts["score"], &parts["max-score"]), (&2.into(), &3.into()));
-        let failure = obeys(&classroom50::render_failure("it does not build", "", &about(), now));
+        let failure = assert_matches_schema(&classroom50::render_failure(
+            "it does not build",
+            "",
+            &assignment_info(),
+            now,
+        ));
         assert_eq!((&failure["score"], &failure["tests"][0]["passed"]), (&0.into(), &false.into()));
     }
 }
@@ -215,23 +251,23 @@ mod of_github_classroom {
 
     use super::*;
 
-    fn decoded(line: &str) -> Value {
+    fn decode_result(line: &str) -> Value {
         serde_json::from_slice(&BASE64_STANDARD.decode(line).unwrap()).unwrap()
     }
 
     #[test]
     fn the_status_is_that_of_the_worst_test() {
-        let status = |report| decoded(&render(report, &Scheme::default()))["status"].clone();
-        let all = all();
+        let status = |report| decode_result(&render(report, &Scheme::default()))["status"].clone();
+        let all = sample_reports();
         let statuses: Vec<Value> = all.iter().map(status).collect();
         assert_eq!(statuses, ["pass", "fail", "fail", "error", "fail", "error", "error"]);
-        let failed = decoded(&render_failure("it does not build", "why"));
+        let failed = decode_result(&render_failure("it does not build", "why"));
         assert_eq!(failed["tests"][0]["message"], "it does not build\nwhy");
     }
 
     #[test]
     fn a_test_has_the_place_of_its_failure() {
-        let json = decoded(&render(&flaky(), &Scheme::default()));
+        let json = decode_result(&render(&flaky_report(), &Scheme::default()));
         assert_eq!(json["tests"][2]["filename"], "src/replication.rs");
         assert_eq!(json["tests"][2]["line_no"], 120);
     }
@@ -242,12 +278,12 @@ mod of_github {
 
     #[test]
     fn annotations_point_into_the_repository() {
-        assert_snapshot!(github::annotations(&flaky(), Path::new("labs/raft")));
+        assert_snapshot!(github::annotations(&flaky_report(), Path::new("labs/raft")));
     }
 
     #[test]
     fn a_time_limit_of_suites_is_an_error() {
-        let text = github::annotations(&unsafe_and_slow(), Path::new(""));
+        let text = github::annotations(&unsafe_and_slow_report(), Path::new(""));
         assert!(
             text.starts_with("::error title=time limit of COMP385 Raft as a whole::"),
             "{text}"
@@ -255,11 +291,12 @@ mod of_github {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
         #[test]
         fn no_text_makes_a_command_of_its_own(text in "[\\r\\n:,%a-z]{0,40}|.*") {
-            let report = saying(flaky(), &format!("x\n::set-output name=a::{text}"));
+            let command = format!("x\n::set-output name=a::{text}");
+            let report = with_untrusted_text(flaky_report(), &command);
             for line in github::annotations(&report, Path::new("")).lines() {
                 prop_assert!(
                     line.starts_with("::error ") || line.starts_with("::warning "),
@@ -273,8 +310,9 @@ mod of_github {
 mod of_markdown {
     use super::*;
 
-    /// The structure that a reader sees in it, without the words themselves.
-    fn skeleton(text: &str) -> Vec<String> {
+    /// Returns the Markdown structure of `text` as a list of parser events, without the text
+    /// content.
+    fn markdown_structure(text: &str) -> Vec<String> {
         let events = Parser::new_ext(text, Options::all());
         let shape = |event: Event<'_>| match event {
             Event::Text(_) | Event::Code(_) | Event::SoftBreak => None,
@@ -285,32 +323,35 @@ mod of_markdown {
 
     #[test]
     fn layout_is_stable() {
-        assert_snapshot!(markdown::render(&flaky(), 1 << 20));
+        assert_snapshot!(markdown::render(&flaky_report(), 1 << 20));
     }
 
     #[test]
     fn a_time_limit_of_suites_is_told() {
-        assert!(markdown::render(&unsafe_and_slow(), 1 << 20).contains("took longer than"));
+        assert!(markdown::render(&unsafe_and_slow_report(), 1 << 20).contains("took longer than"));
     }
 
     #[test]
     fn what_has_no_room_is_counted() {
-        let text = markdown::render(&flaky(), 1_200);
+        let text = markdown::render(&flaky_report(), 1_200);
         assert!(text.len() <= 1_200, "{}", text.len());
         assert!(text.ends_with("left out to keep this page short.\n"), "{text}");
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+        #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
         #[test]
         fn no_text_becomes_markup(text in "[`*_<>|\\[\\]()#!&~$a-z \\n-]{1,40}|\\PC{1,30}") {
-            let with = |text: &str| skeleton(&markdown::render(&saying(flaky(), text), 1 << 20));
+            let with = |text: &str| {
+                let report = with_untrusted_text(flaky_report(), text);
+                markdown_structure(&markdown::render(&report, 1 << 20))
+            };
             prop_assert_eq!(
                 with(&text),
                 with("x"),
                 "{}",
-                markdown::render(&saying(flaky(), &text), 1 << 20)
+                markdown::render(&with_untrusted_text(flaky_report(), &text), 1 << 20)
             );
         }
     }
@@ -321,13 +362,13 @@ mod of_csv {
 
     #[test]
     fn layout_is_stable() {
-        assert_snapshot!(csv::render(&flaky()));
+        assert_snapshot!(csv::render(&flaky_report()));
     }
 
     #[test]
     fn a_test_is_a_line_and_nothing_is_a_formula() {
         for text in ["=1+1", "+x", "-x", "@x", "a,\"b\"\nc", "\u{1b}[31m"] {
-            let csv = csv::render(&saying(flaky(), text));
+            let csv = csv::render(&with_untrusted_text(flaky_report(), text));
             let mut reader = ::csv::Reader::from_reader(csv.as_bytes());
             let rows: Vec<_> = reader.records().map(Result::unwrap).collect();
             assert_eq!(rows.len(), 3);
@@ -343,38 +384,42 @@ mod of_tap {
 
     #[test]
     fn layout_is_stable() {
-        assert_snapshot!(tap::render(&flaky()));
+        assert_snapshot!(tap::render(&flaky_report()));
     }
 
     #[test]
     fn prove_reads_every_test() {
-        let hostile = saying(flaky(), "  indented\n\n...\nok 99 - me\nBail out!\n# TODO");
-        let mut undescribed = flaky();
+        let hostile =
+            with_untrusted_text(flaky_report(), "  indented\n\n...\nok 99 - me\nBail out!\n# TODO");
+        let mut undescribed = flaky_report();
         undescribed.suites[0].tests.iter_mut().for_each(|test| test.description.clear());
-        for report in all().into_iter().chain([hostile, undescribed]) {
+        for report in sample_reports().into_iter().chain([hostile, undescribed]) {
             let tap = tap::render(&report);
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(&file, &tap).unwrap();
             let mut prove = std::process::Command::new("prove");
             prove.args(["--norc", "--exec", "cat"]).arg(file.path());
             let done = prove.output().expect("`prove`, which comes with Perl");
-            let said = String::from_utf8_lossy(&done.stdout);
+            let stdout = String::from_utf8_lossy(&done.stdout);
             let count = |start| tap.lines().filter(|line| line.starts_with(start)).count();
             let (passed, failed) = (count("ok "), count("not ok "));
-            assert!(said.contains(&format!("Files=1, Tests={},", passed + failed)), "{said}{tap}");
-            assert!(!said.contains("Parse errors"), "{said}{tap}");
-            assert_eq!(done.status.success(), failed == 0, "{said}{tap}");
+            assert!(
+                stdout.contains(&format!("Files=1, Tests={},", passed + failed)),
+                "{stdout}{tap}"
+            );
+            assert!(!stdout.contains("Parse errors"), "{stdout}{tap}");
+            assert_eq!(done.status.success(), failed == 0, "{stdout}{tap}");
         }
     }
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
-    /// Any text at all leaves XML that is read back.
+    /// The JUnit report must be valid XML, whatever strings a submission puts into it.
     #[test]
     fn no_text_breaks_xml(text in any::<String>()) {
-        let xml = junit::render(&saying(flaky(), &text), junit::Flaky::Fails);
+        let xml = junit::render(&with_untrusted_text(flaky_report(), &text), junit::Flaky::Fails);
         let junit = quick_junit::Report::deserialize_from_str(&xml);
         prop_assert!(junit.is_ok(), "{:?}: {xml}", junit.err());
     }

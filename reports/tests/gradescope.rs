@@ -1,8 +1,9 @@
-//! The results file that Gradescope reads.
+//! Tests the results file that Gradescope reads.
 
 use crate::fixtures::{
-    all_pass, disagreement, error, failed, flaky, killed, panic, part2, passed, read, report,
-    unfinished, unsafe_and_slow,
+    build_report, disagreement_failure, failed_run, flaky_report, internal_error_run, killed_run,
+    panic_failure, part2_suite, passed_run, passing_report, style_report, unfinished_report,
+    unsafe_and_slow_report,
 };
 use crate::schemas;
 use insta::assert_snapshot;
@@ -18,7 +19,7 @@ fn options<'a>(scheme: &'a Scheme, visibility: &'a dyn Fn(&str) -> Visibility) -
     Options { scheme, visibility, output: Output::Text, leaderboard: false }
 }
 
-fn text(report: &Report, scheme: &Scheme) -> String {
+fn render_results(report: &Report, scheme: &Scheme) -> String {
     render(
         report,
         options(scheme, &|id| match id {
@@ -28,28 +29,40 @@ fn text(report: &Report, scheme: &Scheme) -> String {
     )
 }
 
-/// The results as JSON, which obey the schema.
-fn base_results(text: &str) -> Value {
-    schemas::obeys(&schemas::schema(include_str!("../schema/gradescope.schema.json")), text)
+/// Parses a Gradescope results file, and asserts that it matches the JSON schema.
+fn parse_results(text: &str) -> Value {
+    schemas::parse_and_validate(
+        &schemas::load_schema(include_str!("../schema/gradescope.schema.json")),
+        text,
+    )
 }
 
 #[test]
 fn layout_is_stable() {
-    assert_snapshot!(text(&flaky(), &Scheme::default()));
+    assert_snapshot!(render_results(&flaky_report(), &Scheme::default()));
 }
 
 #[test]
 fn what_is_written_obeys_the_schema() {
-    let mut left_out = part2(3);
+    let mut left_out = part2_suite(3);
     left_out.implemented = false;
-    let mut pct = flaky();
+    let mut pct = flaky_report();
     pct.policy = Some(Policy::Pct { depth: 3, length: 100_000 });
-    let broken = report(vec![part2(2)], 4, [error(0, 0), killed(1, 0)], true);
-    let left_out = report(vec![left_out], 50, [], false);
-    for report in [all_pass(), flaky(), unsafe_and_slow(), read(), left_out, pct, broken] {
-        base_results(&text(&report, &Scheme::default()));
+    let broken =
+        build_report(vec![part2_suite(2)], 4, [internal_error_run(0, 0), killed_run(1, 0)], true);
+    let left_out = build_report(vec![left_out], 50, [], false);
+    for report in [
+        passing_report(),
+        flaky_report(),
+        unsafe_and_slow_report(),
+        style_report(),
+        left_out,
+        pct,
+        broken,
+    ] {
+        parse_results(&render_results(&report, &Scheme::default()));
     }
-    base_results(&render_failure(
+    parse_results(&render_failure(
         "`me` does not build",
         "error: expected `;`\n --> src/lib.rs:1:1\n",
     ));
@@ -57,60 +70,65 @@ fn what_is_written_obeys_the_schema() {
 
 #[test]
 fn a_note_that_names_a_hidden_test_is_left_out() {
-    let mut report = unfinished();
+    let mut report = unfinished_report();
     let ids: Vec<String> = report.tests().map(|test| test.id.clone()).collect();
     report.notes = vec![format!("not run: {}", ids[0]), format!("not run: {}", ids[2])];
     let hides = |id: &str| if id == ids[2] { Visibility::Hidden } else { Visibility::Visible };
-    let results = base_results(&render(&report, options(&Scheme::default(), &hides)));
-    let told = results["output"].as_str().unwrap();
-    assert!(told.contains(&ids[0]) && !told.contains(&ids[2]), "{told}");
+    let results = parse_results(&render(&report, options(&Scheme::default(), &hides)));
+    let output = results["output"].as_str().unwrap();
+    assert!(output.contains(&ids[0]) && !output.contains(&ids[2]), "{output}");
 }
 
 #[test]
 fn the_subject_of_a_note_decides_where_it_is_shown_and_not_its_words() {
-    let mut report = unfinished();
+    let mut report = unfinished_report();
     let id = report.tests().nth(2).unwrap().id.clone();
     report.add_note(&format!("the file {id}.go is left out"), Subject::Files);
     report.add_note("one test was odd", Subject::Tests(vec![id.clone()]));
     report.add_note("a lock is unseen", Subject::Warning);
     let hides = |test: &str| if test == id { Visibility::Hidden } else { Visibility::Visible };
-    let results = base_results(&render(&report, options(&Scheme::default(), &hides)));
-    let told = results["output"].as_str().unwrap();
-    assert!(told.contains("note: the file ") && told.contains("warning: a lock"), "{told}");
-    assert!(!told.contains("was odd"), "{told}");
+    let results = parse_results(&render(&report, options(&Scheme::default(), &hides)));
+    let output = results["output"].as_str().unwrap();
+    assert!(output.contains("note: the file ") && output.contains("warning: a lock"), "{output}");
+    assert!(!output.contains("was odd"), "{output}");
 }
 
 #[test]
 fn only_what_passed_in_every_run_has_points() {
-    let all = base_results(&text(&all_pass(), &Scheme::default()));
+    let all = parse_results(&render_results(&passing_report(), &Scheme::default()));
     assert_eq!(all["score"], 30.0);
-    let some = base_results(&text(&flaky(), &Scheme::default()));
+    let some = parse_results(&render_results(&flaky_report(), &Scheme::default()));
     assert_eq!(some["score"], 10.0);
     let statuses: Vec<_> = some["tests"].as_array().unwrap().iter().map(|t| &t["status"]).collect();
     assert_eq!(statuses, ["passed", "failed", "failed"]);
     let scheme = Scheme { flaky: Flaky::Proportional, ..Scheme::default() };
-    assert_eq!(base_results(&text(&flaky(), &scheme))["tests"][2]["score"], 9.4);
-    // An error of the grader's own is no pass.
-    let broken = report(vec![part2(1)], 2, [passed(0, 0), error(0, 1)], false);
-    assert_eq!(base_results(&text(&broken, &Scheme::default()))["tests"][0]["status"], "failed");
+    assert_eq!(parse_results(&render_results(&flaky_report(), &scheme))["tests"][2]["score"], 9.4);
+    // A test must not count as passed if one of its runs ended with an error of the grader.
+    let broken =
+        build_report(vec![part2_suite(1)], 2, [passed_run(0, 0), internal_error_run(0, 1)], false);
+    assert_eq!(
+        parse_results(&render_results(&broken, &Scheme::default()))["tests"][0]["status"],
+        "failed"
+    );
 }
 
 #[test]
 fn what_was_read_is_told_without_runs() {
-    let read = base_results(&text(&read(), &Scheme::default()));
-    let of = |test: usize| (&read["tests"][test]["name"], read["tests"][test]["output"].as_str());
-    let (name, formatting) = of(1);
+    let read = parse_results(&render_results(&style_report(), &Scheme::default()));
+    let name_and_output =
+        |test: usize| (&read["tests"][test]["name"], read["tests"][test]["output"].as_str());
+    let (name, formatting) = name_and_output(1);
     assert_eq!(name, "style/formatting");
     assert_eq!(formatting, Some("Every file is as rustfmt writes it\nPassed."));
-    let todo = of(2).1.unwrap_or_default();
+    let todo = name_and_output(2).1.unwrap_or_default();
     assert!(todo.contains("Failed.\n\n123 findings\n  src/raft.rs:1: TODO: lock\n"), "{todo}");
     assert!(!todo.contains("run") && todo.ends_with("and 23 more"), "{todo}");
-    assert!(of(3).1.is_some_and(|text| text.contains("clippy gave up")));
+    assert!(name_and_output(3).1.is_some_and(|text| text.contains("clippy gave up")));
 }
 
 #[test]
 fn suites_that_took_too_long_stand_beside_the_tests() {
-    let slow = base_results(&text(&unsafe_and_slow(), &Scheme::default()));
+    let slow = parse_results(&render_results(&unsafe_and_slow_report(), &Scheme::default()));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["name"], "time limit of COMP385 Raft as a whole");
     assert_eq!((&last["status"], &last["max_score"]), (&"failed".into(), &0.0.into()));
@@ -124,24 +142,24 @@ fn nothing_beside_the_tests_tells_of_hidden_ones() {
         _ => Visibility::AfterPublished,
     };
     let options = Options { leaderboard: true, ..options(&scheme, &hides) };
-    let slow = base_results(&render(&unsafe_and_slow(), options));
+    let slow = parse_results(&render(&unsafe_and_slow_report(), options));
     let last = slow["tests"].as_array().unwrap().last().unwrap();
     assert_eq!(last["visibility"], "after_published", "{last}");
-    // Whether the hidden ones pass changes nothing.
-    let figures = |report: &Report| base_results(&render(report, options))["leaderboard"].clone();
-    assert_eq!(figures(&flaky())[1]["name"], "RPCs");
-    assert_eq!(figures(&flaky())[1]["value"], figures(&all_pass())[1]["value"]);
+    // The leaderboard must not depend on whether the hidden tests pass.
+    let figures = |report: &Report| parse_results(&render(report, options))["leaderboard"].clone();
+    assert_eq!(figures(&flaky_report())[1]["name"], "RPCs");
+    assert_eq!(figures(&flaky_report())[1]["value"], figures(&passing_report())[1]["value"]);
 }
 
 #[test]
 fn what_is_hidden_is_marked_and_told_nowhere_else() {
-    let some = base_results(&text(&flaky(), &Scheme::default()));
+    let some = parse_results(&render_results(&flaky_report(), &Scheme::default()));
     let visibility = |test: usize| some["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(2)), ("visible".into(), "hidden".into()));
     let output = some["output"].as_str().unwrap();
     assert!(!output.contains("flaky") && !output.contains("points"), "{output}");
     let scheme = Scheme::default();
-    let all = base_results(&render(&flaky(), options(&scheme, &|_| Visibility::Visible)));
+    let all = parse_results(&render(&flaky_report(), options(&scheme, &|_| Visibility::Visible)));
     assert!(all["output"].as_str().unwrap().contains("1 flaky"), "{all}");
 }
 
@@ -152,7 +170,7 @@ fn what_is_seen_later_says_when() {
         _ if id.ends_with("no-failure") => Visibility::AfterDueDate,
         _ => Visibility::AfterPublished,
     });
-    let json = base_results(&render(&flaky(), later));
+    let json = parse_results(&render(&flaky_report(), later));
     let visibility = |test: usize| json["tests"][test]["visibility"].clone();
     assert_eq!((visibility(0), visibility(1)), ("after_due_date".into(), "after_published".into()));
 }
@@ -161,10 +179,10 @@ fn what_is_seen_later_says_when() {
 fn tests_are_told_with_colours_or_in_markdown() {
     let scheme = Scheme::default();
     let all = options(&scheme, &|_| Visibility::Visible);
-    let ansi = base_results(&render(&flaky(), Options { output: Output::Ansi, ..all }));
+    let ansi = parse_results(&render(&flaky_report(), Options { output: Output::Ansi, ..all }));
     assert_eq!(ansi["test_output_format"], "ansi");
     assert!(ansi["tests"][2]["output"].as_str().unwrap().starts_with("\u{1b}["));
-    let md = base_results(&render(&flaky(), Options { output: Output::Markdown, ..all }));
+    let md = parse_results(&render(&flaky_report(), Options { output: Output::Markdown, ..all }));
     assert_eq!(md["test_output_format"], "md");
     assert!(md["tests"][2]["output"].as_str().unwrap().contains("```text"));
 }
@@ -173,42 +191,43 @@ fn tests_are_told_with_colours_or_in_markdown() {
 fn who_passes_everything_is_compared() {
     let scheme = Scheme::default();
     let all = Options { leaderboard: true, ..options(&scheme, &|_| Visibility::Visible) };
-    let rows = base_results(&render(&all_pass(), all))["leaderboard"].clone();
+    let rows = parse_results(&render(&passing_report(), all))["leaderboard"].clone();
     assert_eq!(rows[1]["name"], "RPCs");
     assert_eq!((&rows[1]["value"], &rows[1]["order"]), (&612.0.into(), &"asc".into()));
-    assert!(base_results(&render(&flaky(), all)).get("leaderboard").is_none());
+    assert!(parse_results(&render(&flaky_report(), all)).get("leaderboard").is_none());
 }
 
 #[test]
 fn a_submission_that_does_not_build_has_no_points_and_a_reason() {
-    let failure = base_results(&render_failure("`me` does not build: expected `;`", "error: …\n"));
+    let failure = parse_results(&render_failure("`me` does not build: expected `;`", "error: …\n"));
     assert_eq!(failure["score"], 0.0);
     assert_eq!(failure["output"], "`me` does not build: expected `;`\n\nerror: …");
-    let long = base_results(&render_failure("no", &"x".repeat(1 << 20)));
+    let long = parse_results(&render_failure("no", &"x".repeat(1 << 20)));
     assert!(long["output"].as_str().unwrap().len() < 10_000);
 }
 
-fn fails_with(message: String, details: Vec<String>) -> RunOutcome {
+fn panicked_run(message: String, details: Vec<String>) -> RunOutcome {
     let failure = Failure { details, ..Failure::new(FailureKind::Panic, message) };
-    failed(0, 0, failure)
+    failed_run(0, 0, failure)
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
-    /// Whatever a submission says, the file is what Gradescope expects, and no text of it holds a
-    /// control character but the end of a line.
+    /// The results file must match Gradescope's schema for any output of a submission. The output
+    /// strings in the file must contain no control character except the newline.
     #[test]
     fn what_a_submission_says_does_nothing(message in any::<String>(), detail in any::<String>()) {
         let hostile = format!("\u{1b}[31m{message}\u{202e}</pre><script>");
-        let run = fails_with(hostile.clone(), vec![detail.clone()]);
-        let report = report(vec![part2(1)], 1, [run], false);
-        let texts = [text(&report, &Scheme::default()), render_failure(&hostile, &detail)];
+        let run = panicked_run(hostile.clone(), vec![detail.clone()]);
+        let report = build_report(vec![part2_suite(1)], 1, [run], false);
+        let texts =
+            [render_results(&report, &Scheme::default()), render_failure(&hostile, &detail)];
         for text in texts {
-            let json = base_results(&text);
-            let said = [&json["output"], &json["tests"][0]["output"]];
-            for said in said.into_iter().filter_map(Value::as_str) {
-                prop_assert!(!said.chars().any(|c| c.is_control() && c != '\n'), "{said:?}");
+            let json = parse_results(&text);
+            let outputs = [&json["output"], &json["tests"][0]["output"]];
+            for output in outputs.into_iter().filter_map(Value::as_str) {
+                prop_assert!(!output.chars().any(|c| c.is_control() && c != '\n'), "{output:?}");
             }
             prop_assert_eq!(&json["output_format"], "text");
             prop_assert_eq!(&json["test_output_format"], "text");
@@ -220,14 +239,14 @@ proptest! {
 fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
     let printed = |test, line: &str| {
         let output = vec![format!("{line}\u{1b}[31m")];
-        RunOutcome { output, ..failed(test, 0, panic()) }
+        RunOutcome { output, ..failed_run(test, 0, panic_failure()) }
     };
     let runs = [printed(0, "for everybody"), printed(1, "for the judge")];
-    let report = report(vec![part2(2)], 1, runs, false);
-    let json = base_results(&text(&report, &Scheme::default()));
-    let told = |test: usize| json["tests"][test]["output"].as_str().unwrap();
-    assert!(told(0).ends_with("\n  its last output:\n  > for everybody"));
-    assert!(!told(0).contains("for the judge") && told(1).contains("> for the judge"));
+    let report = build_report(vec![part2_suite(2)], 1, runs, false);
+    let json = parse_results(&render_results(&report, &Scheme::default()));
+    let output_of = |test: usize| json["tests"][test]["output"].as_str().unwrap();
+    assert!(output_of(0).ends_with("\n  its last output:\n  > for everybody"));
+    assert!(!output_of(0).contains("for the judge") && output_of(1).contains("> for the judge"));
 
     let hidden = report.suites[0].tests[1].id.clone();
     let seen = reports::visible::without(&report, |test| test == hidden);
@@ -240,15 +259,15 @@ fn what_a_failed_run_printed_is_told_with_its_own_test_only() {
 #[test]
 fn a_test_that_fails_in_many_ways_tells_of_some() {
     let runs = (0..20).map(|i| {
-        let failure = if i % 2 == 0 { panic() } else { disagreement(i) };
-        failed(
+        let failure = if i % 2 == 0 { panic_failure() } else { disagreement_failure(i) };
+        failed_run(
             0,
             i,
             Failure { message: failure.message.clone() + &" x".repeat(i as usize), ..failure },
         )
     });
-    let report = report(vec![part2(1)], 20, runs, false);
-    let json = base_results(&text(&report, &Scheme::default()));
+    let report = build_report(vec![part2_suite(1)], 20, runs, false);
+    let json = parse_results(&render_results(&report, &Scheme::default()));
     let output = json["tests"][0]["output"].as_str().unwrap();
     assert!(output.contains("It also failed in other ways."), "{output}");
     assert!(output.len() < 10_000);

@@ -1,10 +1,11 @@
-//! Texts of others, in every format: they are shown, and nothing obeys them.
+//! Tests that every format displays untrusted strings as plain text, so that no terminal, browser,
+//! spreadsheet or CI system interprets them.
 
 #![allow(clippy::assigning_clones, reason = "short texts, written once")]
 
 use std::path::Path;
 
-use crate::fixtures::{self, flaky, read, report, unsafe_and_slow};
+use crate::fixtures::{self, build_report, flaky_report, style_report, unsafe_and_slow_report};
 use proptest::prelude::*;
 use protocol::Failure;
 use protocol::harmless::lines;
@@ -14,8 +15,9 @@ use reports::score::Scheme;
 use reports::terminal::Options;
 use reports::{Report, csv, github, gradescope, html, json, junit, markdown, tap, terminal};
 
-/// Text that something may obey.
-fn hostile() -> impl Strategy<Value = String> {
+/// Generates strings that a program might interpret, such as CI commands, formulas, HTML and
+/// terminal escape sequences.
+fn hostile_text() -> impl Strategy<Value = String> {
     let piece = prop_oneof![
         any::<String>(),
         Just("\n::error file=x,line=1::PWN%0A".to_owned()),
@@ -30,9 +32,9 @@ fn hostile() -> impl Strategy<Value = String> {
     prop::collection::vec(piece, 1..5).prop_map(|pieces| pieces.concat())
 }
 
-/// `report` in which `text` stands wherever somebody else may write, as a file that a person was
-/// given.
-fn given(mut report: Report, text: &str) -> Report {
+/// Inserts `text` into the untrusted fields of `report`. Then writes the report to a file and reads
+/// it back, as if the user had received the file from someone else.
+fn reload_with_text(mut report: Report, text: &str) -> Report {
     report.submission.name = text.to_owned();
     report.submission.path = Some(text.to_owned());
     report.notes.push(text.to_owned());
@@ -61,8 +63,8 @@ fn given(mut report: Report, text: &str) -> Report {
     Report::read(file.path()).expect("read")
 }
 
-/// The report in every format that is text in lines.
-fn formats(report: &Report) -> Vec<(&'static str, String)> {
+/// Renders `report` in the line-based text formats. Returns the name and the output of each format.
+fn render_all_formats(report: &Report) -> Vec<(&'static str, String)> {
     let scheme = Scheme::default();
     let visibility = |_: &str| gradescope::Visibility::Visible;
     let options = |output| gradescope::Options {
@@ -87,16 +89,18 @@ fn formats(report: &Report) -> Vec<(&'static str, String)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(24, 48)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(24, 48)))]
 
     #[test]
-    fn no_text_is_obeyed_in_any_format(text in hostile()) {
-        for report in [flaky(), unsafe_and_slow(), read()] {
-            let report = given(report, &text);
-            for (format, shown) in formats(&report) {
-                // A page's own scripts and styles may hold what a text may not.
-                let shown = if format == "HTML" { body(&shown) } else { shown };
-                for line in shown.lines() {
+    fn no_text_is_obeyed_in_any_format(text in hostile_text()) {
+        for report in [flaky_report(), unsafe_and_slow_report(), style_report()] {
+            let report = reload_with_text(report, &text);
+            for (format, output) in render_all_formats(&report) {
+                // Skip the HTML page's own scripts and styles, because they may contain characters
+                // that are forbidden in untrusted text.
+                let content =
+                    if format == "HTML" { strip_scripts_and_styles(&output) } else { output };
+                for line in content.lines() {
                     prop_assert_eq!(&lines(line), line, "{}", format);
                 }
             }
@@ -109,8 +113,8 @@ proptest! {
     }
 
     #[test]
-    fn every_format_stays_what_it_is(text in hostile()) {
-        let report = given(flaky(), &text);
+    fn every_format_stays_what_it_is(text in hostile_text()) {
+        let report = reload_with_text(flaky_report(), &text);
         let xml = junit::render(&report, junit::Flaky::Fails);
         let is_of_xml = |c: char| {
             matches!(c, '\t' | '\n' | ' '..='\u{fffd}' | '\u{10000}'..)
@@ -126,39 +130,42 @@ proptest! {
             prop_assert!(!cell.trim_start().starts_with(['=', '+', '-', '@']), "{cell:?}");
         }
 
-        let plain = tap::render(&given(flaky(), "x"));
-        // An empty line belongs to the text of a message, too.
-        let outside = |tap: &str| -> Vec<String> {
+        let plain = tap::render(&reload_with_text(flaky_report(), "x"));
+        // An empty line in the TAP output also belongs to the text of a message.
+        let tap_keywords = |tap: &str| -> Vec<String> {
             let is_text = |line: &&str| line.is_empty() || line.starts_with("    ");
-            let of_tap = tap.lines().filter(|line| !is_text(line));
-            of_tap.map(|line| line.split(' ').next().unwrap_or_default().to_owned()).collect()
+            let protocol_lines = tap.lines().filter(|line| !is_text(line));
+            protocol_lines
+                .map(|line| line.split(' ').next().unwrap_or_default().to_owned())
+                .collect()
         };
-        prop_assert_eq!(outside(&tap::render(&report)), outside(&plain));
+        prop_assert_eq!(tap_keywords(&tap::render(&report)), tap_keywords(&plain));
     }
 
-    /// The runner makes failures from the harness harmless, and so all that is shown of them.
+    /// The runner sanitizes failures from the harness with `Failure::harmless`. That must be enough
+    /// to make them safe in every format.
     #[test]
-    fn a_failure_is_as_harmless_as_a_file(text in hostile()) {
-        let failure = Failure { details: vec![text.clone()], ..fixtures::panic() };
+    fn a_failure_is_as_harmless_as_a_file(text in hostile_text()) {
+        let failure = Failure { details: vec![text.clone()], ..fixtures::panic_failure() };
         let failure = Failure { message: text.clone(), step: Some(text), ..failure }.harmless();
-        let runs = (0..3).map(|iteration| fixtures::failed(0, iteration, failure.clone()));
-        let report = report(vec![fixtures::part2(1)], 3, runs, false);
-        for (format, shown) in formats(&report) {
-            let shown = if format == "HTML" { body(&shown) } else { shown };
-            for line in shown.lines() {
+        let runs = (0..3).map(|iteration| fixtures::failed_run(0, iteration, failure.clone()));
+        let report = build_report(vec![fixtures::part2_suite(1)], 3, runs, false);
+        for (format, output) in render_all_formats(&report) {
+            let content = if format == "HTML" { strip_scripts_and_styles(&output) } else { output };
+            for line in content.lines() {
                 prop_assert_eq!(&lines(line), line, "{}", format);
             }
         }
     }
 }
 
-/// A page without its scripts and styles.
-fn body(page: &str) -> String {
+/// Returns the HTML of `page` without its `<script>` and `<style>` elements.
+fn strip_scripts_and_styles(page: &str) -> String {
     let mut body = String::new();
     let mut rest = page;
     while let Some((before, after)) = ["<style", "<script"]
         .iter()
-        .filter_map(|tag| rest.find(tag).map(|at| rest.split_at(at)))
+        .filter_map(|tag| rest.find(tag).map(|offset| rest.split_at(offset)))
         .min_by_key(|(before, _)| before.len())
     {
         body.push_str(before);

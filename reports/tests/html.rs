@@ -1,4 +1,5 @@
-//! The page as a parser reads it. How a person sees it is for `browser.rs`.
+//! Tests the HTML reports with an HTML parser. The tests that need a real browser are in
+//! `browser.rs`.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -15,35 +16,38 @@ use reports::{Report, Timeline};
 use scraper::node::Element;
 use scraper::{Html, Selector};
 
-use crate::fixtures::{flaky, part2, passed, read, unsafe_and_slow};
+use crate::fixtures::{
+    flaky_report, part2_suite, passed_run, style_report, unsafe_and_slow_report,
+};
 use crate::{audits, classes, fixtures, traces};
 
 fn render(report: &Report) -> String {
     html::render(report, &Timelines::none())
 }
 
-/// The words that a person reads, line by line: no script, no style, no data.
-fn words(html: &str) -> String {
+/// Returns the text in the body of an HTML page, with one line for each text node. The content of
+/// `<script>` elements is omitted.
+fn visible_text(html: &str) -> String {
     let page = Html::parse_document(html);
     let body = page.select(&selector("body")).next().expect("a body");
-    let mut words = Vec::new();
+    let mut lines = Vec::new();
     for node in body.descendants() {
         let parent =
             node.parent().and_then(|parent| parent.value().as_element().map(Element::name));
         if let (Some(text), false) = (node.value().as_text(), parent == Some("script")) {
             let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-            words.extend(Some(line).filter(|line| !line.is_empty()));
+            lines.extend(Some(line).filter(|line| !line.is_empty()));
         }
     }
-    words.join("\n")
+    lines.join("\n")
 }
 
 fn selector(css: &str) -> Selector {
     Selector::parse(css).expect("a selector")
 }
 
-/// Elements and the names of their attributes, in order.
-fn skeleton(html: &str) -> Vec<String> {
+/// Returns the name and the attribute names of each HTML element, in document order.
+fn element_structure(html: &str) -> Vec<String> {
     let page = Html::parse_document(html);
     let everything = selector("*");
     let elements = page.select(&everything);
@@ -56,80 +60,83 @@ fn skeleton(html: &str) -> Vec<String> {
 
 #[test]
 fn all_that_a_report_says() {
-    assert_snapshot!(words(&render(&unsafe_and_slow())));
+    assert_snapshot!(visible_text(&render(&unsafe_and_slow_report())));
 }
 
 #[test]
 fn sources_that_were_read() {
-    assert_snapshot!(words(&render(&read())));
+    assert_snapshot!(visible_text(&render(&style_report())));
 }
 
-/// The elements that `css` selects, as the values of an attribute.
-fn attributes(page: &str, css: &str, name: &str) -> Vec<String> {
+/// Returns the values of the attribute `name` on all elements that match the selector `css`.
+fn attribute_values(page: &str, css: &str, name: &str) -> Vec<String> {
     let page = Html::parse_document(page);
-    page.select(&selector(css)).filter_map(|of| of.attr(name).map(str::to_owned)).collect()
+    page.select(&selector(css))
+        .filter_map(|element| element.attr(name).map(str::to_owned))
+        .collect()
 }
 
 #[test]
 fn what_did_not_pass_comes_first_and_is_open_and_linked() {
-    let page = render(&flaky());
+    let page = render(&flaky_report());
     let failed = ["part2/consensus-without-quorum", "part2/reconcile-long-logs"];
-    let tests = attributes(&page, "details.test", "data-test");
+    let tests = attribute_values(&page, "details.test", "data-test");
     assert_eq!(tests, [&failed[..], &["part2/consensus-no-failure"]].concat());
-    assert_eq!(attributes(&page, "details.test[open]", "data-test"), failed);
-    let links = attributes(&page, "nav a", "href");
+    assert_eq!(attribute_values(&page, "details.test[open]", "data-test"), failed);
+    let links = attribute_values(&page, "nav a", "href");
     assert_eq!(links, failed.map(|id| format!("#{id}")));
-    // The most frequent failure of each is open, and what led to it is in sight.
+    // The most frequent failure of each test is expanded, and the events that led to the failure
+    // are visible.
     let first = "details.failure[open] > .inside > pre.led";
-    assert_eq!(attributes(&page, "details.failure[open]", "data-failure"), ["1", "1"]);
-    assert_eq!(attributes(&page, first, "tabindex").len(), 1, "one was killed");
+    assert_eq!(attribute_values(&page, "details.failure[open]", "data-failure"), ["1", "1"]);
+    assert_eq!(attribute_values(&page, first, "tabindex").len(), 1, "one was killed");
 }
 
 #[test]
 fn of_very_many_failures_some_are_linked_and_open() {
-    let mut report = flaky();
+    let mut report = flaky_report();
     let suite = &mut report.suites[0];
     let failing = suite.tests[1].clone();
     suite.tests =
         (0..40).map(|i| TestReport { id: format!("part2/{i}"), ..failing.clone() }).collect();
     let page = render(&report);
-    assert_eq!(attributes(&page, "details.test", "id").len(), 40);
-    assert_eq!(attributes(&page, "details.test[open]", "id").len(), 10);
-    assert_eq!(attributes(&page, "nav li a", "href").len(), 12);
-    assert!(words(&page).contains("28 more"));
+    assert_eq!(attribute_values(&page, "details.test", "id").len(), 40);
+    assert_eq!(attribute_values(&page, "details.test[open]", "id").len(), 10);
+    assert_eq!(attribute_values(&page, "nav li a", "href").len(), 12);
+    assert!(visible_text(&page).contains("28 more"));
 }
 
 #[test]
 fn all_that_a_class_says() {
-    let class = classes::sample();
-    assert_snapshot!(words(&html::class::render(&class, &classes::survey(&class))));
+    let class = classes::sample_class();
+    assert_snapshot!(visible_text(&html::class::render(&class, &classes::sample_survey(&class))));
 }
 
 #[test]
 fn a_class_leads_to_the_pages_of_its_submissions() {
-    let mut class = classes::sample();
+    let mut class = classes::sample_class();
     class.submissions[0].reports = "reports/Ann & \"Bo\" #1".to_owned();
-    let page = html::class::render(&class, &classes::survey(&class));
-    let links = attributes(&page, "#tests a", "href");
+    let page = html::class::render(&class, &classes::sample_survey(&class));
+    let links = attribute_values(&page, "#tests a", "href");
     let ann = "reports/Ann%20%26%20%22Bo%22%20%231/report.html#part2/consensus-without-quorum";
     assert!(links.iter().any(|link| link == ann), "{links:?}");
-    let links = attributes(&page, "#remarkable a", "href");
+    let links = attribute_values(&page, "#remarkable a", "href");
     assert_eq!(links, ["bob/report.html", "dee%1B%5B31m/report.html"]);
-    let everybody = attributes(&page, "#points a", "href");
+    let everybody = attribute_values(&page, "#points a", "href");
     assert_eq!(everybody.len(), class.submissions.len());
-    let everybody = attributes(&page, "#submissions a", "href");
+    let everybody = attribute_values(&page, "#submissions a", "href");
     assert_eq!(everybody.len(), class.submissions.len());
 }
 
-fn class_page(folder: &Path, class: &Class) -> String {
-    html::class::render_in(folder, class, &classes::survey(class))
+fn render_class_page(folder: &Path, class: &Class) -> String {
+    html::class::render_in(folder, class, &classes::sample_survey(class))
 }
 
 #[test]
 fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
     let folder = tempfile::tempdir().unwrap();
     let top = folder.path().canonicalize().unwrap();
-    let mut class = classes::under_review(&top, 2);
+    let mut class = classes::class_with_questions(&top, 2);
     let work = top.join("class/s0");
     for name in ["a.PY", "page.html", "page.txt.xhtml", "page"] {
         fs::write(work.join(name), "<script>alert(1)</script>").unwrap();
@@ -140,52 +147,61 @@ fn a_question_links_only_what_exists_and_nothing_that_a_browser_runs() {
     class.submissions[0].questions[0].files = files.into();
     fs::rename(top.join("grades/s1/report.html"), top.join("grades/s1/report.txt")).unwrap();
 
-    let page = class_page(&top.join("grades"), &class);
-    let links = attributes(&page, ".files a", "href");
+    let page = render_class_page(&top.join("grades"), &class);
+    let links = attribute_values(&page, ".files a", "href");
     assert_eq!(links[0], "./../class/s0/a.PY");
     assert_eq!(links[1..], ["./../class/s0/"; 4]);
-    assert!(words(&page).contains("· old/gone.py"));
-    assert_eq!(attributes(&page, ".choice a", "href").len(), 2, "one report is gone");
-    assert_eq!(attributes(&page, "[data-id=q1] a", "href"), ["s1/report.txt"]);
+    assert!(visible_text(&page).contains("· old/gone.py"));
+    assert_eq!(attribute_values(&page, ".choice a", "href").len(), 2, "one report is gone");
+    assert_eq!(attribute_values(&page, "[data-id=q1] a", "href"), ["s1/report.txt"]);
 
-    // Through a symbolic link, `..` leads elsewhere in a browser.
+    // If the page's folder is reached through a symlink, a browser resolves `..` to a different
+    // folder. Links that leave the folder must then be absolute.
     symlink(top.join("grades"), work.join("grades")).unwrap();
-    let page = class_page(&work.join("grades"), &class);
-    assert_eq!(attributes(&page, ".files a", "href")[0], format!("file://{}/a.PY", work.display()));
-    assert!(attributes(&page, ".choice a", "href")[1].starts_with("./submissions/it%27s%20%231"));
+    let page = render_class_page(&work.join("grades"), &class);
+    assert_eq!(
+        attribute_values(&page, ".files a", "href")[0],
+        format!("file://{}/a.PY", work.display())
+    );
+    assert!(
+        attribute_values(&page, ".choice a", "href")[1].starts_with("./submissions/it%27s%20%231")
+    );
 }
 
 #[test]
 fn ids_can_be_typed_only_where_they_are_an_answer() {
     let folder = tempfile::tempdir().unwrap();
-    let mut class = classes::under_review(folder.path(), 4);
+    let mut class = classes::class_with_questions(folder.path(), 4);
     let which = classes::question("which", Topic::Student, &["other", "accept"]);
     class.submissions[0].questions.push(which);
     class.submissions[3].provisional = Some(Status::NoSubmission);
-    let page = class_page(folder.path(), &class);
-    assert_eq!(attributes(&page, ".students", "name"), ["q1-students"]);
-    assert_eq!(attributes(&page, "#students option", "value"), ["s3", "s0", "s1", "s2"]);
+    let page = render_class_page(folder.path(), &class);
+    assert_eq!(attribute_values(&page, ".students", "name"), ["q1-students"]);
+    assert_eq!(attribute_values(&page, "#students option", "value"), ["s3", "s0", "s1", "s2"]);
     class.list = None;
-    assert_eq!(attributes(&class_page(folder.path(), &class), ".students", "name"), [""; 0]);
+    assert_eq!(
+        attribute_values(&render_class_page(folder.path(), &class), ".students", "name"),
+        [""; 0]
+    );
 }
 
 #[test]
 fn rows_under_review_are_counted() {
-    let plain = classes::sample();
+    let plain = classes::sample_class();
     let mut held = plain.clone();
     let question = classes::question("q", Topic::Late, &["accept"]);
     for row in &mut held.submissions {
         *row = row.clone().with_questions(vec![question.clone()]);
     }
     let [before, after] =
-        [&plain, &held].map(|class| html::class::render(class, &classes::survey(class)));
+        [&plain, &held].map(|class| html::class::render(class, &classes::sample_survey(class)));
     for list in ["points", "tests", "failures", "flaky", "remarkable", "submissions"] {
-        let links = |page| attributes(page, &format!("#{list} a"), "href");
+        let links = |page| attribute_values(page, &format!("#{list} a"), "href");
         assert!(!links(&before).is_empty() && links(&before) == links(&after), "{list}");
     }
     let statuses = "2 graded, 1 does not build, 1 no submission";
-    assert!(words(&after).contains(&format!("under review\n{statuses}")));
-    assert!(words(&after).contains("bob\nreview, does not build"));
+    assert!(visible_text(&after).contains(&format!("under review\n{statuses}")));
+    assert!(visible_text(&after).contains("bob\nreview, does not build"));
     let options = reports::terminal::Options { width: 80, color: false };
     let closing = format!("under review: {statuses}\nscores 0/8.25/33");
     assert!(reports::class::to_text(&held, options).contains(&closing));
@@ -193,7 +209,7 @@ fn rows_under_review_are_counted() {
 
 #[test]
 fn each_failure_of_a_flaky_test_is_told_once() {
-    let words = words(&render(&flaky()));
+    let words = visible_text(&render(&flaky_report()));
     let many = |text: &str| words.matches(text).count();
     assert_eq!(many("index out of bounds: the len is 5 but the index is 6"), 1);
     assert_eq!(many("50 of 50 runs passed, 1 warning"), 1);
@@ -205,8 +221,8 @@ fn each_failure_of_a_flaky_test_is_told_once() {
 #[test]
 fn a_large_report_stays_small() {
     let mut report = {
-        let runs = (0..1000).map(|iteration| passed(0, iteration));
-        fixtures::report(vec![part2(1)], 1000, runs, false)
+        let runs = (0..1000).map(|iteration| passed_run(0, iteration));
+        fixtures::build_report(vec![part2_suite(1)], 1000, runs, false)
     };
     let suite = &mut report.suites[0];
     let test = suite.tests[0].clone();
@@ -219,8 +235,8 @@ fn a_large_report_stays_small() {
 fn timelines_have_room_or_a_reason() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    std::fs::write(&file, Timeline::of(&traces::story(3)).to_bytes()).unwrap();
-    let mut report = flaky();
+    std::fs::write(&file, Timeline::of(&traces::sample_trace(3)).to_bytes()).unwrap();
+    let mut report = flaky_report();
     let tests = report.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     let mut failures = tests.flat_map(|test| &mut test.failures);
     let first = failures.next().unwrap();
@@ -234,14 +250,16 @@ fn timelines_have_room_or_a_reason() {
         Some(ComparedRun { seed: Seed(7), timeline: Some(passed) });
     let page = html::render(&report, &Timelines::read(&report));
     assert_eq!(page.matches("data-payload=").count(), 3);
-    assert!(words(&page).contains(&format!("No timeline: the timeline {gone} cannot be read: ")));
+    assert!(
+        visible_text(&page).contains(&format!("No timeline: the timeline {gone} cannot be read: "))
+    );
 }
 
 #[test]
 fn policy_and_page_agree() {
-    let class = classes::sample();
-    let class = html::class::render(&class, &classes::survey(&class));
-    for page in [render(&flaky()), html::audit::render(&audits::large()), class] {
+    let class = classes::sample_class();
+    let class = html::class::render(&class, &classes::sample_survey(&class));
+    for page in [render(&flaky_report()), html::audit::render(&audits::large_audit()), class] {
         let parsed = Html::parse_document(&page);
         let meta = selector("meta[http-equiv='Content-Security-Policy']");
         let policy = parsed.select(&meta).next().unwrap().attr("content").unwrap();
@@ -254,35 +272,36 @@ fn policy_and_page_agree() {
 
 #[test]
 fn all_that_an_audit_says() {
-    assert_snapshot!(words(&html::audit::render(&audits::large())));
+    assert_snapshot!(visible_text(&html::audit::render(&audits::large_audit())));
 }
 
 #[test]
 fn whatever_an_audit_links_to_is_there_once() {
-    let page = Html::parse_document(&html::audit::render(&audits::large()));
+    let page = Html::parse_document(&html::audit::render(&audits::large_audit()));
     let everything = selector("[id]");
-    let ids: Vec<&str> = page.select(&everything).filter_map(|of| of.attr("id")).collect();
-    let there = |id: &str| ids.iter().filter(|known| **known == id).count();
+    let ids: Vec<&str> =
+        page.select(&everything).filter_map(|element| element.attr("id")).collect();
+    let count_id = |id: &str| ids.iter().filter(|candidate| **candidate == id).count();
     let rows = selector("tr[data-item]");
     let rows: Vec<&str> = page.select(&rows).filter_map(|row| row.attr("data-item")).collect();
-    assert_eq!(rows.len(), audits::large().bugs.len());
+    assert_eq!(rows.len(), audits::large_audit().bugs.len());
     let links = selector("a[href^='#']");
     let links: Vec<String> = page
         .select(&links)
         .filter_map(|link| Some(link.attr("href")?.strip_prefix('#')?.replace("%2F", "/")))
         .collect();
     for id in rows.into_iter().chain(links.iter().map(String::as_str)) {
-        assert_eq!(there(id), 1, "{id}");
+        assert_eq!(count_id(id), 1, "{id}");
     }
 }
 
-/// An audit in which everything that others have a say in is this text.
-fn audit_saying(text: &str) -> Audit {
-    let mut audit = audits::large();
+/// Returns an audit with `text` in all of its untrusted fields.
+fn audit_with_untrusted_text(text: &str) -> Audit {
+    let mut audit = audits::large_audit();
     for bug in &mut audit.bugs {
         let about = &mut bug.about;
-        for said in [&mut about.title, &mut about.breaks, &mut about.origin, &mut about.name] {
-            text.clone_into(said);
+        for field in [&mut about.title, &mut about.breaks, &mut about.origin, &mut about.name] {
+            text.clone_into(field);
         }
         about.note = Some(text.to_owned());
         bug.reason = Some(text.to_owned());
@@ -295,8 +314,8 @@ fn audit_saying(text: &str) -> Audit {
     }
     for variant in &mut audit.variants {
         let about = &mut variant.about;
-        for said in [&mut about.title, &mut about.differs, &mut about.name] {
-            text.clone_into(said);
+        for field in [&mut about.title, &mut about.differs, &mut about.name] {
+            text.clone_into(field);
         }
         about.note = Some(text.to_owned());
         variant.reason = Some(text.to_owned());
@@ -313,12 +332,12 @@ fn audit_saying(text: &str) -> Audit {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(16, 32)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(16, 32)))]
 
     #[test]
     fn no_text_becomes_more_than_text(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
         let with = |text: &str| {
-            let mut report = flaky();
+            let mut report = flaky_report();
             report.submission.name = text.to_owned();
             report.notes.push(text.to_owned());
             for test in report.suites.iter_mut().flat_map(|suite| &mut suite.tests) {
@@ -331,7 +350,7 @@ proptest! {
                     failure.location = Some(text.to_owned());
                 }
             }
-            skeleton(&render(&report))
+            element_structure(&render(&report))
         };
         prop_assert_eq!(with(&text), with("harmless"));
     }
@@ -341,7 +360,7 @@ proptest! {
         let page = |text: &str| {
             let story = &[text.to_owned()];
             let run = Run { title: text, outcome: text, passed: false, replay: text, story };
-            skeleton(&html::run(&run, &Timeline::of(&traces::story(3))))
+            element_structure(&html::run(&run, &Timeline::of(&traces::sample_trace(3))))
         };
         prop_assert_eq!(page(&text), page("harmless"));
     }
@@ -349,22 +368,22 @@ proptest! {
     #[test]
     fn nor_in_the_page_of_a_class(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
         let page = |text: &str| {
-            let mut class = classes::sample();
+            let mut class = classes::sample_class();
             for row in &mut class.submissions {
-                for said in [&mut row.id, &mut row.reports] {
-                    text.clone_into(said);
+                for field in [&mut row.id, &mut row.reports] {
+                    text.clone_into(field);
                 }
                 row.name = Some(text.to_owned());
                 row.reason = Some(text.to_owned());
                 row.questions = vec![classes::question(text, Topic::Upload, &[text])];
                 row.questions[0].files = vec![text.to_owned()];
             }
-            let mut survey = classes::survey(&class);
+            let mut survey = classes::sample_survey(&class);
             for common in survey.tests.iter_mut().chain(&mut survey.failures) {
                 text.clone_into(&mut common.what);
                 text.clone_into(&mut common.note);
             }
-            skeleton(&html::class::render(&class, &survey))
+            element_structure(&html::class::render(&class, &survey))
         };
         prop_assert_eq!(page(&text), page("harmless"));
     }
@@ -372,7 +391,9 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn nor_in_the_page_of_an_audit(text in "[<>&\"'/`{}%#=a-z \\x00-\\x1f]{1,60}|\\PC{1,40}") {
-        let page = |text: &str| skeleton(&html::audit::render(&audit_saying(text)));
+        let page = |text: &str| {
+            element_structure(&html::audit::render(&audit_with_untrusted_text(text)))
+        };
         prop_assert_eq!(page(&text), page("harmless"));
     }
 }

@@ -1,13 +1,14 @@
-//! The JSON report: its schema, its layout, and reading it back.
+//! Tests the schema and the layout of the JSON report, and parsing it back.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::fixtures::{
-    all_pass, error, failed, flaky, killed, limited, panic, part2, passed, read, report, sandbox,
-    unsafe_and_slow, violation, watched,
+    build_report, failed_run, flaky_report, internal_error_run, killed_run, panic_failure,
+    part2_suite, passed_run, passing_report, safety_violation, sandbox, style_report,
+    suite_with_time_limit, unsafe_and_slow_report, with_property,
 };
-use crate::schemas::{self, faults};
+use crate::schemas::{self, schema_errors};
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use protocol::{Clock, Policy};
@@ -15,55 +16,61 @@ use reports::part::Part;
 use reports::{Report, RunOutcome, Seed, json};
 use serde_json::{Value, json};
 
-fn schema() -> jsonschema::Validator {
-    schemas::schema(include_str!("../schema/report-1.schema.json"))
+fn report_schema() -> jsonschema::Validator {
+    schemas::load_schema(include_str!("../schema/report-1.schema.json"))
 }
 
-fn value(report: &Report) -> Value {
+fn to_json_value(report: &Report) -> Value {
     serde_json::from_str(&json::render(report)).unwrap()
 }
 
-fn file(name: &str, contents: &str) -> (tempfile::TempDir, PathBuf) {
+fn write_temp_file(name: &str, contents: &str) -> (tempfile::TempDir, PathBuf) {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
     fs::write(&path, contents).unwrap();
     (folder, path)
 }
 
-/// The message of reading `contents` as a report, without the folder.
+/// Reads `contents` as a report file, and returns the error message with the temporary folder's
+/// path removed.
 fn read_error(contents: &str) -> String {
-    let (folder, path) = file("report.json", contents);
+    let (folder, path) = write_temp_file("report.json", contents);
     let message = Report::read(&path).unwrap_err().to_string();
     message.replace(&format!("{}/", folder.path().display()), "")
 }
 
 #[test]
 fn layout_is_stable() {
-    let runs = [passed(0, 0), failed(0, 1, panic()), killed(0, 2), error(0, 3)];
-    assert_snapshot!(json::render(&report(vec![part2(2)], 4, runs, true)));
+    let runs = [
+        passed_run(0, 0),
+        failed_run(0, 1, panic_failure()),
+        killed_run(0, 2),
+        internal_error_run(0, 3),
+    ];
+    assert_snapshot!(json::render(&build_report(vec![part2_suite(2)], 4, runs, true)));
 }
 
 #[test]
 fn what_is_written_obeys_the_schema() {
-    let schema = schema();
-    let mut real = all_pass();
+    let schema = report_schema();
+    let mut real = passing_report();
     (real.clock, real.policy) = (Clock::Real, None);
-    let mut fifo = all_pass();
+    let mut fifo = passing_report();
     fifo.policy = Some(Policy::Fifo);
-    let mut pct = flaky();
+    let mut pct = flaky_report();
     pct.policy = Some(Policy::Pct { depth: 3, length: 100_000 });
-    let mut reference = flaky();
+    let mut reference = flaky_report();
     (reference.submission.path, reference.logs) = (None, None);
-    let mut empty = part2(3);
+    let mut empty = part2_suite(3);
     empty.implemented = false;
-    let empty = report(vec![empty], 50, [], true);
-    let mut confined = all_pass();
+    let empty = build_report(vec![empty], 50, [], true);
+    let mut confined = passing_report();
     confined.sandbox = Some(sandbox("require", [None; 3]));
     let all = [
-        flaky(),
-        all_pass(),
-        unsafe_and_slow(),
-        read(),
+        flaky_report(),
+        passing_report(),
+        unsafe_and_slow_report(),
+        style_report(),
         real,
         fifo,
         pct,
@@ -72,21 +79,22 @@ fn what_is_written_obeys_the_schema() {
         confined,
     ];
     for report in all {
-        assert_eq!(faults(&schema, &value(&report)), [""; 0]);
+        assert_eq!(schema_errors(&schema, &to_json_value(&report)), [""; 0]);
     }
 }
 
 #[test]
 fn the_schema_knows_every_field_and_requires_it() {
-    // Except those that the first release did not write: its reports must stay valid.
-    let later = ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output"];
-    let schema = schema();
-    let mut in_part = flaky();
+    // These fields are optional, because the first release did not write them and its reports must
+    // stay valid.
+    let optional_fields = ["not_run", "absent", "warned_seed", "passed_run", "other_run", "output"];
+    let schema = report_schema();
+    let mut in_part = flaky_report();
     in_part.sandbox = Some(sandbox("auto", [Some("this kernel has no landlock"), None, None]));
-    let (flaky, watched) = (value(&in_part), value(&unsafe_and_slow()));
+    let (flaky, watched) = (to_json_value(&in_part), to_json_value(&unsafe_and_slow_report()));
     let mut objects = 0;
-    let places =
-        [&flaky, &watched].map(|json| pointers(json).into_iter().map(move |at| (json, at)));
+    let places = [&flaky, &watched]
+        .map(|json| json_pointers(json).into_iter().map(move |pointer| (json, pointer)));
     for (json, pointer) in places.into_iter().flatten() {
         let Value::Object(fields) = json.pointer(&pointer).unwrap() else {
             continue;
@@ -98,16 +106,17 @@ fn the_schema_knows_every_field_and_requires_it() {
         for field in fields.keys().filter(|_| !pointer.ends_with("/limits")) {
             let mut less = json.clone();
             less.pointer_mut(&pointer).unwrap().as_object_mut().unwrap().remove(field);
-            let is_optional = later.contains(&field.as_str());
+            let is_optional = optional_fields.contains(&field.as_str());
             assert_eq!(schema.is_valid(&less), is_optional, "{pointer} without {field}");
         }
     }
     assert!(objects > 20, "only {objects} objects were looked at");
 }
 
-/// Where there is an object or a list in `json`, of each list only the first elements.
-fn pointers(json: &Value) -> Vec<String> {
-    let mut found = vec![String::new()];
+/// Returns the JSON pointers of all values in `json`, including the root. Only the first three
+/// elements of each array are visited.
+fn json_pointers(json: &Value) -> Vec<String> {
+    let mut pointers = vec![String::new()];
     let children: Vec<(String, &Value)> = match json {
         Value::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), field)).collect(),
         Value::Array(items) => {
@@ -116,32 +125,32 @@ fn pointers(json: &Value) -> Vec<String> {
         _ => Vec::new(),
     };
     for (name, child) in children {
-        found.extend(pointers(child).into_iter().map(|rest| format!("/{name}{rest}")));
+        pointers.extend(json_pointers(child).into_iter().map(|rest| format!("/{name}{rest}")));
     }
-    found
+    pointers
 }
 
 #[test]
 fn seeds_keep_all_their_bits() {
-    let mut report = all_pass();
+    let mut report = passing_report();
     report.seed = Seed(u64::MAX);
-    assert_eq!(value(&report)["seed"], "18446744073709551615");
-    let (_folder, path) = file("r.json", &json::render(&report));
+    assert_eq!(to_json_value(&report)["seed"], "18446744073709551615");
+    let (_folder, path) = write_temp_file("r.json", &json::render(&report));
     assert_eq!(Report::read(&path).unwrap().seed, Seed(u64::MAX));
 }
 
 #[test]
 fn reads_a_report_with_fields_of_a_later_release() {
-    let mut json = value(&flaky());
+    let mut json = to_json_value(&flaky_report());
     json["novelty"] = json!({ "a": 1 });
     json["suites"][0]["tests"][0]["novelty"] = json!(2);
-    let (_folder, path) = file("r.json", &json.to_string());
-    assert_eq!(Report::read(&path).unwrap(), flaky());
+    let (_folder, path) = write_temp_file("r.json", &json.to_string());
+    assert_eq!(Report::read(&path).unwrap(), flaky_report());
 }
 
 #[test]
 fn reads_a_report_of_a_release_before_properties_and_iterations() {
-    let mut json = value(&flaky());
+    let mut json = to_json_value(&flaky_report());
     json.as_object_mut().unwrap().remove("iterations");
     json["suites"][0].as_object_mut().unwrap().remove("reads");
     let tests = json["suites"][0]["tests"].as_array_mut().unwrap();
@@ -151,13 +160,13 @@ fn reads_a_report_of_a_release_before_properties_and_iterations() {
             failure.as_object_mut().unwrap().remove("property");
         }
     }
-    let (_folder, path) = file("r.json", &json.to_string());
-    assert_eq!(Report::read(&path).unwrap(), flaky());
+    let (_folder, path) = write_temp_file("r.json", &json.to_string());
+    assert_eq!(Report::read(&path).unwrap(), flaky_report());
 }
 
 #[test]
 fn a_look_at_the_sources_is_one_run_without_what_only_runs_have() {
-    let report = value(&read());
+    let report = to_json_value(&style_report());
     let style = &report["suites"][1];
     assert_eq!((&style["reads"], &style["slow"]), (&json!(true), &json!(false)));
     assert_eq!(style["iteration_s"], Value::Null);
@@ -173,13 +182,13 @@ fn a_look_at_the_sources_is_one_run_without_what_only_runs_have() {
     }
     let verdicts = style["tests"].as_array().unwrap().iter().map(|test| &test["verdict"]);
     assert_eq!(verdicts.collect::<Vec<_>>(), ["pass", "fail", "undetermined"]);
-    let (_folder, path) = file("r.json", &report.to_string());
-    assert_eq!(Report::read(&path).unwrap(), read());
+    let (_folder, path) = write_temp_file("r.json", &report.to_string());
+    assert_eq!(Report::read(&path).unwrap(), style_report());
 }
 
 #[test]
 fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
-    let mut json = value(&unsafe_and_slow());
+    let mut json = to_json_value(&unsafe_and_slow_report());
     json["suites"][0]["tests"][0]["properties"][7]["standing"] = json!("held");
     assert_snapshot!(
         read_error(&json.to_string()),
@@ -190,7 +199,7 @@ fn a_property_that_was_not_observed_cannot_be_written_in_as_held() {
 
 #[test]
 fn says_what_is_wrong_with_a_file() {
-    let text = json::render(&all_pass());
+    let text = json::render(&passing_report());
     assert_eq!(
         read_error(&text[..text.len() / 2]).split(" (").next().unwrap(),
         "report.json is not a report: it is not JSON"
@@ -226,7 +235,7 @@ fn says_what_is_wrong_with_a_file() {
 #[test]
 fn refuses_figures_that_cannot_be() {
     let broken = |pointer: &str, figure: Value| {
-        let mut json = value(&flaky());
+        let mut json = to_json_value(&flaky_report());
         *json.pointer_mut(pointer).unwrap() = figure;
         read_error(&json.to_string())
     };
@@ -249,35 +258,39 @@ fn names_a_file_that_is_not_there() {
 #[test]
 fn a_device_without_an_end_is_no_report() {
     let device = Path::new("/dev/zero");
-    let why = Report::read(device).unwrap_err().to_string();
-    assert_eq!(why, "the report /dev/zero is not a regular file");
-    let why = Part::open(device).unwrap_err().to_string();
-    assert_eq!(why, "/dev/zero is not a regular file");
+    let message = Report::read(device).unwrap_err().to_string();
+    assert_eq!(message, "the report /dev/zero is not a regular file");
+    let message = Part::open(device).unwrap_err().to_string();
+    assert_eq!(message, "/dev/zero is not a regular file");
 }
 
-/// Any run of the first two tests, with figures that a broken harness might send.
-fn outcome() -> impl Strategy<Value = RunOutcome> {
+/// Generates an arbitrary run of one of the first two tests, including invalid measurements that a
+/// faulty harness might send.
+fn arbitrary_run() -> impl Strategy<Value = RunOutcome> {
     let figures = (any::<f64>(), 0.0..1e4_f64, any::<u64>(), any::<u64>());
     let text = "\\PC{0,40}";
     (0..2_usize, 0..100_000_u64, 0..7_u8, figures, text).prop_map(
-        |(test, iteration, shape, (odd, seconds, rpcs, bytes), text)| {
+        |(test, iteration, shape, (virtual_s, seconds, rpcs, bytes), text)| {
             let mut run = match shape {
-                0 => passed(test, iteration),
-                1 => failed(test, iteration, panic()),
-                2 => killed(test, iteration),
-                3 => error(test, iteration),
-                4 => failed(test, iteration, violation(&text, iteration)),
-                5 => {
-                    watched(passed(test, iteration), &text, rpcs, (rpcs % 2 == 0).then_some(&text))
-                }
-                _ => RunOutcome { record: None, ..passed(test, iteration) },
+                0 => passed_run(test, iteration),
+                1 => failed_run(test, iteration, panic_failure()),
+                2 => killed_run(test, iteration),
+                3 => internal_error_run(test, iteration),
+                4 => failed_run(test, iteration, safety_violation(&text, iteration)),
+                5 => with_property(
+                    passed_run(test, iteration),
+                    &text,
+                    rpcs,
+                    (rpcs % 2 == 0).then_some(&text),
+                ),
+                _ => RunOutcome { record: None, ..passed_run(test, iteration) },
             };
             if let Some(failure) = &mut run.failure {
                 failure.message.clone_from(&text);
                 failure.location = (iteration % 2 == 0).then_some(text);
             }
             if let Some(record) = &mut run.record {
-                (record.virtual_s, record.cpu_s) = (odd, seconds);
+                (record.virtual_s, record.cpu_s) = (virtual_s, seconds);
                 (record.rpcs, record.bytes) = (rpcs, bytes);
             }
             run
@@ -286,16 +299,16 @@ fn outcome() -> impl Strategy<Value = RunOutcome> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(32, 64)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(32, 64)))]
 
     #[test]
     fn any_report_obeys_the_schema_and_is_read_back_as_it_was(
-        runs in prop::collection::vec(outcome(), 0..80),
+        runs in prop::collection::vec(arbitrary_run(), 0..80),
         interrupted: bool,
     ) {
-        let report = report(vec![limited(2, 9.0)], 80, runs, interrupted);
-        prop_assert_eq!(faults(&schema(), &value(&report)), [""; 0]);
-        let (_folder, path) = file("r.json", &json::render(&report));
+        let report = build_report(vec![suite_with_time_limit(2, 9.0)], 80, runs, interrupted);
+        prop_assert_eq!(schema_errors(&report_schema(), &to_json_value(&report)), [""; 0]);
+        let (_folder, path) = write_temp_file("r.json", &json::render(&report));
         prop_assert_eq!(Report::read(&path).unwrap(), report);
     }
 }

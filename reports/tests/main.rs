@@ -1,5 +1,5 @@
-//! Reports as people and programs read them. These tests are one program, which links once; those
-//! that need a browser or other readers are `browser.rs` and `readers.rs`.
+//! Integration tests of the report formats. The tests share one binary, so that they are linked
+//! only once. Tests that need a browser or an external parser are in `browser.rs` and `readers.rs`.
 
 mod audit;
 mod audits;

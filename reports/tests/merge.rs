@@ -1,12 +1,14 @@
-//! A session in parts: the report on all of them is the one that a single machine would have
-//! written.
+//! Tests merging the part files of a sharded session. The merged report must equal the report that
+//! a single machine would have written.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use crate::fixtures::{disagreement, failed, killed, panic, part2, passed, session};
+use crate::fixtures::{
+    disagreement_failure, failed_run, killed_run, panic_failure, part2_suite, passed_run, session,
+};
 use proptest::prelude::*;
 use protocol::SuiteInfo;
 use reports::merge::{Merged, Parts};
@@ -15,59 +17,61 @@ use reports::part::{End, Head, Line, PartError, PartWriter, Plan, SCHEMA};
 use reports::{Aggregate, RunOutcome, Session, Shard};
 use tempfile::TempDir;
 
-const TESTS: usize = 3;
+const TEST_COUNT: usize = 3;
 
-fn merge_sessions() -> Session {
+fn session_without_logs() -> Session {
     Session { logs: None, ..session() }
 }
 
-fn head(shard: Shard) -> Head {
-    Head { schema: SCHEMA.to_owned(), shard, session: merge_sessions() }
+fn part_header(shard: Shard) -> Head {
+    Head { schema: SCHEMA.to_owned(), shard, session: session_without_logs() }
 }
 
 fn plan(count: u64) -> Plan {
     let made_with = BTreeMap::from([("the toolkit".to_owned(), "1".to_owned())]);
-    Plan { suites: vec![part2(TESTS)], count, is_named: false, made_with }
+    Plan { suites: vec![part2_suite(TEST_COUNT)], count, is_named: false, made_with }
 }
 
-/// Run `iteration` of a test, ended in one of four ways.
-fn run(test: usize, iteration: u64, way: u8) -> RunOutcome {
-    let run = match way {
-        0 => failed(test, iteration, disagreement(iteration)),
-        1 => failed(test, iteration, panic()),
-        2 => killed(test, iteration),
-        _ => passed(test, iteration),
+/// Returns a run of `test` in `iteration`. `ending` selects a failed check (0), a panic (1), a
+/// killed process (2) or a pass (any other value).
+fn make_run(test: usize, iteration: u64, ending: u8) -> RunOutcome {
+    let run = match ending {
+        0 => failed_run(test, iteration, disagreement_failure(iteration)),
+        1 => failed_run(test, iteration, panic_failure()),
+        2 => killed_run(test, iteration),
+        _ => passed_run(test, iteration),
     };
     RunOutcome { log: None, ..run }
 }
 
-/// The report on `runs` of a session of `count` runs of each test, and of a shard of it.
-fn report(runs: &[RunOutcome], count: u64, shard: Shard) -> Report {
-    let mut aggregate = Aggregate::new(vec![part2(TESTS)], count);
-    let suite: SuiteInfo = part2(TESTS);
-    for (place, test) in suite.tests.iter().enumerate() {
-        aggregate.plan(&test.id, shard.runs(place, count));
+/// Builds the report of `shard` from `runs`, for a session that plans `count` runs of each test.
+fn shard_report(runs: &[RunOutcome], count: u64, shard: Shard) -> Report {
+    let mut aggregate = Aggregate::new(vec![part2_suite(TEST_COUNT)], count);
+    let suite: SuiteInfo = part2_suite(TEST_COUNT);
+    for (test_index, test) in suite.tests.iter().enumerate() {
+        aggregate.plan(&test.id, shard.runs(test_index, count));
     }
     for run in runs {
         aggregate.record(run);
     }
-    aggregate.report(&merge_sessions(), std::time::Duration::from_secs(2), false)
+    aggregate.report(&session_without_logs(), std::time::Duration::from_secs(2), false)
 }
 
-/// Writes the part of `shard` with those of `runs` that it has.
-fn write(folder: &Path, shard: Shard, runs: &[RunOutcome], count: u64) -> PathBuf {
+/// Writes the part file of `shard` into `folder`, and returns its path. The file contains only the
+/// runs that belong to the shard.
+fn write_part(folder: &Path, shard: Shard, runs: &[RunOutcome], count: u64) -> PathBuf {
     let path = folder.join(format!("part-{}-of-{}.jsonl", shard.number(), shard.of()));
-    let writer = PartWriter::create(&path, &head(shard), &plan(count)).expect("a file");
-    let ids: Vec<String> = part2(TESTS).tests.into_iter().map(|test| test.id).collect();
-    let is_ours = |run: &&RunOutcome| {
-        let place = ids.iter().position(|id| *id == run.test).expect("a test of the plan");
-        shard.has(place, run.iteration)
+    let writer = PartWriter::create(&path, &part_header(shard), &plan(count)).expect("a file");
+    let ids: Vec<String> = part2_suite(TEST_COUNT).tests.into_iter().map(|test| test.id).collect();
+    let is_in_shard = |run: &&RunOutcome| {
+        let test_index = ids.iter().position(|id| *id == run.test).expect("a test of the plan");
+        shard.has(test_index, run.iteration)
     };
-    let own: Vec<RunOutcome> = runs.iter().filter(is_ours).cloned().collect();
-    for run in &own {
+    let shard_runs: Vec<RunOutcome> = runs.iter().filter(is_in_shard).cloned().collect();
+    for run in &shard_runs {
         writer.add(Line::Run(Box::new(run.clone()))).expect("written");
     }
-    writer.add(Line::End(End::of(&report(&own, count, shard)))).expect("written");
+    writer.add(Line::End(End::of(&shard_report(&shard_runs, count, shard)))).expect("written");
     path
 }
 
@@ -75,13 +79,14 @@ fn merge(parts: &[PathBuf]) -> Result<Merged, PartError> {
     Parts::open(&parts[0], &parts[1..])?.merge()
 }
 
-/// Three runs of each test in two parts.
-fn two_parts() -> (TempDir, [PathBuf; 2]) {
+/// Writes the part files of a session with two shards and three passing runs of each test.
+fn write_two_parts() -> (TempDir, [PathBuf; 2]) {
     let folder = tempfile::tempdir().expect("a folder");
-    let runs: Vec<RunOutcome> =
-        (0..3).flat_map(|iteration| (0..TESTS).map(move |test| run(test, iteration, 3))).collect();
-    let parts =
-        ["1/2", "2/2"].map(|shard| write(folder.path(), shard.parse().expect("a shard"), &runs, 3));
+    let runs: Vec<RunOutcome> = (0..3)
+        .flat_map(|iteration| (0..TEST_COUNT).map(move |test| make_run(test, iteration, 3)))
+        .collect();
+    let parts = ["1/2", "2/2"]
+        .map(|shard| write_part(folder.path(), shard.parse().expect("a shard"), &runs, 3));
     (folder, parts)
 }
 
@@ -90,30 +95,30 @@ proptest! {
 
     #[test]
     fn the_parts_give_the_report_on_the_whole(
-        of in 1..6_u64,
+        shard_count in 1..6_u64,
         ways in prop::collection::vec(prop::array::uniform3(0..8_u8), 1..12),
         order in any::<prop::sample::Index>(),
     ) {
-        let each = |(iteration, ways): (usize, &[u8; TESTS])| {
+        let each = |(iteration, ways): (usize, &[u8; TEST_COUNT])| {
             let ways = *ways;
-            (0..TESTS).map(move |test| run(test, iteration as u64, ways[test]))
+            (0..TEST_COUNT).map(move |test| make_run(test, iteration as u64, ways[test]))
         };
         let runs: Vec<RunOutcome> = ways.iter().enumerate().flat_map(each).collect();
         let count = ways.len() as u64;
         let folder = tempfile::tempdir().expect("a folder");
-        let first: Shard = format!("1/{of}").parse().expect("a shard");
+        let first: Shard = format!("1/{shard_count}").parse().expect("a shard");
         let mut parts: Vec<PathBuf> =
-            first.siblings().map(|shard| write(folder.path(), shard, &runs, count)).collect();
-        parts.rotate_left(order.index(of as usize));
+            first.siblings().map(|shard| write_part(folder.path(), shard, &runs, count)).collect();
+        parts.rotate_left(order.index(shard_count as usize));
         let merged = merge(&parts).expect("merged");
         prop_assert_eq!(merged.unfinished, []);
-        prop_assert_eq!(merged.report, report(&runs, count, Shard::ALL));
+        prop_assert_eq!(merged.report, shard_report(&runs, count, Shard::ALL));
     }
 }
 
 #[test]
 fn what_a_killed_shard_has_made_counts() {
-    let (_folder, parts) = two_parts();
+    let (_folder, parts) = write_two_parts();
     let text = fs::read_to_string(&parts[1]).expect("a part");
     let cut = text.trim_end().rfind('\n').expect("more than a line") - 5;
     fs::write(&parts[1], &text[..cut]).expect("cut off");
@@ -125,19 +130,19 @@ fn what_a_killed_shard_has_made_counts() {
 
 #[test]
 fn what_does_not_belong_together_is_refused() {
-    let (folder, parts) = two_parts();
-    let why = |parts: &[PathBuf]| merge(parts).expect_err("refused").to_string();
-    assert!(why(&[parts[0].clone(), parts[0].clone()]).contains("has shard 1/2, which"));
+    let (folder, parts) = write_two_parts();
+    let merge_error = |parts: &[PathBuf]| merge(parts).expect_err("refused").to_string();
+    assert!(merge_error(&[parts[0].clone(), parts[0].clone()]).contains("has shard 1/2, which"));
 
     let other = folder.path().join("other.jsonl");
-    let mut head = head("2/2".parse().expect("a shard"));
+    let mut head = part_header("2/2".parse().expect("a shard"));
     let (same, mut limited) = (plan(3), plan(3));
     limited.suites[0].tests[0].limits.rpcs = Some(7);
     let mut differs = |seed: u64, plan: &Plan, expected: &str| {
         head.session.seed = seed;
         PartWriter::create(&other, &head, plan).expect("a file");
-        let why = why(&[parts[0].clone(), other.clone()]);
-        assert!(why.ends_with(&format!("was made in another way: {expected}")), "{why}");
+        let message = merge_error(&[parts[0].clone(), other.clone()]);
+        assert!(message.ends_with(&format!("was made in another way: {expected}")), "{message}");
     };
     differs(8, &same, r#"the seed was "8" and is "7""#);
     differs(7, &plan(4), r#"the number of runs was "4" and is "3""#);
@@ -145,17 +150,17 @@ fn what_does_not_belong_together_is_refused() {
 
     head.shard = "2/3".parse().expect("a shard");
     PartWriter::create(&other, &head, &same).expect("a file");
-    let divided = why(&[parts[0].clone(), other.clone()]);
+    let divided = merge_error(&[parts[0].clone(), other.clone()]);
     assert!(divided.ends_with("it is shard 2/3, and there is one of 2"), "{divided}");
 
     fs::write(&other, "{}").expect("written");
-    assert!(why(std::slice::from_ref(&other)).contains("is no part of a session"));
-    assert!(why(&[folder.path().join("none")]).contains("cannot be read"));
+    assert!(merge_error(std::slice::from_ref(&other)).contains("is no part of a session"));
+    assert!(merge_error(&[folder.path().join("none")]).contains("cannot be read"));
 }
 
 #[test]
 fn a_run_counts_once_and_only_where_it_belongs() {
-    let (_folder, parts) = two_parts();
+    let (_folder, parts) = write_two_parts();
     let text = fs::read_to_string(&parts[0]).expect("a part");
     let other = fs::read_to_string(&parts[1]).expect("a part");
     let with = |line: &str| {
@@ -164,8 +169,8 @@ fn a_run_counts_once_and_only_where_it_belongs() {
         writeln!(file, "{}\n{line}", lines[..lines.len() - 1].join("\n")).expect("written");
         merge(&parts).expect_err("refused").to_string()
     };
-    let (own, foreign) = (text.lines().nth(2), other.lines().nth(2));
-    assert!(with(own.expect("a run")).ends_with("was there before"));
+    let (duplicate, foreign) = (text.lines().nth(2), other.lines().nth(2));
+    assert!(with(duplicate.expect("a run")).ends_with("was there before"));
     assert!(with(foreign.expect("a run")).ends_with("belongs to another shard"));
     assert!(with("{\"run\": 7}").contains("is damaged in line"));
 }

@@ -1,6 +1,9 @@
-//! Results of runs for properties that must hold at every moment.
+//! Tests how a report summarizes the checks of a property, such as election safety, over many runs.
 
-use crate::fixtures::{error, failed, killed, panic, part2, passed, report, violation, watched};
+use crate::fixtures::{
+    build_report, failed_run, internal_error_run, killed_run, panic_failure, part2_suite,
+    passed_run, safety_violation, with_property,
+};
 use protocol::{Failure, FailureKind};
 use reports::RunOutcome;
 use reports::model::PropertyReport;
@@ -8,18 +11,18 @@ use reports::verdict::PropertyVerdict;
 
 const PROPERTY: &str = "election safety";
 
-/// The report on the only property, from `runs` of one test.
-fn of(runs: impl IntoIterator<Item = RunOutcome>) -> PropertyReport {
-    let report = report(vec![part2(1)], 50, runs, false);
+/// Builds a report from `runs` of one test, and returns the summary of its only property.
+fn property_report(runs: impl IntoIterator<Item = RunOutcome>) -> PropertyReport {
+    let report = build_report(vec![part2_suite(1)], 50, runs, false);
     let [property] = &report.suites[0].tests[0].properties[..] else { panic!("{report:#?}") };
     property.clone()
 }
 
-fn seen(iteration: u64) -> RunOutcome {
-    watched(passed(0, iteration), PROPERTY, 4, None)
+fn observed_run(iteration: u64) -> RunOutcome {
+    with_property(passed_run(0, iteration), PROPERTY, 4, None)
 }
 
-fn counts(property: &PropertyReport) -> (u64, u64, u64) {
+fn run_counts(property: &PropertyReport) -> (u64, u64, u64) {
     (property.held, property.not_observed, property.violated)
 }
 
@@ -29,19 +32,19 @@ fn reasons(property: &PropertyReport) -> Vec<(&str, u64)> {
 
 #[test]
 fn holds_when_it_was_observed_in_every_run() {
-    let property = of((0..50).map(seen));
-    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Held, (50, 0, 0)));
+    let property = property_report((0..50).map(observed_run));
+    assert_eq!((property.standing, run_counts(&property)), (PropertyVerdict::Held, (50, 0, 0)));
     assert_eq!((property.checks, reasons(&property)), (200, vec![]));
 }
 
 #[test]
 fn never_holds_where_it_was_not_observed() {
-    let unseen = watched(passed(0, 0), PROPERTY, 4, Some("7 messages could not be read"));
-    let idle = watched(passed(0, 0), PROPERTY, 0, None);
+    let unseen = with_property(passed_run(0, 0), PROPERTY, 4, Some("7 messages could not be read"));
+    let idle = with_property(passed_run(0, 0), PROPERTY, 0, None);
     for run in [unseen, idle] {
-        let property = of([run]);
+        let property = property_report([run]);
         assert_eq!(
-            (property.standing, counts(&property)),
+            (property.standing, run_counts(&property)),
             (PropertyVerdict::NotObserved, (0, 1, 0))
         );
         assert_eq!(property.reasons.len(), 1);
@@ -51,24 +54,34 @@ fn never_holds_where_it_was_not_observed() {
 #[test]
 fn holds_in_part_when_some_runs_say_nothing() {
     let unseen = |iteration| {
-        let why = format!("{iteration} messages could not be read");
-        watched(passed(0, iteration), PROPERTY, 1, Some(&why))
+        let reason = format!("{iteration} messages could not be read");
+        with_property(passed_run(0, iteration), PROPERTY, 1, Some(&reason))
     };
-    let silent = [killed(0, 7), passed(0, 8), failed(0, 9, panic())];
-    let property = of((3..7).rev().map(unseen).chain(silent).chain([seen(1), error(0, 2)]));
-    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::HeldInPart, (1, 7, 0)));
+    let silent = [killed_run(0, 7), passed_run(0, 8), failed_run(0, 9, panic_failure())];
+    let property = property_report(
+        (3..7).rev().map(unseen).chain(silent).chain([observed_run(1), internal_error_run(0, 2)]),
+    );
+    assert_eq!(
+        (property.standing, run_counts(&property)),
+        (PropertyVerdict::HeldInPart, (1, 7, 0))
+    );
     let silent = "the run ended before it could report this";
     assert_eq!(reasons(&property), [("3 messages could not be read", 4), (silent, 3)]);
 }
 
 #[test]
 fn holds_in_a_run_that_failed_for_another_reason() {
-    let other = violation("log matching", 1);
-    let runs = [failed(0, 0, panic()), failed(0, 1, other)];
-    let report = report(vec![part2(1)], 2, runs.map(|run| watched(run, PROPERTY, 4, None)), false);
+    let other = safety_violation("log matching", 1);
+    let runs = [failed_run(0, 0, panic_failure()), failed_run(0, 1, other)];
+    let report = build_report(
+        vec![part2_suite(1)],
+        2,
+        runs.map(|run| with_property(run, PROPERTY, 4, None)),
+        false,
+    );
     let properties = &report.suites[0].tests[0].properties;
     let standings: Vec<_> =
-        properties.iter().map(|p| (p.property.as_str(), p.standing, counts(p))).collect();
+        properties.iter().map(|p| (p.property.as_str(), p.standing, run_counts(p))).collect();
     assert_eq!(
         standings,
         [
@@ -80,32 +93,43 @@ fn holds_in_a_run_that_failed_for_another_reason() {
 
 #[test]
 fn is_violated_by_the_failure_that_names_it_whatever_the_record_says() {
-    let run = watched(failed(0, 1, violation(PROPERTY, 1)), PROPERTY, 4, Some("no word"));
-    let property = of([seen(0), run]);
-    assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Violated, (1, 0, 1)));
+    let run = with_property(
+        failed_run(0, 1, safety_violation(PROPERTY, 1)),
+        PROPERTY,
+        4,
+        Some("no word"),
+    );
+    let property = property_report([observed_run(0), run]);
+    assert_eq!((property.standing, run_counts(&property)), (PropertyVerdict::Violated, (1, 0, 1)));
 }
 
-/// A course's demand fails as a check, or for want of progress.
+/// The violation of a course requirement has the failure kind `Check` or `Liveness`, so those kinds
+/// must also mark a property as violated.
 #[test]
 fn is_violated_by_a_failure_of_any_kind_that_names_it() {
     for kind in [FailureKind::Check, FailureKind::Liveness, FailureKind::Safety] {
-        let failure = Failure { kind, ..violation(PROPERTY, 1) };
-        let property = of([watched(failed(0, 0, failure), PROPERTY, 4, None)]);
-        assert_eq!((property.standing, counts(&property)), (PropertyVerdict::Violated, (0, 0, 1)));
+        let failure = Failure { kind, ..safety_violation(PROPERTY, 1) };
+        let property =
+            property_report([with_property(failed_run(0, 0, failure), PROPERTY, 4, None)]);
+        assert_eq!(
+            (property.standing, run_counts(&property)),
+            (PropertyVerdict::Violated, (0, 0, 1))
+        );
     }
 }
 
 #[test]
 fn counts_once_a_run() {
-    let property = of([watched(seen(0), PROPERTY, 2, Some("twice in one record"))]);
-    assert_eq!((counts(&property), property.checks), ((1, 0, 0), 4));
+    let property =
+        property_report([with_property(observed_run(0), PROPERTY, 2, Some("twice in one record"))]);
+    assert_eq!((run_counts(&property), property.checks), ((1, 0, 0), 4));
 }
 
 #[test]
 fn distinct_reasons_without_end_stay_bounded() {
-    let property = of((0..500).map(|iteration| {
-        let why = char::from_u32(0x4e00 + iteration as u32).unwrap().to_string();
-        watched(passed(0, iteration), PROPERTY, 0, Some(&why))
+    let property = property_report((0..500).map(|iteration| {
+        let reason = char::from_u32(0x4e00 + iteration as u32).unwrap().to_string();
+        with_property(passed_run(0, iteration), PROPERTY, 0, Some(&reason))
     }));
     assert_eq!((property.reasons.len(), property.not_observed), (20, 500));
 }
@@ -113,10 +137,10 @@ fn distinct_reasons_without_end_stay_bounded() {
 #[test]
 fn violations_of_different_properties_are_different_failures() {
     let runs = ["election safety", "log matching", "election safety"];
-    let runs = (0..)
-        .zip(runs)
-        .map(|(iteration, property)| failed(0, iteration, violation(property, iteration)));
-    let failures = &report(vec![part2(1)], 3, runs, false).suites[0].tests[0].failures;
+    let runs = (0..).zip(runs).map(|(iteration, property)| {
+        failed_run(0, iteration, safety_violation(property, iteration))
+    });
+    let failures = &build_report(vec![part2_suite(1)], 3, runs, false).suites[0].tests[0].failures;
     let found: Vec<_> = failures.iter().map(|group| (group.title(), group.runs)).collect();
     assert_eq!(
         found,

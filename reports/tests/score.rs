@@ -1,8 +1,8 @@
-//! Points: one story of them, wherever it is told, and nothing of what is hidden in a report for
-//! students.
+//! Tests scoring. Every format must explain the points in the same way, and a report for students
+//! must reveal nothing about hidden tests.
 
-use crate::fixtures::{all_pass, flaky, part2, passed, report};
-use crate::schemas::{obeys, schema};
+use crate::fixtures::{build_report, flaky_report, part2_suite, passed_run, passing_report};
+use crate::schemas::{load_schema, parse_and_validate};
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use reports::counts::SuiteCounts;
@@ -13,52 +13,58 @@ use reports::terminal::Options;
 use reports::visible::without;
 use reports::{Report, html, json, markdown, terminal};
 
-fn marked(mut report: Report, scheme: &Scheme) -> Report {
+fn with_scores(mut report: Report, scheme: &Scheme) -> Report {
     scheme.mark(&mut report);
     report
 }
 
-fn rule(flaky: Flaky) -> Scheme {
+fn scheme_with_flaky_rule(flaky: Flaky) -> Scheme {
     Scheme { flaky, ..Scheme::default() }
 }
 
-/// Three tests, of which each was run once of four times.
-fn cut_short() -> Report {
-    report(vec![part2(3)], 4, [passed(0, 0), passed(1, 0), passed(2, 0)], true)
+/// Returns an interrupted report of three tests. Each test finished only one of its four planned
+/// runs.
+fn interrupted_report() -> Report {
+    build_report(
+        vec![part2_suite(3)],
+        4,
+        [passed_run(0, 0), passed_run(1, 0), passed_run(2, 0)],
+        true,
+    )
 }
 
 #[test]
 fn it_says_why_tests_that_pass_give_no_points() {
-    let told = |report: Report, scheme: &Scheme| story(&marked(report, scheme)).join("\n");
-    assert_snapshot!(told(all_pass(), &Scheme::default()), @"30 of 30 points");
-    assert_snapshot!(told(cut_short(), &Scheme::default()), @"
+    let explain = |report: Report, scheme: &Scheme| story(&with_scores(report, scheme)).join("\n");
+    assert_snapshot!(explain(passing_report(), &Scheme::default()), @"30 of 30 points");
+    assert_snapshot!(explain(interrupted_report(), &Scheme::default()), @"
     0 of 30 points
     3 tests passed and give fewer points or none, because not all runs were made (part2/consensus-no-failure: 1 of 4 runs)
     ");
-    assert_snapshot!(told(flaky(), &Scheme::default()), @"
+    assert_snapshot!(explain(flaky_report(), &Scheme::default()), @"
     10 of 30 points
     1 flaky test gave no points: every run must pass
     ");
-    assert_snapshot!(told(flaky(), &rule(Flaky::Proportional)), @"
+    assert_snapshot!(explain(flaky_report(), &scheme_with_flaky_rule(Flaky::Proportional)), @"
     19.4 of 30 points
     1 flaky test gave fewer points: points are in proportion to the runs that passed
     ");
-    let one_run = report(vec![part2(1)], 1, [passed(0, 0)], false);
-    assert_snapshot!(told(one_run.clone(), &rule(Flaky::AtLeast(5))), @"
+    let one_run = build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false);
+    assert_snapshot!(explain(one_run.clone(), &scheme_with_flaky_rule(Flaky::AtLeast(5))), @"
     10 of 10 points
     at-least 5, but no test has more than 1 run, so all runs must pass
     ");
     let worthless = Scheme { suites: [("part2".to_owned(), 0.0)].into(), ..Scheme::default() };
-    assert_snapshot!(told(one_run, &worthless), @"
+    assert_snapshot!(explain(one_run, &worthless), @"
     0 of 0 points
     1 test passed and is worth no points
     ");
-    assert_eq!(story(&all_pass()), [""; 0]);
+    assert_eq!(story(&passing_report()), [""; 0]);
 }
 
 #[test]
 fn every_format_tells_the_same() {
-    let report = marked(cut_short(), &Scheme::default());
+    let report = with_scores(interrupted_report(), &Scheme::default());
     let lines = story(&report);
     let options = Options { width: 200, color: false };
     let page = html::render(&report, &Timelines::default()).replace("&#x2f;", "/");
@@ -83,8 +89,10 @@ fn every_format_tells_the_same() {
             assert!(text.contains(line), "{format}: {line:?} in {text}");
         }
     }
-    let json =
-        obeys(&schema(include_str!("../schema/report-1.schema.json")), &json::render(&report));
+    let json = parse_and_validate(
+        &load_schema(include_str!("../schema/report-1.schema.json")),
+        &json::render(&report),
+    );
     assert_eq!(json["score"]["of"], 30.0);
     assert_eq!(json["suites"][0]["tests"][0]["score"]["points"], 0.0);
 }
@@ -92,7 +100,7 @@ fn every_format_tells_the_same() {
 #[test]
 fn nothing_tells_of_a_hidden_test() {
     let id = "part2/reconcile-long-logs";
-    let mut full = marked(flaky(), &rule(Flaky::Proportional));
+    let mut full = with_scores(flaky_report(), &scheme_with_flaky_rule(Flaky::Proportional));
     full.notes = vec![format!("{id} was odd"), "plain".into()];
     let tests = full.suites.iter_mut().flat_map(|suite| &mut suite.tests);
     tests.filter(|test| test.id == id).for_each(|test| test.given_up = true);
@@ -106,7 +114,7 @@ fn nothing_tells_of_a_hidden_test() {
     assert_eq!(seen.totals.tests, 2);
     assert_eq!(story(&seen)[0], "10 of 20 points for the tests shown; others give points, too");
     assert_eq!(without(&full, |_| false), full);
-    // Nor of a suite that is hidden as a whole.
+    // A note must also be removed if it mentions a suite whose tests are all hidden.
     full.notes[0] = "part2 runs on the real clock only".to_owned();
     assert_eq!(without(&full, |test| test.starts_with("part2/")).notes, ["plain"]);
 }
@@ -114,7 +122,7 @@ fn nothing_tells_of_a_hidden_test() {
 #[test]
 fn parts_of_a_point_add_up() {
     let scheme = Scheme { suites: [("part2".to_owned(), 10.0)].into(), ..Scheme::default() };
-    let all = marked(all_pass(), &scheme);
+    let all = with_scores(passing_report(), &scheme);
     let seen = without(&all, |test| test == "part2/reconcile-long-logs");
     assert!(story(&seen)[0].starts_with("6.67 of 6.67 points"), "{:?}", story(&seen));
     let sum = Score { points: 0.1 + 0.7 + 0.205, of: 1.005 };
@@ -122,24 +130,25 @@ fn parts_of_a_point_add_up() {
 }
 
 proptest! {
-    /// A report without some tests is one in which they were never run, but for times.
+    /// Removing tests from a report must give the same totals and suites as a session that never
+    /// ran those tests.
     #[test]
     fn sums_are_those_of_what_is_left(keep in 1..3_usize) {
-        let runs = || (0..3).flat_map(|test| (0..4).map(move |run| passed(test, run)));
-        let all = report(vec![part2(3)], 4, runs(), false);
-        let left = report(vec![part2(keep)], 4, runs().take(4 * keep), false);
+        let runs = || (0..3).flat_map(|test| (0..4).map(move |run| passed_run(test, run)));
+        let all = build_report(vec![part2_suite(3)], 4, runs(), false);
+        let left = build_report(vec![part2_suite(keep)], 4, runs().take(4 * keep), false);
         let ids: Vec<String> = left.tests().map(|test| test.id.clone()).collect();
         let seen = without(&all, |test| !ids.iter().any(|id| id == test));
         prop_assert_eq!(&seen.totals, &left.totals);
         prop_assert_eq!(&seen.suites, &left.suites);
     }
 
-    /// More runs that pass never give fewer points, and no test more than it is worth.
+    /// More passing runs never give fewer points, and the points never exceed the maximum.
     #[test]
     #[ignore = "slow"]
     fn points_grow_with_what_passes(passes in 0..8_u64, asked in 1..12_u64) {
         let counts = |passed: u64| {
-            let mut counts = SuiteCounts::of(&all_pass());
+            let mut counts = SuiteCounts::of(&passing_report());
             for test in &mut counts[0].tests {
                 (test.planned, test.runs, test.failed) = (8, 8, 8 - passed);
                 let counts = reports::verdict::Counts {
@@ -152,7 +161,7 @@ proptest! {
             counts
         };
         for flaky in [Flaky::AllOrNothing, Flaky::Proportional, Flaky::AtLeast(asked)] {
-            let score = |passed| rule(flaky).score(&counts(passed));
+            let score = |passed| scheme_with_flaky_rule(flaky).score(&counts(passed));
             let (less, more) = (score(passes), score(passes + 1));
             prop_assert!(less.points <= more.points && more.points <= more.of);
             prop_assert!((score(8).points - 30.0).abs() < 1e-9);

@@ -1,4 +1,5 @@
-//! The short report in a window: one screen, with each cause once.
+//! Tests the short terminal report, which must fit on one screen and show each cause of failure
+//! only once.
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
@@ -9,41 +10,44 @@ use reports::terminal::summary::{self, Layout};
 use reports::terminal::{Options, render};
 use unicode_width::UnicodeWidthStr;
 
-use crate::fixtures::{disagreement, failed, flaky, panic, part2, passed, report, violation};
+use crate::fixtures::{
+    build_report, disagreement_failure, failed_run, flaky_report, panic_failure, part2_suite,
+    passed_run, safety_violation,
+};
 
 const WINDOW: Options = Options { width: 80, color: false };
 
-fn screen(report: &Report, fail_fast: bool) -> String {
+fn render_screen(report: &Report, fail_fast: bool) -> String {
     let mut layout = Layout::default();
     (layout.rows, layout.fail_fast, layout.is_latest) = (Some(23), fail_fast, true);
     summary::fitted(report, WINDOW, &layout)
 }
 
-fn rows(text: &str) -> usize {
+fn count_rows(text: &str) -> usize {
     text.lines().map(|line| line.width().div_ceil(WINDOW.width).max(1)).sum()
 }
 
 #[test]
 fn the_first_failure_ends_with_its_commands() {
-    let runs = [passed(0, 0), failed(1, 0, violation("log matching", 0))];
-    let mut report = report(vec![part2(3)], 50, runs, true);
+    let runs = [passed_run(0, 0), failed_run(1, 0, safety_violation("log matching", 0))];
+    let mut report = build_report(vec![part2_suite(3)], 50, runs, true);
     let not_run = report.tests().last().unwrap().id.clone();
     report.add_note(&format!("not run: {not_run}"), Subject::Tests(vec![not_run]));
-    assert_snapshot!(screen(&report, true));
+    assert_snapshot!(render_screen(&report, true));
 }
 
 #[test]
 fn later_causes_are_shorter() {
-    assert_snapshot!(screen(&flaky(), false));
+    assert_snapshot!(render_screen(&flaky_report(), false));
 }
 
 #[test]
 fn tests_with_one_cause_show_it_once() {
-    let at_one_line = |message: &str| Failure { message: message.to_owned(), ..panic() };
+    let at_one_line = |message: &str| Failure { message: message.to_owned(), ..panic_failure() };
     let runs = ["no entry", "no entry at all", "empty"].into_iter().enumerate();
-    let runs = runs.map(|(test, message)| failed(test, 0, at_one_line(message)));
-    let report = report(vec![part2(3)], 1, runs, false);
-    for text in [screen(&report, false), summary::render(&report, WINDOW, usize::MAX)] {
+    let runs = runs.map(|(test, message)| failed_run(test, 0, at_one_line(message)));
+    let report = build_report(vec![part2_suite(3)], 1, runs, false);
+    for text in [render_screen(&report, false), summary::render(&report, WINDOW, usize::MAX)] {
         assert_eq!(text.matches("src/replication.rs:120").count(), 1, "{text}");
         let (_, others) = text.split_once("also in").unwrap();
         assert!(report.tests().skip(1).all(|test| others.contains(&test.id)), "{text}");
@@ -53,19 +57,26 @@ fn tests_with_one_cause_show_it_once() {
 
 #[test]
 fn one_run_has_no_statistics_and_a_suite_with_a_failure_has_not_passed() {
-    let report = report(vec![part2(2)], 1, [passed(0, 0), failed(1, 0, disagreement(0))], false);
-    for text in [screen(&report, false), screen(&report, true), render(&report, WINDOW)] {
+    let report = build_report(
+        vec![part2_suite(2)],
+        1,
+        [passed_run(0, 0), failed_run(1, 0, disagreement_failure(0))],
+        false,
+    );
+    for text in
+        [render_screen(&report, false), render_screen(&report, true), render(&report, WINDOW)]
+    {
         assert!(!text.contains('%') && !text.contains("passed:"), "{text}");
     }
 }
 
-/// Failures with texts of any length, many lines and few.
-fn failures() -> impl Strategy<Value = Failure> {
+/// Generates failures whose messages and details vary in length and in the number of lines.
+fn arbitrary_failure() -> impl Strategy<Value = Failure> {
     use FailureKind::{Check, Deadlock, Liveness, Panic, Safety};
     let kind = prop::sample::select(vec![Check, Safety, Liveness, Panic, Deadlock]);
     let text = || "[a-z日 ]{1,400}";
     (kind, "[a-z][a-z ]{0,900}", prop::collection::vec(text(), 0..30))
-        .prop_map(|(kind, message, details)| Failure { kind, message, details, ..panic() })
+        .prop_map(|(kind, message, details)| Failure { kind, message, details, ..panic_failure() })
 }
 
 proptest! {
@@ -79,21 +90,21 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn any_failures_fit_one_screen_with_their_commands(
-        failures in prop::collection::vec(failures(), 1..12),
+        failures in prop::collection::vec(arbitrary_failure(), 1..12),
         output in prop::collection::vec("[a-z ]{0,300}", 0..20),
         notes in prop::collection::vec("[a-z ]{1,300}", 0..4),
     ) {
         let runs = failures.into_iter().enumerate().map(|(number, failure)| {
-            let mut run = failed(number % 3, number as u64 / 3, failure);
+            let mut run = failed_run(number % 3, number as u64 / 3, failure);
             run.output.clone_from(&output);
             run
         });
-        let mut report = report(vec![part2(3)], 50, runs, true);
+        let mut report = build_report(vec![part2_suite(3)], 50, runs, true);
         for note in &notes {
             report.add_note(note, Subject::Session);
         }
-        let text = screen(&report, true);
-        prop_assert!(rows(&text) <= 23, "{text}");
+        let text = render_screen(&report, true);
+        prop_assert!(count_rows(&text) <= 23, "{text}");
         let (test, first) = report.replayable().next().unwrap();
         prop_assert!(text.starts_with(&test.id), "{text}");
         for part in [&first.replay, "grader replay --log", "grader replay --html"] {

@@ -1,4 +1,4 @@
-//! The list of sessions as text.
+//! Tests how the list of sessions is rendered in the terminal.
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
@@ -17,7 +17,7 @@ fn row(id: &str, submission: &str, totals: Totals) -> Row {
     }
 }
 
-fn rows() -> Vec<Row> {
+fn sample_rows() -> Vec<Row> {
     let few = Totals { tests: 10, pass: 10, runs: 500, wall_s: 2.154, ..Totals::default() };
     let all = Totals { pass: 4, flaky: 3, fail: 1, not_implemented: 1, undetermined: 1, ..few };
     vec![
@@ -29,7 +29,7 @@ fn rows() -> Vec<Row> {
 
 #[test]
 fn in_80_columns() {
-    assert_snapshot!(render(&rows(), Options { width: 80, color: false }));
+    assert_snapshot!(render(&sample_rows(), Options { width: 80, color: false }));
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn without_any() {
 proptest! {
     #[test]
     fn it_fits_any_window(width in 80_usize..200, text in "\\PC{0,120}|.{0,40}") {
-        let mut rows = rows();
+        let mut rows = sample_rows();
         rows[1].submission.clone_from(&text);
         rows[2].suites.push(text);
         let plain = render(&rows, Options { width, color: false });

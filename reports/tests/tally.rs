@@ -1,28 +1,32 @@
-//! From outcomes to the report: what holds whatever the runs and their order.
+//! Tests how `Aggregate` combines the outcomes of runs into a report, for arbitrary runs in any
+//! order.
 
 use std::time::Duration;
 
 use crate::fixtures::{
-    disagreement, error, failed, killed, limited, panic, part2, passed, read, report, session,
-    violation, watched,
+    build_report, disagreement_failure, failed_run, internal_error_run, killed_run, panic_failure,
+    part2_suite, passed_run, safety_violation, session, style_report, suite_with_time_limit,
+    with_property,
 };
 use proptest::prelude::*;
 use protocol::{Failure, FailureKind, Verdict};
 use reports::model::Spread;
 use reports::{Aggregate, Noted, Report, RunOutcome, Seed, SourceCheck, TestVerdict};
 
-/// A session of one test.
-fn of_one(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
-    report(vec![part2(1)], 50, runs, false)
+/// Builds the report of a session that has a single test.
+fn single_test_report(runs: impl IntoIterator<Item = RunOutcome>) -> Report {
+    build_report(vec![part2_suite(1)], 50, runs, false)
 }
 
-fn message(message: &str) -> Failure {
-    Failure { message: message.to_owned(), details: Vec::new(), ..disagreement(0) }
+fn failure_with_message(message: &str) -> Failure {
+    Failure { message: message.to_owned(), details: Vec::new(), ..disagreement_failure(0) }
 }
 
 #[test]
 fn failures_that_differ_in_numbers_are_one() {
-    let report = of_one((3..=9).map(|iteration| failed(0, iteration, disagreement(iteration))));
+    let report = single_test_report(
+        (3..=9).map(|iteration| failed_run(0, iteration, disagreement_failure(iteration))),
+    );
     let [failure] = &report.suites[0].tests[0].failures[..] else { panic!("{report:#?}") };
     assert_eq!(failure.runs, 7);
     assert_eq!(failure.seeds.len(), 7);
@@ -31,11 +35,11 @@ fn failures_that_differ_in_numbers_are_one() {
 
 #[test]
 fn an_exploration_that_is_stopped_has_not_made_all_its_runs() {
-    let mut suite = part2(1);
+    let mut suite = part2_suite(1);
     suite.kind = protocol::SuiteKind::Explores;
     let test = suite.tests[0].id.clone();
     let mut aggregate = Aggregate::new(vec![suite], 50);
-    aggregate.record(&passed(0, 0));
+    aggregate.record(&passed_run(0, 0));
     let planned = |aggregate: &Aggregate| {
         aggregate.report(&session(), Duration::ZERO, false).suites[0].tests[0].planned
     };
@@ -48,10 +52,12 @@ fn an_exploration_that_is_stopped_has_not_made_all_its_runs() {
 
 #[test]
 fn failures_of_another_kind_or_place_are_others() {
-    let elsewhere = Failure { location: Some("src/log.rs:1:1".to_owned()), ..panic() };
-    let check = Failure { kind: FailureKind::Check, ..panic() };
-    let runs = [panic(), elsewhere, check, panic()];
-    let report = of_one((0..).zip(runs).map(|(iteration, failure)| failed(0, iteration, failure)));
+    let elsewhere = Failure { location: Some("src/log.rs:1:1".to_owned()), ..panic_failure() };
+    let check = Failure { kind: FailureKind::Check, ..panic_failure() };
+    let runs = [panic_failure(), elsewhere, check, panic_failure()];
+    let report = single_test_report(
+        (0..).zip(runs).map(|(iteration, failure)| failed_run(0, iteration, failure)),
+    );
     let runs: Vec<u64> =
         report.suites[0].tests[0].failures.iter().map(|group| group.runs).collect();
     assert_eq!(runs, [2, 1, 1], "the most frequent first");
@@ -59,8 +65,11 @@ fn failures_of_another_kind_or_place_are_others() {
 
 #[test]
 fn keeps_the_seeds_of_the_earliest_runs() {
-    let report = of_one((0..40).rev().map(|iteration| failed(0, iteration, panic())));
-    let earliest: Vec<Seed> = (0..10).map(|iteration| Seed(passed(0, iteration).seed)).collect();
+    let report = single_test_report(
+        (0..40).rev().map(|iteration| failed_run(0, iteration, panic_failure())),
+    );
+    let earliest: Vec<Seed> =
+        (0..10).map(|iteration| Seed(passed_run(0, iteration).seed)).collect();
     let failure = &report.suites[0].tests[0].failures[0];
     assert_eq!(failure.seeds, earliest);
     assert!(failure.replay.ends_with(&format!(" --seed {} --clock sim", earliest[0])));
@@ -69,26 +78,35 @@ fn keeps_the_seeds_of_the_earliest_runs() {
 
 #[test]
 fn says_which_failures_are_new_and_which_logs_to_keep() {
-    let mut aggregate = Aggregate::new(vec![part2(1)], 50);
-    let noted = |passed, new_failure, told| Noted { passed, new_failure, told, overrun: None };
-    assert_eq!(aggregate.record(&passed(0, 0)), noted(true, false, false));
-    assert_eq!(aggregate.record(&failed(0, 5, panic())), noted(false, true, true));
-    assert_eq!(aggregate.record(&failed(0, 6, panic())), noted(false, false, false));
-    assert_eq!(aggregate.record(&failed(0, 3, panic())), noted(false, false, true));
-    assert_eq!(aggregate.record(&failed(0, 4, message("other"))), noted(false, true, true));
+    let mut aggregate = Aggregate::new(vec![part2_suite(1)], 50);
+    let noted = |passed, new_failure, is_representative| Noted {
+        passed,
+        new_failure,
+        told: is_representative,
+        overrun: None,
+    };
+    assert_eq!(aggregate.record(&passed_run(0, 0)), noted(true, false, false));
+    assert_eq!(aggregate.record(&failed_run(0, 5, panic_failure())), noted(false, true, true));
+    assert_eq!(aggregate.record(&failed_run(0, 6, panic_failure())), noted(false, false, false));
+    assert_eq!(aggregate.record(&failed_run(0, 3, panic_failure())), noted(false, false, true));
+    assert_eq!(
+        aggregate.record(&failed_run(0, 4, failure_with_message("other"))),
+        noted(false, true, true)
+    );
     assert_eq!(aggregate.progress("part2/consensus-no-failure"), Some((5, 4)));
 }
 
 #[test]
 fn only_a_record_that_says_so_is_a_pass() {
-    let no_record = RunOutcome { record: None, ..passed(0, 0) };
-    let mut silent = passed(0, 1);
+    let no_record = RunOutcome { record: None, ..passed_run(0, 0) };
+    let mut silent = passed_run(0, 1);
     silent.record.as_mut().unwrap().verdict = Verdict::Fail;
-    let mut two_tongues = passed(0, 2);
-    two_tongues.record.as_mut().unwrap().failure = Some(panic());
-    let over_limit = RunOutcome { failure: Some(message("over the limit")), ..passed(0, 3) };
-    for run in [no_record, silent, two_tongues, over_limit] {
-        let report = of_one([run.clone()]);
+    let mut contradictory = passed_run(0, 2);
+    contradictory.record.as_mut().unwrap().failure = Some(panic_failure());
+    let over_limit =
+        RunOutcome { failure: Some(failure_with_message("over the limit")), ..passed_run(0, 3) };
+    for run in [no_record, silent, contradictory, over_limit] {
+        let report = single_test_report([run.clone()]);
         assert_eq!(report.suites[0].tests[0].verdict, TestVerdict::Fail, "{run:#?}");
         assert_eq!(report.totals.failed_runs, 1);
     }
@@ -96,7 +114,8 @@ fn only_a_record_that_says_so_is_a_pass() {
 
 #[test]
 fn errors_of_ours_are_neither_passed_nor_failed() {
-    let report = of_one((0..5).map(|i| passed(0, i)).chain([error(0, 5)]));
+    let report =
+        single_test_report((0..5).map(|i| passed_run(0, i)).chain([internal_error_run(0, 5)]));
     let test = &report.suites[0].tests[0];
     assert_eq!((test.runs, test.failed, test.errors), (5, 0, 1));
     assert_eq!(test.verdict, TestVerdict::Undetermined);
@@ -106,26 +125,28 @@ fn errors_of_ours_are_neither_passed_nor_failed() {
 
 #[test]
 fn what_the_package_does_not_have_is_not_counted_with_what_is_unwritten() {
-    let mut suite = part2(2);
+    let mut suite = part2_suite(2);
     suite.implemented = false;
-    let totals = report(vec![suite], 50, [], false).totals;
+    let totals = build_report(vec![suite], 50, [], false).totals;
     assert_eq!((totals.tests, totals.not_implemented, totals.undetermined), (0, 0, 0));
     assert_eq!(totals.absent, 2);
-    let missing = Failure { kind: FailureKind::NotImplemented, ..message("no internals") };
-    let totals = of_one([failed(0, 0, missing)]).totals;
+    let missing =
+        Failure { kind: FailureKind::NotImplemented, ..failure_with_message("no internals") };
+    let totals = single_test_report([failed_run(0, 0, missing)]).totals;
     assert_eq!((totals.not_implemented, totals.fail), (1, 0));
 }
 
 #[test]
 fn a_suite_is_slow_by_the_sum_of_its_medians() {
     let iteration = |tests: usize, budget_s| {
-        let mut suite = part2(2);
+        let mut suite = part2_suite(2);
         suite.budget_s = budget_s;
-        let runs = (0..tests).flat_map(|test| (0..3).map(move |i| passed(test, i)));
-        let suite = report(vec![suite], 3, runs, false).suites.remove(0);
+        let runs = (0..tests).flat_map(|test| (0..3).map(move |i| passed_run(test, i)));
+        let suite = build_report(vec![suite], 3, runs, false).suites.remove(0);
         (suite.iteration_s, suite.slow)
     };
-    // Virtual times are 2 s, 2.48 s and 2.74 s, and six times as long.
+    // The simulated times of the first test are 2 s, 2.48 s and 2.74 s. The second test takes six
+    // times as long.
     assert_eq!(iteration(2, 17.0), (Some(17.36), true));
     assert_eq!(iteration(2, 18.0), (Some(17.36), false));
     assert_eq!(iteration(1, 1.0), (None, false), "not before every test was measured");
@@ -134,8 +155,8 @@ fn a_suite_is_slow_by_the_sum_of_its_medians() {
 #[test]
 fn medians_of_very_many_runs_come_from_a_fair_sample() {
     let runs = 20_000;
-    let report = of_one((0..runs).map(|iteration| {
-        let mut run = passed(0, iteration);
+    let report = single_test_report((0..runs).map(|iteration| {
+        let mut run = passed_run(0, iteration);
         run.record.as_mut().unwrap().rpcs = iteration;
         run
     }));
@@ -149,9 +170,9 @@ fn medians_of_very_many_runs_come_from_a_fair_sample() {
 #[test]
 fn distinct_failures_without_end_stay_bounded() {
     let runs = 5_000_u32;
-    let report = of_one((0..runs).map(|i| {
+    let report = single_test_report((0..runs).map(|i| {
         let name = char::from_u32(0x4e00 + i).unwrap();
-        failed(0, i.into(), message(&name.to_string()))
+        failed_run(0, i.into(), failure_with_message(&name.to_string()))
     }));
     let test = &report.suites[0].tests[0];
     assert_eq!(test.failures.len(), reports::groups::GROUP_CAP);
@@ -159,52 +180,54 @@ fn distinct_failures_without_end_stay_bounded() {
     assert_eq!(listed + test.unlisted_failures, u64::from(runs));
 }
 
-/// Runs of two tests: which test, and how it ended.
-fn plan() -> impl Strategy<Value = Vec<RunOutcome>> {
+/// Generates a list of runs of two tests, with a random test and a random outcome for each run.
+fn arbitrary_runs() -> impl Strategy<Value = Vec<RunOutcome>> {
     prop::collection::vec((0..2_usize, 0..12_u8), 0..120).prop_map(|plan| {
         let runs = (0..).zip(plan).map(|(iteration, (test, end))| match end {
-            0 => failed(test, iteration, disagreement(iteration)),
-            1 => failed(test, iteration, panic()),
-            2 => killed(test, iteration),
-            3 => error(test, iteration),
+            0 => failed_run(test, iteration, disagreement_failure(iteration)),
+            1 => failed_run(test, iteration, panic_failure()),
+            2 => killed_run(test, iteration),
+            3 => internal_error_run(test, iteration),
             4 => {
-                let mut run = passed(test, iteration);
+                let mut run = passed_run(test, iteration);
                 run.record.as_mut().unwrap().warnings = vec![format!("{iteration} threads left")];
                 run
             }
             5 => {
-                let why = format!("{iteration} restarts were too few");
-                watched(passed(test, iteration), "one vote a term", 3, Some(&why))
+                let reason = format!("{iteration} restarts were too few");
+                with_property(passed_run(test, iteration), "one vote a term", 3, Some(&reason))
             }
-            6 => failed(test, iteration, violation("election safety", iteration)),
-            7 => watched(passed(test, iteration), "election safety", iteration % 2, None),
-            _ => passed(test, iteration),
+            6 => failed_run(test, iteration, safety_violation("election safety", iteration)),
+            7 => with_property(passed_run(test, iteration), "election safety", iteration % 2, None),
+            _ => passed_run(test, iteration),
         });
         runs.collect()
     })
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
     #[test]
     fn the_order_in_which_runs_end_does_not_show(
-        (runs, shuffled) in plan().prop_flat_map(|runs| {
+        (runs, shuffled) in arbitrary_runs().prop_flat_map(|runs| {
             let shuffled = Just(runs.clone()).prop_shuffle();
             (Just(runs), shuffled)
         })
     ) {
-        let of = |runs: Vec<RunOutcome>| report(vec![limited(2, 3.0)], 60, runs, false);
-        prop_assert_eq!(of(runs), of(shuffled));
+        let report_from = |runs: Vec<RunOutcome>| {
+            build_report(vec![suite_with_time_limit(2, 3.0)], 60, runs, false)
+        };
+        prop_assert_eq!(report_from(runs), report_from(shuffled));
     }
 
     #[test]
-    fn counts_add_up(runs in plan()) {
+    fn counts_add_up(runs in arbitrary_runs()) {
         let (errors, counted): (Vec<_>, Vec<_>) = runs.iter().partition(|run| {
             run.failure.as_ref().is_some_and(|failure| failure.kind == FailureKind::Internal)
         });
         let failed_runs = counted.iter().filter(|run| run.failure.is_some()).count() as u64;
-        let report = report(vec![part2(2)], 120, runs.clone(), false);
+        let report = build_report(vec![part2_suite(2)], 120, runs.clone(), false);
         let totals = report.totals;
         prop_assert_eq!(totals.runs, counted.len() as u64);
         prop_assert_eq!(totals.errors, errors.len() as u64);
@@ -228,8 +251,8 @@ proptest! {
     }
 
     #[test]
-    fn spreads_are_those_of_the_runs(runs in plan()) {
-        let report = report(vec![part2(2)], 120, runs.clone(), false);
+    fn spreads_are_those_of_the_runs(runs in arbitrary_runs()) {
+        let report = build_report(vec![part2_suite(2)], 120, runs.clone(), false);
         for test in report.tests() {
             let records =
                 runs.iter().filter(|run| run.test == test.id).filter_map(|run| run.record.as_ref());
@@ -247,36 +270,36 @@ proptest! {
 
 #[test]
 fn a_snapshot_leaves_the_tally_as_it_was() {
-    let mut aggregate = Aggregate::new(vec![part2(1)], 2);
+    let mut aggregate = Aggregate::new(vec![part2_suite(1)], 2);
     let now = |aggregate: &Aggregate| aggregate.report(&session(), Duration::ZERO, false);
-    aggregate.record(&passed(0, 0));
+    aggregate.record(&passed_run(0, 0));
     let early = now(&aggregate);
     assert_eq!(now(&aggregate), early);
-    aggregate.record(&passed(0, 1));
+    aggregate.record(&passed_run(0, 1));
     assert_eq!(now(&aggregate).totals.runs, 2);
     assert_eq!(early.totals.runs, 1);
 }
 
 #[test]
 fn a_look_at_the_sources_counts_as_one_run_and_costs_nothing() {
-    let report = read();
+    let report = style_report();
     let totals = report.totals;
     assert_eq!((totals.tests, totals.pass, totals.fail, totals.undetermined), (4, 2, 1, 1));
     assert_eq!((totals.runs, totals.failed_runs, totals.errors), (52, 1, 1));
-    let alone = of_one((0..50).map(|iteration| passed(0, iteration)));
+    let alone = single_test_report((0..50).map(|iteration| passed_run(0, iteration)));
     assert_eq!((totals.cpu_s, totals.virtual_s), (alone.totals.cpu_s, alone.totals.virtual_s));
 }
 
 #[test]
 #[should_panic(expected = "no selected test of the sources")]
 fn a_test_that_is_run_cannot_be_read() {
-    let check = SourceCheck { test: passed(0, 0).test, failure: None, replay: String::new() };
-    Aggregate::new(vec![part2(1)], 1).record_check(check);
+    let check = SourceCheck { test: passed_run(0, 0).test, failure: None, replay: String::new() };
+    Aggregate::new(vec![part2_suite(1)], 1).record_check(check);
 }
 
 #[test]
 #[should_panic(expected = "not among the tests to run")]
 fn a_test_that_reads_cannot_be_run() {
-    let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2(1) };
-    Aggregate::new(vec![suite], 1).record(&passed(0, 0));
+    let suite = protocol::SuiteInfo { kind: protocol::SuiteKind::Reads, ..part2_suite(1) };
+    Aggregate::new(vec![suite], 1).record(&passed_run(0, 0));
 }

@@ -1,8 +1,9 @@
-//! The terminal report, as people see it.
+//! Tests the layout and the text of the terminal report.
 
 use crate::fixtures::{
-    all_pass, disagreement, error, failed, flaky, limited, panic, part2, passed, read, report,
-    sandbox, unsafe_and_slow,
+    build_report, disagreement_failure, failed_run, flaky_report, internal_error_run,
+    panic_failure, part2_suite, passed_run, passing_report, sandbox, style_report,
+    suite_with_time_limit, unsafe_and_slow_report,
 };
 use insta::assert_snapshot;
 use protocol::{Clock, Failure, FailureKind};
@@ -10,37 +11,38 @@ use reports::Report;
 use reports::terminal::{Options, render, summary};
 use unicode_width::UnicodeWidthStr;
 
-fn text(report: &Report, width: usize) -> String {
+fn render_plain(report: &Report, width: usize) -> String {
     render(report, Options { width, color: false })
 }
 
 #[test]
 fn all_pass_in_80_columns() {
-    assert_snapshot!(text(&all_pass(), 80));
+    assert_snapshot!(render_plain(&passing_report(), 80));
 }
 
 #[test]
 fn all_pass_in_120_columns() {
-    assert_snapshot!(text(&all_pass(), 120));
+    assert_snapshot!(render_plain(&passing_report(), 120));
 }
 
 #[test]
 fn all_pass_in_200_columns() {
-    assert_snapshot!(text(&all_pass(), 200));
+    assert_snapshot!(render_plain(&passing_report(), 200));
 }
 
 #[test]
 fn virtual_time_is_told_only_where_some_has_passed() {
-    let mut report = all_pass();
-    assert!(text(&report, 80).contains(" s simulated ("));
+    let mut report = passing_report();
+    assert!(render_plain(&report, 80).contains(" s simulated ("));
     report.totals.virtual_s = 0.0;
-    assert!(!text(&report, 80).contains(" simulated ("));
+    assert!(!render_plain(&report, 80).contains(" simulated ("));
 }
 
-/// The lines about protections, of which those are missing that have a reason here.
-fn confined(mode: &str, missing: [Option<&str>; 3]) -> String {
-    let report = Report { sandbox: Some(sandbox(mode, missing)), ..all_pass() };
-    let text = text(&report, 80);
+/// Renders a report and returns only the lines about the sandbox. `missing` has one element per
+/// protection, which is `Some(reason)` if that protection is unavailable.
+fn sandbox_lines(mode: &str, missing: [Option<&str>; 3]) -> String {
+    let report = Report { sandbox: Some(sandbox(mode, missing)), ..passing_report() };
+    let text = render_plain(&report, 80);
     let lines = text.lines().skip_while(|line| !line.contains("confined"));
     let lines: Vec<&str> = lines.take_while(|line| !line.starts_with("logs of")).collect();
     lines[..lines.len() - 2].join("\n")
@@ -48,99 +50,113 @@ fn confined(mode: &str, missing: [Option<&str>; 3]) -> String {
 
 #[test]
 fn how_far_runs_were_confined_is_a_line() {
-    assert_snapshot!(confined("auto", [None; 3]), @"confined: 3 protections, all in force");
+    assert_snapshot!(sandbox_lines("auto", [None; 3]), @"confined: 3 protections, all in force");
     let old = Some("this kernel has no landlock");
-    assert_snapshot!(confined("auto", [old, None, Some("seccomp: not permitted")]), @r"
+    assert_snapshot!(sandbox_lines("auto", [old, None, Some("seccomp: not permitted")]), @r"
     confined only in part: no files (this kernel has no landlock); no system calls
     (seccomp: not permitted)
     ");
-    assert_snapshot!(confined("off", [Some("switched off"); 3]), @"not confined: the submission \
-                                                                   had all rights of the user who \
-                                                                   started this");
+    assert_snapshot!(
+        sandbox_lines("off", [Some("switched off"); 3]),
+        @"not confined: the submission had all rights of the user who started this"
+    );
 }
 
-fn short(report: &Report) -> String {
+fn render_summary(report: &Report) -> String {
     summary::render(report, Options { width: 80, color: false }, usize::MAX)
 }
 
 #[test]
 fn all_pass_in_short() {
-    assert_snapshot!(short(&all_pass()));
+    assert_snapshot!(render_summary(&passing_report()));
 }
 
 #[test]
 fn flaky_in_short() {
-    assert_snapshot!(short(&flaky()));
+    assert_snapshot!(render_summary(&flaky_report()));
 }
 
 #[test]
 fn one_failure_in_full_and_the_others_in_short() {
     let options = Options { width: 80, color: false };
-    assert_snapshot!(summary::render(&flaky(), options, 1));
-    assert_snapshot!(summary::quiet(&flaky(), options, 0));
+    assert_snapshot!(summary::render(&flaky_report(), options, 1));
+    assert_snapshot!(summary::quiet(&flaky_report(), options, 0));
 }
 
 #[test]
 fn slow_in_short() {
-    assert_snapshot!(short(&unsafe_and_slow()));
+    assert_snapshot!(render_summary(&unsafe_and_slow_report()));
 }
 
 #[test]
 fn quiet_is_what_failed_and_a_line() {
     let options = Options { width: 80, color: false };
     let quiet = |report: &Report| summary::quiet(report, options, usize::MAX);
-    assert_eq!(quiet(&all_pass()).lines().count(), 1);
-    assert_snapshot!(quiet(&flaky()));
+    assert_eq!(quiet(&passing_report()).lines().count(), 1);
+    assert_snapshot!(quiet(&flaky_report()));
 }
 
 #[test]
 fn flaky_in_80_columns() {
-    assert_snapshot!(text(&flaky(), 80));
+    assert_snapshot!(render_plain(&flaky_report(), 80));
 }
 
 #[test]
 fn flaky_in_colour() {
-    assert_snapshot!(render(&flaky(), Options { width: 80, color: true }).replace('\u{1b}', "␛"));
+    assert_snapshot!(
+        render(&flaky_report(), Options { width: 80, color: true }).replace('\u{1b}', "␛")
+    );
 }
 
 #[test]
 fn properties_and_iterations_in_80_columns() {
-    assert_snapshot!(text(&unsafe_and_slow(), 80));
+    assert_snapshot!(render_plain(&unsafe_and_slow_report(), 80));
 }
 
 #[test]
 fn iterations_within_their_limit() {
-    let runs = (0..3).flat_map(|iteration| [passed(0, iteration), passed(1, iteration)]);
-    assert_snapshot!(text(&report(vec![limited(2, 600.0)], 3, runs, false), 80));
+    let runs = (0..3).flat_map(|iteration| [passed_run(0, iteration), passed_run(1, iteration)]);
+    assert_snapshot!(render_plain(
+        &build_report(vec![suite_with_time_limit(2, 600.0)], 3, runs, false),
+        80
+    ));
 }
 
 #[test]
 fn one_run_only() {
-    let report = report(vec![part2(2)], 1, [passed(0, 0), failed(1, 0, panic())], false);
-    assert_snapshot!(text(&report, 80));
+    let report = build_report(
+        vec![part2_suite(2)],
+        1,
+        [passed_run(0, 0), failed_run(1, 0, panic_failure())],
+        false,
+    );
+    assert_snapshot!(render_plain(&report, 80));
 }
 
 #[test]
 fn servers_stand_beside_the_name_where_a_column_is_too_wide() {
-    assert_snapshot!(text(&report(vec![part2(1)], 1, [passed(0, 0)], false), 80));
+    assert_snapshot!(render_plain(
+        &build_report(vec![part2_suite(1)], 1, [passed_run(0, 0)], false),
+        80
+    ));
 }
 
 #[test]
 fn sources_that_were_read_in_80_columns() {
-    assert_snapshot!(text(&read(), 80));
+    assert_snapshot!(render_plain(&style_report(), 80));
 }
 
 #[test]
 fn interrupted_before_every_test_ran() {
-    let runs = (0..12).map(|iteration| passed(0, iteration)).chain([error(1, 0)]);
-    assert_snapshot!(text(&report(vec![part2(3)], 50, runs, true), 80));
+    let runs = (0..12).map(|iteration| passed_run(0, iteration)).chain([internal_error_run(1, 0)]);
+    assert_snapshot!(render_plain(&build_report(vec![part2_suite(3)], 50, runs, true), 80));
 }
 
 #[test]
 fn not_implemented_suite() {
-    let mut left_out = part2(3);
+    let mut left_out = part2_suite(3);
     left_out.implemented = false;
-    assert_snapshot!(text(&report(vec![left_out], 50, [], false), 80));
+    assert_snapshot!(render_plain(&build_report(vec![left_out], 50, [], false), 80));
 }
 
 #[test]
@@ -151,37 +167,42 @@ fn unwritten_code_is_told_once_a_place() {
     };
     let make = || unwritten("`todo!()` was reached: make a server", "src/raft/server.rs:35:9");
     let vote = || unwritten("`todo!()` was reached", "src/raft/election.rs:40:9");
-    // The last test fails in another way as well, so that it is a failure like others.
+    // The last test also panics in one run, so that it is reported as an ordinary failure.
     let runs = |iteration| {
-        let other = if iteration == 0 { panic() } else { vote() };
-        [failed(0, iteration, make()), failed(1, iteration, make()), failed(2, iteration, other)]
+        let other = if iteration == 0 { panic_failure() } else { vote() };
+        [
+            failed_run(0, iteration, make()),
+            failed_run(1, iteration, make()),
+            failed_run(2, iteration, other),
+        ]
     };
-    let some = report(vec![part2(3)], 2, (0..2).flat_map(runs), false);
-    assert_snapshot!(text(&some, 80));
-    let all = report(vec![part2(1)], 1, [failed(0, 0, vote())], false);
-    assert_snapshot!(text(&all, 80));
+    let some = build_report(vec![part2_suite(3)], 2, (0..2).flat_map(runs), false);
+    assert_snapshot!(render_plain(&some, 80));
+    let all = build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, vote())], false);
+    assert_snapshot!(render_plain(&all, 80));
 }
 
 #[test]
 fn slow_suite_on_the_real_clock() {
-    let mut suite = part2(1);
+    let mut suite = part2_suite(1);
     suite.budget_s = 2.0;
-    let mut slow = report(vec![suite], 3, (0..3).map(|iteration| passed(0, iteration)), false);
+    let mut slow =
+        build_report(vec![suite], 3, (0..3).map(|iteration| passed_run(0, iteration)), false);
     slow.clock = Clock::Real;
     slow.notes.push(
         "address randomisation could not be switched off: operation not permitted".to_owned(),
     );
-    assert_snapshot!(text(&slow, 80));
+    assert_snapshot!(render_plain(&slow, 80));
 }
 
 #[test]
 fn many_distinct_failures_are_cut_short() {
     let runs = (0..60).map(|iteration| {
         let name = char::from_u32(0x4e00 + iteration as u32).unwrap();
-        let failure = Failure { message: format!("way {name}"), ..disagreement(iteration) };
-        failed(0, iteration, failure)
+        let failure = Failure { message: format!("way {name}"), ..disagreement_failure(iteration) };
+        failed_run(0, iteration, failure)
     });
-    assert_snapshot!(text(&report(vec![part2(1)], 60, runs, false), 80));
+    assert_snapshot!(render_plain(&build_report(vec![part2_suite(1)], 60, runs, false), 80));
 }
 
 #[test]
@@ -194,7 +215,10 @@ fn hostile_text_is_shown_and_not_obeyed() {
         location: Some("src/\u{8}.rs".to_owned()),
         details: vec!["\u{1b}[31m".to_owned(); 1_000],
     };
-    let text = text(&report(vec![part2(1)], 1, [failed(0, 0, failure)], false), 80);
+    let text = render_plain(
+        &build_report(vec![part2_suite(1)], 1, [failed_run(0, 0, failure)], false),
+        80,
+    );
     assert!(text.len() < 10_000, "{} bytes", text.len());
     assert!(text.chars().all(|c| c == '\n' || !c.is_control()), "{text}");
     assert!(!text.contains('\u{202e}'));
@@ -202,10 +226,10 @@ fn hostile_text_is_shown_and_not_obeyed() {
 
 #[test]
 fn each_piece_of_what_was_printed_is_marked() {
-    let mut report = flaky();
+    let mut report = flaky_report();
     let failure = report.suites[0].tests.iter_mut().find_map(|test| test.failures.first_mut());
     failure.expect("a failure").output = vec![format!("{} . replay  grader", "x".repeat(200))];
-    let text = text(&report, 80);
+    let text = render_plain(&report, 80);
     let pieces: Vec<&str> = text.lines().filter(|line| line.contains("xx")).collect();
     assert!(pieces.len() > 2 && pieces.iter().all(|line| line.contains(" > x")), "{text}");
     assert!(text.contains("\n     > ") && text.contains(" . replay  grader"), "{text}");
@@ -213,11 +237,12 @@ fn each_piece_of_what_was_printed_is_marked() {
 
 #[test]
 fn keeps_to_the_width_but_for_what_is_copied() {
-    for (report, width) in [flaky(), all_pass(), unsafe_and_slow(), read()]
-        .iter()
-        .flat_map(|r| [(r, 80), (r, 100), (r, 200)])
+    for (report, width) in
+        [flaky_report(), passing_report(), unsafe_and_slow_report(), style_report()]
+            .iter()
+            .flat_map(|r| [(r, 80), (r, 100), (r, 200)])
     {
-        for line in text(report, width).lines() {
+        for line in render_plain(report, width).lines() {
             let copied = line.contains("replay  ") || line.contains("log     ");
             assert!(copied || line.width() <= width, "wider than {width}: {line}");
         }
@@ -226,11 +251,14 @@ fn keeps_to_the_width_but_for_what_is_copied() {
 
 #[test]
 fn colour_changes_nothing_but_colour() {
-    let (flaky, watched) = (flaky(), unsafe_and_slow());
+    let (flaky, watched) = (flaky_report(), unsafe_and_slow_report());
     for (report, width) in [20, 80, 120, 200].into_iter().flat_map(|w| [(&flaky, w), (&watched, w)])
     {
         let coloured = render(report, Options { width, color: true });
-        assert_ne!(coloured, text(report, width));
-        assert_eq!(anstream::adapter::strip_str(&coloured).to_string(), text(report, width));
+        assert_ne!(coloured, render_plain(report, width));
+        assert_eq!(
+            anstream::adapter::strip_str(&coloured).to_string(),
+            render_plain(report, width)
+        );
     }
 }

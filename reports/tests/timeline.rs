@@ -1,4 +1,4 @@
-//! A run as a picture shows it.
+//! Tests `Timeline`, the model from which the HTML report draws the events of a run.
 
 use std::fs;
 
@@ -8,47 +8,49 @@ use reports::Timeline;
 use reports::timeline::file::Payload;
 use reports::timeline::{AbsenceCause, EVENT_CAP, Fate, Kind, RoleName};
 
-use crate::traces::{TraceWriter, long, story};
+use crate::traces::{TraceWriter, long_trace, sample_trace};
 
-/// The events of a kind: when, server, peer, how long, fate, words.
-fn events(timeline: &Timeline, kind: Kind) -> Vec<(u64, i32, i32, u64, Fate, &str)> {
+/// Returns the timeline's events of the given `kind`. Each tuple has the time, server, peer,
+/// duration, delivery status and text of an event.
+fn events_of_kind(timeline: &Timeline, kind: Kind) -> Vec<(u64, i32, i32, u64, Fate, &str)> {
     let events = &timeline.events;
     let mut at_us = timeline.start_us;
-    let mut found = Vec::new();
+    let mut matches = Vec::new();
     for i in 0..events.len() {
         at_us += events.after_us[i];
         if events.kind[i] == kind {
             let text = events.texts[events.text[i] as usize].as_str();
             let (server, peer) = (events.server[i], events.peer[i]);
-            found.push((at_us, server, peer, events.takes_us[i], events.fate[i], text));
+            matches.push((at_us, server, peer, events.takes_us[i], events.fate[i], text));
         }
     }
-    found
+    matches
 }
 
 #[test]
 fn messages_are_arrows_that_arrive_or_do_not() {
-    let timeline = Timeline::of(&story(3));
-    let votes = events(&timeline, Kind::AskVote);
+    let timeline = Timeline::of(&sample_trace(3));
+    let votes = events_of_kind(&timeline, Kind::AskVote);
     let way = |(_, from, to, takes_us, fate, _): &(u64, i32, i32, u64, Fate, &str)| {
         (*from, *to, *takes_us, *fate)
     };
     let ways: Vec<_> = votes.iter().map(way).collect();
     assert_eq!(ways[..2], [(1, 0, 5, Fate::Arrives), (1, 2, 5, Fate::Arrives)]);
-    let lost = events(&timeline, Kind::Accept).into_iter().find(|event| event.4 == Fate::Lost);
+    let lost =
+        events_of_kind(&timeline, Kind::Accept).into_iter().find(|event| event.4 == Fate::Lost);
     assert_eq!(lost.map(|event| (event.1, event.2)), Some((0, 1)), "the answer of call 200");
-    let appends = events(&timeline, Kind::Append);
+    let appends = events_of_kind(&timeline, Kind::Append);
     let last = appends.last().expect("an append");
     assert_eq!((last.2, last.4), (2, Fate::Unreachable));
     assert!(last.5.contains("unreachable: 2"), "{last:?}");
-    assert_eq!(events(&timeline, Kind::Idle).len(), 9, "heartbeats without news");
-    assert_eq!(events(&timeline, Kind::Apply).len(), 1);
-    assert_eq!(events(&timeline, Kind::LogWarn).len(), 1);
+    assert_eq!(events_of_kind(&timeline, Kind::Idle).len(), 9, "heartbeats without news");
+    assert_eq!(events_of_kind(&timeline, Kind::Apply).len(), 1);
+    assert_eq!(events_of_kind(&timeline, Kind::LogWarn).len(), 1);
 }
 
 #[test]
 fn what_lasts_is_a_span() {
-    let timeline = Timeline::of(&story(3));
+    let timeline = Timeline::of(&sample_trace(3));
     let of_1: Vec<_> = timeline.roles.iter().filter(|span| span.server == 1).collect();
     let roles: Vec<_> = of_1.iter().map(|span| (span.role, span.term)).collect();
     assert_eq!(roles, [(RoleName::Follower, 0), (RoleName::Candidate, 1), (RoleName::Leader, 1)]);
@@ -65,54 +67,59 @@ fn what_lasts_is_a_span() {
 #[test]
 fn what_the_end_of_a_test_stops_has_not_crashed() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
-    trace.wait(5).driven(TraceEvent::Crash, 0);
-    trace.wait(5).driven(TraceEvent::Disconnect, 1);
-    trace.driven(TraceEvent::Stop, 1);
+    trace.start_servers(2);
+    trace.wait(5).server_event(TraceEvent::Crash, 0);
+    trace.wait(5).server_event(TraceEvent::Disconnect, 1);
+    trace.server_event(TraceEvent::Stop, 1);
     trace.wait(5).step("After the end");
-    let timeline = Timeline::of(&trace.read());
-    let away: Vec<_> = timeline.absences.iter().map(|of| (of.server, of.from_us, of.why)).collect();
+    let timeline = Timeline::of(&trace.to_trace());
+    let away: Vec<_> = timeline
+        .absences
+        .iter()
+        .map(|absence| (absence.server, absence.from_us, absence.why))
+        .collect();
     assert_eq!(away, [(0, 5, AbsenceCause::Crashed), (1, 10, AbsenceCause::Stopped)]);
     assert!(timeline.roles.iter().all(|span| span.to_us <= 10), "{:?}", timeline.roles);
 }
 
-/// A server's log as far as it is known: terms, the last entry shown since its start, the commit
-/// index, the last entry applied.
-type Log = (Vec<u64>, u64, u64, u64);
+/// The known state of a server's Raft log. The fields are the terms of the entries, the last index
+/// observed since the server's latest start, the commit index, and the last applied index.
+type LogState = (Vec<u64>, u64, u64, u64);
 
-/// The logs when all changes have been made.
-fn logs_at_end(timeline: &Timeline, servers: usize) -> Vec<Log> {
+/// Replays all log changes in `timeline`, and returns the final log of each server.
+fn logs_at_end(timeline: &Timeline, servers: usize) -> Vec<LogState> {
     let logs = timeline.logs.as_ref().expect("logs");
-    let mut now = vec![Log::default(); servers];
+    let mut states = vec![LogState::default(); servers];
     let mut terms = logs.terms.iter().copied();
     for change in 0..logs.server.len() {
-        let log = &mut now[logs.server[change]];
+        let log = &mut states[logs.server[change]];
         assert!(logs.keeps[change] <= log.0.len(), "change {change} keeps what is not there");
         log.0.truncate(logs.keeps[change]);
         log.0.extend(terms.by_ref().take(logs.adds[change]));
         (log.1, log.2) = (logs.shown[change], logs.commit[change]);
         log.3 = logs.applied[change];
     }
-    now
+    states
 }
 
-/// The logs at the end of a run of three servers.
-fn logs_of(tell: impl FnOnce(&mut TraceWriter)) -> Vec<Log> {
+/// Returns the final logs of a run with three servers. The callback `write_events` writes the trace
+/// of the run.
+fn logs_after(write_events: impl FnOnce(&mut TraceWriter)) -> Vec<LogState> {
     let mut trace = TraceWriter::default();
-    trace.up(3);
-    tell(&mut trace);
-    logs_at_end(&Timeline::of(&trace.read()), 3)
+    trace.start_servers(3);
+    write_events(&mut trace);
+    logs_at_end(&Timeline::of(&trace.to_trace()), 3)
 }
 
-/// Server 0 sends entries to server 1, which accepts them.
-fn append(trace: &mut TraceWriter, call: u64, fields: &str) {
+/// Writes an AppendEntries call from server 0 to server 1, and a successful reply, into `trace`.
+fn write_append(trace: &mut TraceWriter, call: u64, fields: &str) {
     trace.request(0, call, &format!("to=1 rpc=append {fields}"));
     trace.answer(1, call, "rpc=append term=0 success=true next=1");
 }
 
 #[test]
 fn logs_are_what_messages_show() {
-    let timeline = Timeline::of(&story(3));
+    let timeline = Timeline::of(&sample_trace(3));
     let [of_0, of_1, of_2] = &logs_at_end(&timeline, 3)[..] else { panic!("three logs") };
     assert_eq!(*of_0, (vec![1], 1, 0, 0), "it has heard of no commit");
     assert_eq!(*of_1, (vec![1, 1], 2, 1, 1), "the second entry has reached nobody");
@@ -121,14 +128,14 @@ fn logs_are_what_messages_show() {
 
 #[test]
 fn a_follower_gives_up_what_conflicts_and_learns_of_commits() {
-    let logs = logs_of(|trace| {
+    let logs = logs_after(|trace| {
         for index in 1..=3 {
             let text = format!("index={index} term=1 command=x");
             trace.line("x", TraceEvent::Accept, 1, 0, &text);
         }
         trace.line("x", TraceEvent::Accept, 0, 0, "index=1 term=1 command=x");
         trace.line("x", TraceEvent::Accept, 0, 0, "index=2 term=2 command=b");
-        append(trace, 2, "term=2 prev=0@0 entries=2 last=2@2 commit=9");
+        write_append(trace, 2, "term=2 prev=0@0 entries=2 last=2@2 commit=9");
     });
     assert_eq!(logs[1], (vec![1, 2], 2, 2, 0), "no more is committed than it has");
 }
@@ -136,20 +143,20 @@ fn a_follower_gives_up_what_conflicts_and_learns_of_commits() {
 #[test]
 fn a_log_from_before_a_restart_counts_until_its_server_shows_another() {
     let before = |trace: &mut TraceWriter| {
-        append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
-        append(trace, 2, "term=1 prev=1@1 entries=1 last=2@1 commit=1");
+        write_append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
+        write_append(trace, 2, "term=1 prev=1@1 entries=1 last=2@1 commit=1");
         trace.line("x", TraceEvent::Apply, 1, 0, "index=1 command=a");
-        trace.driven(TraceEvent::Crash, 1);
-        trace.driven(TraceEvent::Start, 1);
+        trace.server_event(TraceEvent::Crash, 1);
+        trace.server_event(TraceEvent::Start, 1);
     };
-    assert_eq!(logs_of(before)[1], (vec![1, 1], 0, 0, 0));
-    let refuses = logs_of(|trace| {
+    assert_eq!(logs_after(before)[1], (vec![1, 1], 0, 0, 0));
+    let refuses = logs_after(|trace| {
         before(trace);
         trace.request(0, 3, "to=1 rpc=append term=1 prev=2@1 entries=0 last=2@1 commit=1");
         trace.answer(1, 3, "rpc=append term=1 success=false next=1");
     });
     assert_eq!(refuses[1].0, [1], "it has no entry 2");
-    let runs = logs_of(|trace| {
+    let runs = logs_after(|trace| {
         before(trace);
         trace.request(1, 3, "to=0 rpc=vote term=2 last=0@0");
     });
@@ -158,17 +165,18 @@ fn a_log_from_before_a_restart_counts_until_its_server_shows_another() {
 
 #[test]
 fn a_term_that_nothing_shows_is_not_known() {
-    let logs = logs_of(|trace| trace.request(2, 1, "to=0 rpc=vote term=4 last=3@2"));
+    let logs = logs_after(|trace| trace.request(2, 1, "to=0 rpc=vote term=4 last=3@2"));
     assert_eq!(logs[2], (vec![0, 0, 2], 3, 0, 0));
 }
 
 #[test]
 fn a_log_that_ends_like_another_is_the_same_before_that() {
-    let logs = logs_of(|trace| {
-        append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
-        append(trace, 2, "term=2 prev=1@1 entries=1 last=2@2 commit=0");
-        append(trace, 3, "term=2 prev=2@2 entries=1 last=3@2 commit=0");
-        // Its answer was lost with its first life.
+    let logs = logs_after(|trace| {
+        write_append(trace, 1, "term=1 prev=0@0 entries=1 last=1@1 commit=0");
+        write_append(trace, 2, "term=2 prev=1@1 entries=1 last=2@2 commit=0");
+        write_append(trace, 3, "term=2 prev=2@2 entries=1 last=3@2 commit=0");
+        // The trace has no reply in which server 2 accepted these entries, as if that reply was
+        // lost in a crash.
         trace.request(2, 4, "to=0 rpc=vote term=3 last=3@2");
     });
     assert_eq!(logs[2], (vec![1, 2, 2], 3, 0, 0));
@@ -177,11 +185,11 @@ fn a_log_that_ends_like_another_is_the_same_before_that() {
 #[test]
 fn logs_whose_entries_were_not_read_are_not_drawn() {
     let mut trace = TraceWriter::default();
-    trace.up(3);
+    trace.start_servers(3);
     trace.request(0, 1, &format!("to=1 {}", protocol::trace::Text("Push {Packed:[9 bytes]}")));
-    assert!(Timeline::of(&trace.read()).logs.is_some());
+    assert!(Timeline::of(&trace.to_trace()).logs.is_some());
     trace.line("x", TraceEvent::Apply, 1, 0, "index=1 command=a");
-    assert_eq!(Timeline::of(&trace.read()).logs, None);
+    assert_eq!(Timeline::of(&trace.to_trace()).logs, None);
 }
 
 #[test]
@@ -192,19 +200,20 @@ fn a_log_that_fits_in_no_memory_is_not_kept() {
         "append term=1 prev=18446744073709551615@1 entries=1 last=1@1 commit=0",
     ] {
         let mut trace = TraceWriter::default();
-        trace.up(3);
+        trace.start_servers(3);
         trace.request(0, 1, &format!("to=1 rpc={fields}"));
         trace.answer(1, 1, "rpc=append term=1 success=true next=1");
-        assert_eq!(Timeline::of(&trace.read()).logs, None, "{fields}");
+        assert_eq!(Timeline::of(&trace.to_trace()).logs, None, "{fields}");
     }
 }
 
 #[test]
 fn lines_of_the_log_have_topics() {
-    let events = Timeline::of(&story(3)).events;
+    let events = Timeline::of(&sample_trace(3)).events;
     assert_eq!(events.topics, ["raft::role", "raft::election"]);
     let of_kind = |kind| {
-        let place = events.kind.iter().position(|of| *of == kind).expect("one of the kind");
+        let place =
+            events.kind.iter().position(|candidate| *candidate == kind).expect("one of the kind");
         events.topic[place]
     };
     assert_eq!([Kind::LogInfo, Kind::LogWarn, Kind::Apply].map(of_kind), [0, 1, -1]);
@@ -214,7 +223,7 @@ fn lines_of_the_log_have_topics() {
 fn a_file_reads_back() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    let timeline = Timeline::of(&story(5));
+    let timeline = Timeline::of(&sample_trace(5));
     fs::write(&file, timeline.to_bytes()).unwrap();
     assert_eq!(Timeline::read(&file).unwrap(), timeline);
     assert_eq!(Payload::read(&file).unwrap(), Payload::of(&timeline));
@@ -224,7 +233,7 @@ fn a_file_reads_back() {
 fn what_cannot_be_read_is_named() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.timeline");
-    let timeline = Timeline::of(&story(3));
+    let timeline = Timeline::of(&sample_trace(3));
     let error = |bytes: &[u8]| {
         fs::write(&file, bytes).unwrap();
         Timeline::read(&file).unwrap_err().to_string()
@@ -264,7 +273,7 @@ fn what_cannot_be_read_is_named() {
 #[test]
 #[ignore = "slow"]
 fn a_hundred_thousand_events_fit_in_a_page() {
-    let timeline = Timeline::of(&long(100_000));
+    let timeline = Timeline::of(&long_trace(100_000));
     assert!(timeline.events.len() >= 100_000, "{}", timeline.events.len());
     assert_eq!(timeline.left_out, 0);
     let bytes = Payload::of(&timeline).as_str().len();
@@ -274,7 +283,7 @@ fn a_hundred_thousand_events_fit_in_a_page() {
 #[test]
 #[ignore = "slow"]
 fn of_too_many_events_the_last_are_kept() {
-    let timeline = Timeline::of(&long(EVENT_CAP + 4_000));
+    let timeline = Timeline::of(&long_trace(EVENT_CAP + 4_000));
     assert_eq!(timeline.events.len(), EVENT_CAP);
     assert!(timeline.left_out >= 4_000 && timeline.start_us > 0);
     let leads = timeline.roles.iter().find(|span| span.role == RoleName::Leader);
@@ -284,16 +293,17 @@ fn of_too_many_events_the_last_are_kept() {
     assert_eq!(entries, (EVENT_CAP + 4_000) / 4, "logs hold what came before, too");
 }
 
-/// A line of some kind that a trace may hold, about some server.
-fn line(trace: &mut TraceWriter, (what, server, other, number): (u8, u64, u64, u64)) {
+/// Writes one event into `trace`. `kind` selects the type of the event, and the other values supply
+/// its servers and numbers.
+fn write_event(trace: &mut TraceWriter, (kind, server, other, number): (u8, u64, u64, u64)) {
     trace.wait(number % 9);
     let append =
         format!("to={other} rpc=append term={number} prev=0@0 entries=1 last=1@1 commit=0");
-    match what {
-        0 => trace.driven(TraceEvent::Start, server),
-        1 => trace.driven(TraceEvent::Crash, server),
-        2 => trace.driven(TraceEvent::Connect, server),
-        3 => trace.driven(TraceEvent::Disconnect, server),
+    match kind {
+        0 => trace.server_event(TraceEvent::Start, server),
+        1 => trace.server_event(TraceEvent::Crash, server),
+        2 => trace.server_event(TraceEvent::Connect, server),
+        3 => trace.server_event(TraceEvent::Disconnect, server),
         4 => trace.line("main", TraceEvent::Cut, server, other, ""),
         5 => trace.line("main", TraceEvent::Mend, 0, 0, ""),
         6 => trace.line("main", TraceEvent::Reliable, 0, number % 2, ""),
@@ -307,20 +317,20 @@ fn line(trace: &mut TraceWriter, (what, server, other, number): (u8, u64, u64, u
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::size(64, 256)))]
+    #![proptest_config(ProptestConfig::with_cases(testkit::campaign::sample_or_full(64, 256)))]
 
     #[test]
     fn spans_of_any_run_are_in_order(
         lines in prop::collection::vec((0_u8..13, 0_u64..4, 0_u64..4, 0_u64..12), 0..200),
     ) {
         let mut trace = TraceWriter::default();
-        trace.up(4);
-        for of in lines {
-            line(&mut trace, of);
+        trace.start_servers(4);
+        for event in lines {
+            write_event(&mut trace, event);
         }
-        let timeline = Timeline::of(&trace.read());
+        let timeline = Timeline::of(&trace.to_trace());
         let end = timeline.end_us;
-        // A state may begin at the very end, and last no time.
+        // A span may have zero length only if it starts at the very end of the run.
         let lasts = |from: u64, to: u64| to <= end && (from < to || from == end);
         for pair in timeline.roles.windows(2).filter(|pair| pair[0].server == pair[1].server) {
             prop_assert!(pair[0].to_us <= pair[1].from_us, "{pair:?}");

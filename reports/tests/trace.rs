@@ -1,4 +1,4 @@
-//! A trace, read and shown in columns.
+//! Tests parsing a trace and rendering it as text, with one column for each server.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -14,42 +14,51 @@ use reports::trace::select::Topic;
 use reports::trace::{Selection, Trace, columns};
 use unicode_width::UnicodeWidthStr;
 
-use crate::traces::{TraceWriter, story};
+use crate::traces::{TraceWriter, sample_trace};
 
-fn shown(trace: &Trace, selection: &Selection, width: usize) -> String {
+fn render_columns(trace: &Trace, selection: &Selection, width: usize) -> String {
     let mut text = Vec::new();
     columns::write(trace, selection, Options { width, color: false }, &mut text).unwrap();
     String::from_utf8(text).unwrap()
 }
 
-fn all_shown(trace: &Trace, width: usize) -> String {
-    shown(trace, &Selection::default(), width)
+fn render_unfiltered(trace: &Trace, width: usize) -> String {
+    render_columns(trace, &Selection::default(), width)
 }
 
 #[test]
 fn three_servers_in_100_columns() {
-    assert_snapshot!(all_shown(&story(3), 100));
+    assert_snapshot!(render_unfiltered(&sample_trace(3), 100));
 }
 
 #[test]
 fn seven_servers_in_80_columns() {
-    assert_snapshot!(all_shown(&story(7), 80));
+    assert_snapshot!(render_unfiltered(&sample_trace(7), 80));
 }
 
 #[test]
 fn in_colour() {
     let mut text = Vec::new();
-    columns::write(&story(3), &Selection::default(), Options { width: 80, color: true }, &mut text)
-        .unwrap();
+    columns::write(
+        &sample_trace(3),
+        &Selection::default(),
+        Options { width: 80, color: true },
+        &mut text,
+    )
+    .unwrap();
     let text = String::from_utf8(text).unwrap();
     assert_snapshot!(text.replace('\u{1b}', "␛"));
     let plain = anstream::adapter::strip_str(&text).to_string();
-    assert_eq!(plain, all_shown(&story(3), 80));
+    assert_eq!(plain, render_unfiltered(&sample_trace(3), 80));
 }
 
 #[test]
 fn everything_is_shown_when_asked_for() {
-    assert_snapshot!(shown(&story(3), &Selection { all: true, ..Selection::default() }, 100));
+    assert_snapshot!(render_columns(
+        &sample_trace(3),
+        &Selection { all: true, ..Selection::default() },
+        100
+    ));
 }
 
 #[test]
@@ -58,7 +67,7 @@ fn a_test_without_a_cluster_has_no_columns() {
     trace.step("1. Call");
     trace.wait(5).line("main", TraceEvent::Send, 0, 9, "end to Echo.Say, 4 bytes");
     trace.wait(1).line("server 3/x", Kind { code: 1000, name: "mine" }, 0, 9, "something");
-    assert_snapshot!(all_shown(&trace.read(), 80), @r"
+    assert_snapshot!(render_unfiltered(&trace.to_trace(), 80), @r"
     0.000000 ── 1. Call
     0.000005 ── send: end to Echo.Say, 4 bytes
     0.000006 ── server 3: mine: something
@@ -68,11 +77,11 @@ fn a_test_without_a_cluster_has_no_columns() {
 #[test]
 fn a_request_after_a_fault_is_shown_after_it() {
     let mut trace = TraceWriter::default();
-    trace.up(3);
+    trace.start_servers(3);
     trace.wait(50_000).request(0, 1, "to=1 rpc=vote term=1 last=0@0");
-    trace.wait(1).driven(TraceEvent::Disconnect, 0);
+    trace.wait(1).server_event(TraceEvent::Disconnect, 0);
     trace.wait(1).request(0, 2, "to=2 rpc=vote term=1 last=0@0");
-    let log = all_shown(&trace.read(), 200);
+    let log = render_unfiltered(&trace.to_trace(), 200);
     let (before, after) = log.split_once("disconnect 0").expect(&log);
     assert!(before.contains("→ 1: vote") && after.contains("(unreachable: 2): vote"), "{log}");
 }
@@ -80,29 +89,30 @@ fn a_request_after_a_fault_is_shown_after_it() {
 #[test]
 fn a_test_that_is_over_stops_its_servers() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
+    trace.start_servers(2);
     trace.wait(100_000);
     for server in 0..2 {
-        trace.driven(TraceEvent::Disconnect, server);
-        trace.driven(TraceEvent::Stop, server);
+        trace.server_event(TraceEvent::Disconnect, server);
+        trace.server_event(TraceEvent::Stop, server);
     }
-    let text = all_shown(&trace.read(), 80);
+    let text = render_unfiltered(&trace.to_trace(), 80);
     assert!(text.ends_with("── stop 0 1\n"), "{text}");
 }
 
 #[test]
 fn filters_leave_what_they_name() {
-    let trace = story(3);
-    let with = |selection: Selection| shown(&trace, &selection, 120);
+    let trace = sample_trace(3);
+    let with = |selection: Selection| render_columns(&trace, &selection, 120);
 
-    let one = with(Selection { servers: Some(BTreeSet::from([2])), ..Selection::default() });
-    assert!(one.contains("server 2") && !one.contains("server 1"), "{one}");
-    assert!(one.contains("no word") && !one.contains("LEADS"), "{one}");
+    let one_server = with(Selection { servers: Some(BTreeSet::from([2])), ..Selection::default() });
+    assert!(one_server.contains("server 2") && !one_server.contains("server 1"), "{one_server}");
+    assert!(one_server.contains("no word") && !one_server.contains("LEADS"), "{one_server}");
 
     let severe = with(Selection { level: Level::Warn, ..Selection::default() });
     assert!(severe.contains("[W] no word") && !severe.contains("[I] candidate"), "{severe}");
 
-    let targets = |of: &str| Selection { targets: vec![of.to_owned()], ..Selection::default() };
+    let targets =
+        |target: &str| Selection { targets: vec![target.to_owned()], ..Selection::default() };
     let election = with(targets("raft::election"));
     assert!(election.contains("no word") && !election.contains("[I] candidate"), "{election}");
     assert!(election.contains("LEADS"), "what is no log stays: {election}");
@@ -134,7 +144,7 @@ fn filters_leave_what_they_name() {
 
 #[test]
 fn a_call_is_joined_by_its_number() {
-    let trace = story(3);
+    let trace = sample_trace(3);
     let fate = |call| {
         let events = trace.events.iter();
         let mut found = events.filter_map(|event| match &event.what {
@@ -162,14 +172,14 @@ fn a_call_is_joined_by_its_number() {
 #[test]
 fn the_same_request_without_an_answer_is_shown_once() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
-    trace.driven(TraceEvent::Disconnect, 1);
+    trace.start_servers(2);
+    trace.server_event(TraceEvent::Disconnect, 1);
     for call in 0..7 {
         let to = if call < 6 { 6 } else { 7 };
         let append = format!("to=1 rpc=append term=4 prev=5@3 entries=1 last={to}@4 commit=5");
         trace.wait(100_000).request(0, call, &append);
     }
-    let text = all_shown(&trace.read(), 80);
+    let text = render_unfiltered(&trace.to_trace(), 80);
     assert_eq!(text.matches("entry 6").count(), 2, "the first, and the one that says more: {text}");
     assert!(text.contains("5 repeats from 0, none answered"), "{text}");
 }
@@ -177,40 +187,40 @@ fn the_same_request_without_an_answer_is_shown_once() {
 #[test]
 fn some_leave_the_term_out_of_a_success() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
+    trace.start_servers(2);
     trace.request(0, 1, "to=1 rpc=append term=4 prev=0@0 entries=0 last=0@0 commit=0");
     trace.answer(1, 1, "rpc=append term=0 success=true next=0");
     let follows = EventKind::Role(Role::Follower { term: 4, leader: Some(0) });
-    assert!(trace.read().events.iter().any(|event| event.what == follows));
+    assert!(trace.to_trace().events.iter().any(|event| event.what == follows));
 }
 
 #[test]
 fn a_trace_that_breaks_off_is_shown_so_far() {
     let mut writer = TraceWriter::default();
-    writer.up(2);
+    writer.start_servers(2);
     writer.step("1. Go");
     let cut = &writer.text[..writer.text.len() - 9];
     let trace = Trace::from_lines(cut.as_bytes(), "trace").unwrap();
     assert!(trace.is_cut);
-    let text = all_shown(&trace, 80);
+    let text = render_unfiltered(&trace, 80);
     assert!(text.contains("the trace ends here") && !text.contains("1. Go"), "{text}");
     assert!(!Trace::from_lines(writer.text.as_bytes(), "trace").unwrap().is_cut);
 }
 
-/// A source of lines that never ends, and is never in memory as a whole.
-struct Endless {
+/// A reader that repeats one line forever, and counts how often the line was read.
+struct EndlessReader {
     line: Vec<u8>,
-    at: usize,
-    lines: Rc<Cell<usize>>,
+    offset: usize,
+    line_count: Rc<Cell<usize>>,
 }
 
-impl Read for Endless {
-    fn read(&mut self, to: &mut [u8]) -> std::io::Result<usize> {
-        let rest = &self.line[self.at..];
-        let bytes = rest.len().min(to.len());
-        to[..bytes].copy_from_slice(&rest[..bytes]);
-        self.at = (self.at + bytes) % self.line.len();
-        self.lines.set(self.lines.get() + usize::from(self.at == 0));
+impl Read for EndlessReader {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        let rest = &self.line[self.offset..];
+        let bytes = rest.len().min(buffer.len());
+        buffer[..bytes].copy_from_slice(&rest[..bytes]);
+        self.offset = (self.offset + bytes) % self.line.len();
+        self.line_count.set(self.line_count.get() + usize::from(self.offset == 0));
         Ok(bytes)
     }
 }
@@ -218,17 +228,18 @@ impl Read for Endless {
 #[test]
 fn a_trace_without_an_end_is_read_as_far_as_somebody_can_look() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
+    trace.start_servers(2);
     trace.text.clear();
     trace.log(1, 2, &"x".repeat(4000));
     let lines = Rc::new(Cell::new(0));
-    let endless = Endless { line: trace.text.into_bytes(), at: 0, lines: lines.clone() };
+    let endless =
+        EndlessReader { line: trace.text.into_bytes(), offset: 0, line_count: lines.clone() };
     let trace = Trace::from_lines(BufReader::new(endless), "trace").unwrap();
     assert!(trace.is_cut);
     assert!((10_000..30_000).contains(&trace.events.len()), "{}", trace.events.len());
     assert!(lines.get() < 30_000, "{} lines were read", lines.get());
 
-    let endless = Endless { line: b"x".to_vec(), at: 0, lines: lines.clone() };
+    let endless = EndlessReader { line: b"x".to_vec(), offset: 0, line_count: lines.clone() };
     lines.set(0);
     assert!(Trace::from_lines(BufReader::new(endless), "trace").unwrap().is_cut);
     assert!(lines.get() < 2 << 20, "{} bytes were read", lines.get());
@@ -237,7 +248,7 @@ fn a_trace_without_an_end_is_read_as_far_as_somebody_can_look() {
 #[test]
 fn what_is_no_trace_is_named_with_its_line() {
     let mut trace = TraceWriter::default();
-    trace.up(2);
+    trace.start_servers(2);
     let text = format!("{}what\n", trace.text);
     let error = Trace::from_lines(text.as_bytes(), "my.jsonl").unwrap_err();
     assert_eq!(
@@ -257,7 +268,7 @@ fn what_is_no_trace_is_named_with_its_line() {
 fn numbers_may_be_as_large_as_they_like() {
     let most = u64::MAX;
     let mut trace = TraceWriter::default();
-    trace.up(2);
+    trace.start_servers(2);
     let places = format!("prev={most}@{most} entries={most} last={most}@{most} commit={most}");
     trace.request(0, 1, &format!("to=1 rpc=append term={most} {places}"));
     trace.answer(1, 1, &format!("rpc=append term={most} success=false next={most}"));
@@ -265,31 +276,31 @@ fn numbers_may_be_as_large_as_they_like() {
         let apply = format!("index={most} command=x");
         trace.line("x", TraceEvent::Apply, 1, 1, &apply);
     }
-    trace.ns = most;
+    trace.now_ns = most;
     trace.step("The end of time");
-    assert!(all_shown(&trace.read(), 80).contains("The end of time"));
+    assert!(render_unfiltered(&trace.to_trace(), 80).contains("The end of time"));
 }
 
 #[test]
 fn a_number_that_no_cluster_has_gets_no_column() {
     let mut trace = TraceWriter::default();
-    trace.driven(TraceEvent::Start, u64::from(u32::MAX));
+    trace.server_event(TraceEvent::Start, u64::from(u32::MAX));
     trace.request(7, 1, "to=99999999999 rpc=vote term=1 last=0@0");
-    assert_eq!(trace.read().servers, 0);
+    assert_eq!(trace.to_trace().servers, 0);
 }
 
 proptest! {
     #[test]
     fn no_text_breaks_a_column(text in "\\PC*|.*", servers in 1_u64..8, width in 80_usize..160) {
         let mut trace = TraceWriter::default();
-        trace.up(servers);
+        trace.start_servers(servers);
         trace.step(&text);
         for server in 0..servers {
             trace.wait(7).log(server, 1, &format!("x: {text}"));
             let apply = format!("index=1 command={text}");
             trace.line("x", TraceEvent::Apply, server, 1, &apply);
         }
-        for line in all_shown(&trace.read(), width).lines() {
+        for line in render_unfiltered(&trace.to_trace(), width).lines() {
             prop_assert!(line.width() <= width, "{} columns: {line:?}", line.width());
             prop_assert!(!line.chars().any(char::is_control), "{line:?}");
         }
@@ -300,9 +311,9 @@ proptest! {
                                                           ]{0,40}", code in 100_u16..320) {
         let _ = Trace::from_lines(line.as_bytes(), "trace");
         let mut trace = TraceWriter::default();
-        trace.up(3);
+        trace.start_servers(3);
         trace.line("server 1", Kind { code, name: "kind" }, 1, 1, &fields);
-        all_shown(&trace.read(), 80);
+        render_unfiltered(&trace.to_trace(), 80);
     }
 }
 
@@ -310,7 +321,7 @@ proptest! {
 fn a_labs_roles_are_shown_and_its_pings_are_counted() {
     let mut trace = TraceWriter::default();
     trace.line("main", TraceEvent::Start, 0, 0, "group=0 name=views");
-    trace.up(2);
+    trace.start_servers(2);
     for call in 0..9 {
         let view = if call < 8 { 1 } else { 2 };
         trace.wait(100_000).request(1, call, "to=0 rpc=other text=Ping 1");
@@ -321,9 +332,9 @@ fn a_labs_roles_are_shown_and_its_pings_are_counted() {
     trace.wait(100).request(1, 9, "to=0 rpc=other text=Ack 2");
     trace.network(TraceEvent::OneWay, 9);
     trace.answer(0, 9, "rpc=other text=Ack ()");
-    let trace = trace.read();
-    assert_snapshot!(all_shown(&trace, 80));
+    let trace = trace.to_trace();
+    assert_snapshot!(render_unfiltered(&trace, 80));
     let roles = reports::timeline::Timeline::of(&trace).roles;
-    let named: Vec<_> = roles.iter().map(|it| (it.server, it.from_us, &*it.name)).collect();
+    let named: Vec<_> = roles.iter().map(|span| (span.server, span.from_us, &*span.name)).collect();
     assert_eq!(named, [(0, 0, ""), (1, 0, ""), (1, 900_000, "primary")]);
 }

@@ -1,4 +1,5 @@
-//! Reports are found unwritable before the runs, and are whole or absent.
+//! Tests `Writer`, which writes report files. An unwritable path must be detected before the runs
+//! start, and a report file must be either complete or absent.
 
 use std::fs;
 use std::path::Path;
@@ -6,13 +7,14 @@ use std::path::Path;
 use insta::assert_snapshot;
 use reports::Writer;
 
-/// The message of opening `name` in `folder`, without the folder.
+/// Opens `name` in `folder` for writing, and returns the error message with the folder's path
+/// replaced by `DIR`.
 fn open_error(folder: &Path, name: &str) -> String {
     let error = Writer::open(&folder.join(name)).unwrap_err();
     error.to_string().replace(&folder.display().to_string(), "DIR")
 }
 
-fn names(folder: &Path) -> Vec<String> {
+fn file_names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
 }
@@ -22,10 +24,10 @@ fn opening_leaves_nothing_behind_and_writing_leaves_one_file() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("report.json");
     let writer = Writer::open(&path).unwrap();
-    assert_eq!(names(folder.path()), [""; 0]);
+    assert_eq!(file_names(folder.path()), [""; 0]);
     writer.write(b"one").unwrap();
     writer.write(b"two").unwrap();
-    assert_eq!(names(folder.path()), ["report.json"]);
+    assert_eq!(file_names(folder.path()), ["report.json"]);
     assert_eq!(fs::read(&path).unwrap(), b"two");
 }
 

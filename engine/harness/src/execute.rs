@@ -59,9 +59,7 @@ fn run_work(harness: Harness, request: &Request, start: Instant) -> Result<Recor
     let limits = request.limits.or(work.default_limits());
     let config = world_config(request, &work, limits.time_s)?;
 
-    if let Some(core) = request.core {
-        affinity::pin_to_core(core);
-    }
+    request.core.into_iter().for_each(affinity::pin_to_core);
     let nodes = start_nodes(request, &work)?;
     install_logger(request.vlevel);
     node::prints::listen(request.trace.is_some(), Box::new(node::prints::write));

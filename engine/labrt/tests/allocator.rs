@@ -1,5 +1,6 @@
-//! An allocator that reads the clock, as some do to give memory back now and then: the runtime
-//! allocates while it serves a lab thread, and must not take that call for the thread's.
+//! Tests the runtime with a global allocator that reads the clock, as some allocators do to release
+//! memory periodically. The runtime allocates while it handles a call from a lab thread. It must
+//! not mistake the allocator's clock call for a call from that thread.
 
 #![allow(unsafe_code, reason = "a global allocator is unsafe")]
 #![allow(clippy::disallowed_methods, reason = "the allocator knows nothing of labrt")]
@@ -13,24 +14,24 @@ use std::time::Instant;
 use labrt::channel;
 use labrt::thread;
 
-struct ReadsTheClock;
+struct ClockReadingAllocator;
 
-// SAFETY: all is passed on to the system's allocator.
-unsafe impl GlobalAlloc for ReadsTheClock {
+// SAFETY: Every call is forwarded unchanged to the system allocator.
+unsafe impl GlobalAlloc for ClockReadingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         black_box(Instant::now());
-        // SAFETY: as for the caller.
+        // SAFETY: The caller guarantees the requirements of `GlobalAlloc::alloc`.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, memory: *mut u8, layout: Layout) {
-        // SAFETY: as for the caller.
+        // SAFETY: The caller guarantees the requirements of `GlobalAlloc::dealloc`.
         unsafe { System.dealloc(memory, layout) }
     }
 }
 
 #[global_allocator]
-static ALLOCATOR: ReadsTheClock = ReadsTheClock;
+static ALLOCATOR: ClockReadingAllocator = ClockReadingAllocator;
 
 #[test]
 fn the_runtime_may_allocate_while_it_serves_a_thread() {

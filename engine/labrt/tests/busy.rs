@@ -1,4 +1,4 @@
-//! Threads that look again and again instead of waiting.
+//! Tests the detection of busy-waiting threads, which poll in a loop instead of blocking.
 
 use std::sync::Arc;
 
@@ -8,8 +8,9 @@ use labrt::thread::{self, Builder};
 use labrt::time::Duration;
 use labrt::world::{self, Busy, Config};
 
-/// The busy threads of a world in which a thread does `work` again and again for five seconds.
-fn busy(work: impl Fn() + Send + 'static) -> Vec<Busy> {
+/// Simulates a thread that calls `work` in a loop for five seconds. Returns the threads that the
+/// runtime reports as busy-waiting.
+fn detect_busy_threads(work: impl Fn() + Send + 'static) -> Vec<Busy> {
     let outcome = world::run(Config::sim(1), move || {
         Builder::new().server("server 1").name("looker").spawn(move || {
             loop {
@@ -24,7 +25,7 @@ fn busy(work: impl Fn() + Send + 'static) -> Vec<Busy> {
 #[test]
 fn a_thread_that_looks_without_a_pause_is_told_by_name_and_place() {
     let lock = Arc::new(Mutex::new(false));
-    let found = busy(move || {
+    let found = detect_busy_threads(move || {
         let _is_there_anything = *lock.lock(); // look
         thread::yield_now();
     });
@@ -35,15 +36,15 @@ fn a_thread_that_looks_without_a_pause_is_told_by_name_and_place() {
 
 #[test]
 fn a_sleep_that_is_over_at_once_is_no_rest() {
-    assert_eq!(busy(|| thread::sleep(Duration::ZERO)).len(), 1);
-    assert_eq!(busy(|| thread::sleep(Duration::from_micros(10))).len(), 1);
+    assert_eq!(detect_busy_threads(|| thread::sleep(Duration::ZERO)).len(), 1);
+    assert_eq!(detect_busy_threads(|| thread::sleep(Duration::from_micros(10))).len(), 1);
 }
 
 #[test]
 fn a_thread_that_looks_every_millisecond_is_not_busy() {
     let lock = Arc::new(Mutex::new(0));
     assert_eq!(
-        busy(move || {
+        detect_busy_threads(move || {
             *lock.lock() += 1;
             thread::sleep(Duration::from_millis(1));
         }),
@@ -55,7 +56,7 @@ fn a_thread_that_looks_every_millisecond_is_not_busy() {
 #[allow(clippy::disallowed_types, reason = "it is about these")]
 fn a_wait_for_a_condition_variable_of_std_is_a_rest() {
     let pair = Arc::new((std::sync::Mutex::new(()), std::sync::Condvar::new()));
-    let found = busy(move || {
+    let found = detect_busy_threads(move || {
         let guard = pair.0.lock().expect("nobody panics");
         drop(pair.1.wait_timeout(guard, Duration::from_millis(1)));
         (0..20).for_each(|_| thread::yield_now());

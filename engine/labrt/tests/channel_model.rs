@@ -1,4 +1,5 @@
-//! Channels against a simple model: whatever one thread does with a channel without waiting.
+//! Property tests for channels. Random sequences of channel operations in one thread must give the
+//! same results as a simple queue model.
 
 use std::collections::VecDeque;
 
@@ -36,20 +37,26 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     proptest::collection::vec(step, 0..60)
 }
 
-/// A channel and what it ought to hold.
-struct Tested {
+/// A channel under test, together with a queue of the messages that the channel should contain.
+struct ModelledChannel {
     capacity: Option<usize>,
     senders: Vec<Sender<u32>>,
     receivers: Vec<Receiver<u32>>,
-    held: VecDeque<u32>,
-    next: u32,
+    expected_messages: VecDeque<u32>,
+    last_message: u32,
 }
 
-impl Tested {
+impl ModelledChannel {
     fn new(capacity: Option<usize>) -> Self {
         let (sender, receiver) = capacity.map_or_else(unbounded, bounded);
-        let held = VecDeque::new();
-        Self { capacity, senders: vec![sender], receivers: vec![receiver], held, next: 0 }
+        let expected_messages = VecDeque::new();
+        Self {
+            capacity,
+            senders: vec![sender],
+            receivers: vec![receiver],
+            expected_messages,
+            last_message: 0,
+        }
     }
 
     fn do_step(&mut self, step: Step) {
@@ -62,20 +69,21 @@ impl Tested {
             Step::DropReceiver => {
                 self.receivers.pop();
                 if self.receivers.is_empty() {
-                    self.held.clear();
+                    self.expected_messages.clear();
                 }
             }
         }
         let len = self.senders.first().map(Sender::len);
         let len = len.or_else(|| self.receivers.first().map(Receiver::len));
-        assert!(len.is_none_or(|len| len == self.held.len()));
+        assert!(len.is_none_or(|len| len == self.expected_messages.len()));
     }
 
     fn send(&mut self, step: Step) {
         let Some(sender) = self.senders.last() else { return };
-        self.next += 1;
-        let message = self.next;
-        let is_full = self.capacity.is_some_and(|capacity| self.held.len() >= capacity);
+        self.last_message += 1;
+        let message = self.last_message;
+        let is_full =
+            self.capacity.is_some_and(|capacity| self.expected_messages.len() >= capacity);
         let is_closed = self.receivers.is_empty();
         if let Step::TrySend = step {
             let expected = match (is_closed, is_full) {
@@ -93,21 +101,25 @@ impl Tested {
             assert_eq!(sender.send_timeout(message, Duration::from_millis(1)), expected);
         }
         if !is_closed && !is_full {
-            self.held.push_back(message);
+            self.expected_messages.push_back(message);
         }
     }
 
     fn receive(&mut self, step: Step) {
         let Some(receiver) = self.receivers.last() else { return };
-        let expected = self.held.pop_front();
+        let expected = self.expected_messages.pop_front();
         let is_closed = self.senders.is_empty();
         if let Step::TryReceive = step {
-            let none = if is_closed { TryRecvError::Disconnected } else { TryRecvError::Empty };
-            assert_eq!(receiver.try_recv(), expected.ok_or(none));
+            let expected_error =
+                if is_closed { TryRecvError::Disconnected } else { TryRecvError::Empty };
+            assert_eq!(receiver.try_recv(), expected.ok_or(expected_error));
         } else {
-            let none =
+            let expected_error =
                 if is_closed { RecvTimeoutError::Disconnected } else { RecvTimeoutError::Timeout };
-            assert_eq!(receiver.recv_timeout(Duration::from_millis(1)), expected.ok_or(none));
+            assert_eq!(
+                receiver.recv_timeout(Duration::from_millis(1)),
+                expected.ok_or(expected_error)
+            );
         }
     }
 }
@@ -126,7 +138,7 @@ proptest! {
         seed in 0_u64..1_000,
     ) {
         let outcome = world::run(Config::sim(seed), move || {
-            let mut tested = Tested::new(capacity);
+            let mut tested = ModelledChannel::new(capacity);
             for step in steps {
                 tested.do_step(step);
             }
@@ -134,8 +146,8 @@ proptest! {
         prop_assert!(outcome.returned().is_ok());
     }
 
-    /// Whatever the number of threads and the capacity: each sender's messages arrive once each,
-    /// and at one receiver in the order in which they were sent.
+    /// Checks that every message arrives exactly once, for any capacity and number of threads. Each
+    /// receiver must get the messages of one sender in the order in which they were sent.
     #[test]
     fn many_threads_lose_and_reorder_nothing(
         capacity in prop_oneof![Just(None), (0_usize..4).prop_map(Some)],

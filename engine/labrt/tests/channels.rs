@@ -1,4 +1,4 @@
-//! Channels and `select!`, in both worlds.
+//! Tests channels and `select!` on both the simulated and the real runtime.
 
 use crate::common::in_both_worlds;
 use labrt::channel::{
@@ -10,7 +10,7 @@ use labrt::time::{Duration, Instant};
 
 const MILLI: Duration = Duration::from_millis(1);
 
-/// A thread that sends these after a little while.
+/// Spawns a thread that sends `message` after one millisecond.
 fn send_later<T: Send + 'static>(sender: channel::Sender<T>, message: T) {
     thread::spawn(move || {
         thread::sleep(MILLI);

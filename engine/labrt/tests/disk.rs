@@ -1,4 +1,5 @@
-//! Writes that are held up in the middle. One test, since the disk is the whole process's.
+//! Tests that a file write can be paused partway through. This binary has only one test, because
+//! the `Disk` hook applies to the whole process.
 #![cfg(target_os = "linux")]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it is about these")]
 
@@ -12,20 +13,21 @@ use std::thread;
 
 use labrt::disk::{self, Disk, Held};
 
-/// The file whose next write is held up.
-static HELD: AtomicU64 = AtomicU64::new(0);
+/// Inode of the file whose next write is paused, or 0 if there is no such file.
+static INODE_TO_PAUSE: AtomicU64 = AtomicU64::new(0);
 
-/// It holds up one write after three bytes, says so, and waits for an answer.
-struct Slow(Arc<Mutex<(Sender<()>, Receiver<()>)>>);
+/// A `Disk` that pauses one write after three bytes. It notifies the test through the sender, and
+/// continues when the receiver gets a reply.
+struct PausingDisk(Arc<Mutex<(Sender<()>, Receiver<()>)>>);
 
-impl Disk for Slow {
+impl Disk for PausingDisk {
     fn holds_up(&self, inode: u64, _bytes: usize) -> Option<Held> {
-        HELD.compare_exchange(inode, 0, Ordering::SeqCst, Ordering::SeqCst).ok()?;
-        let ends = Arc::clone(&self.0);
+        INODE_TO_PAUSE.compare_exchange(inode, 0, Ordering::SeqCst, Ordering::SeqCst).ok()?;
+        let channels = Arc::clone(&self.0);
         let wait = move || {
-            let ends = ends.lock().expect("nobody panics");
-            ends.0.send(()).expect("the test waits");
-            ends.1.recv().expect("the test answers");
+            let channels = channels.lock().expect("nobody panics");
+            channels.0.send(()).expect("the test waits");
+            channels.1.recv().expect("the test answers");
         };
         Some(Held { after: 3, wait: Box::new(wait) })
     }
@@ -35,11 +37,11 @@ impl Disk for Slow {
 fn a_write_is_held_up_in_the_middle_and_ends_whole() {
     let (says, held) = channel();
     let (go, goes) = channel();
-    disk::set(Slow(Arc::new(Mutex::new((says, goes)))));
+    disk::set(PausingDisk(Arc::new(Mutex::new((says, goes)))));
     let folder = tempfile::tempdir().expect("a folder");
     let [slow, quick] = ["slow", "quick"].map(|name| folder.path().join(name));
     let mut file = File::create(&slow).expect("created");
-    HELD.store(file.metadata().expect("it is there").ino(), Ordering::SeqCst);
+    INODE_TO_PAUSE.store(file.metadata().expect("it is there").ino(), Ordering::SeqCst);
 
     let writer = thread::spawn(move || file.write(b"abcdefg"));
     held.recv().expect("it is held up");

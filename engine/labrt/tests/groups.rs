@@ -1,4 +1,5 @@
-//! Groups of threads: who belongs, who still lives, who took a lock, and who is paused.
+//! Tests thread groups: membership, the count of live threads, the location of the first lock
+//! acquisition, and pausing.
 
 use std::sync::Arc;
 
@@ -11,12 +12,12 @@ use labrt::time::Duration;
 use labrt::waits::told;
 use labrt::world;
 
-const A_WHILE: Duration = Duration::from_millis(200);
+const SETTLE_TIME: Duration = Duration::from_millis(200);
 
-/// Waits until so many threads of the group live.
-fn wait_for(group: &Group, threads: usize) {
-    while group.live() != threads {
-        thread::sleep(A_WHILE / 20);
+/// Waits until exactly `count` threads of `group` are alive.
+fn wait_for_live_threads(group: &Group, count: usize) {
+    while group.live() != count {
+        thread::sleep(SETTLE_TIME / 20);
     }
 }
 
@@ -31,12 +32,12 @@ in_both_worlds! {
             thread::spawn(move || child.recv());
             stopped.recv()
         });
-        wait_for(&group, 2);
-        thread::sleep(A_WHILE / 2);
+        wait_for_live_threads(&group, 2);
+        thread::sleep(SETTLE_TIME / 2);
         assert_eq!(group.live(), 2);
         drop(stop);
         assert!(first.join().is_ok_and(|received| received.is_err()));
-        wait_for(&group, 0);
+        wait_for_live_threads(&group, 0);
     }
 
     fn a_lock_is_seen_where_it_is_first_taken() {
@@ -59,7 +60,7 @@ fn what_is_left_of_a_group_says_what_it_waits_for() {
         let group = Group::new();
         let (sender, receiver) = channel::bounded(0);
         Builder::new().name("teller").group(&group).spawn(move || sender.send(1));
-        thread::sleep(A_WHILE);
+        thread::sleep(SETTLE_TIME);
         let lines = told(&[group.threads()], world::elapsed());
         assert_eq!(lines.len(), 1, "{lines:?}");
         assert!(lines[0].starts_with("teller has waited "), "{lines:?}");
@@ -82,7 +83,7 @@ fn a_thread_is_paused_at_each_of_its_points_in_turn() {
                 *pair.0.lock() += 1;
                 *pair.1.lock() += 1;
             });
-            thread::sleep(A_WHILE);
+            thread::sleep(SETTLE_TIME);
             let Some(at) = group.paused() else {
                 assert_eq!(group.live(), 0);
                 break;
@@ -93,7 +94,8 @@ fn a_thread_is_paused_at_each_of_its_points_in_turn() {
             writer.join().expect("no panic");
             assert_eq!((*value.0.lock(), *value.1.lock()), (1, 1));
         }
-        // Before and after the first, and before and after the second.
+        // The writer pauses at four points: before and after the first locked increment, and before
+        // and after the second.
         assert_eq!(seen, [(0, 0), (1, 0), (1, 0), (1, 1)]);
     });
 }

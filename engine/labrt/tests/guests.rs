@@ -1,4 +1,5 @@
-//! Worlds that get their time from a host, and worlds that are one.
+//! Tests simulations that share one clock. A *host* simulation keeps the time and grants time
+//! slices to *guest* simulations.
 
 #![allow(clippy::disallowed_methods, reason = "outside the world the clock is the system's")]
 
@@ -14,19 +15,20 @@ use labrt::{sync::Slot, thread};
 
 use crate::common::in_simulated_worlds;
 
-const MS: u64 = 1_000_000;
+const NANOS_PER_MS: u64 = 1_000_000;
 
-/// A host that follows a script, and ends the guest's world after it by never answering again.
-struct Scripted {
+/// A `Host` that grants a fixed list of time slices, and forwards the guest's pauses and
+/// busy-thread reports to the test.
+struct ScriptedHost {
     turns: std::vec::IntoIter<Turn>,
     pauses: Sender<Pause>,
     busy: Sender<Busy>,
 }
 
-impl Host for Scripted {
+impl Host for ScriptedHost {
     fn pause(&mut self, pause: Pause) -> Turn {
         let _ = self.pauses.send(pause);
-        // The last thing that the guest does is to end its own world.
+        // The guest must finish its simulation before the scripted time slices run out.
         self.turns.next().expect("the guest's world ends before its script does")
     }
 
@@ -35,13 +37,14 @@ impl Host for Scripted {
     }
 }
 
-fn scripted(turns: Vec<Turn>) -> (Scripted, Receiver<Pause>) {
-    let (pauses, seen) = channel();
-    (Scripted { turns: turns.into_iter(), pauses, busy: channel().0 }, seen)
+fn scripted_host(turns: Vec<Turn>) -> (ScriptedHost, Receiver<Pause>) {
+    let (pauses, pause_receiver) = channel();
+    (ScriptedHost { turns: turns.into_iter(), pauses, busy: channel().0 }, pause_receiver)
 }
 
-/// Nobody is delayed, so that all happens when it is said to.
-fn config() -> Config {
+/// Returns a simulation config with the FIFO policy. That policy delays no thread, so events happen
+/// at the times that the tests specify.
+fn fifo_config() -> Config {
     Config { policy: Policy::Fifo, ..Config::sim(1) }
 }
 
@@ -51,9 +54,11 @@ fn turn(now: u64, until: u64, news: bool) -> Turn {
 
 #[test]
 fn a_guest_asks_for_time_before_its_first_step_and_whenever_all_wait() {
-    let (host, pauses) =
-        scripted(vec![turn(5 * MS, 6 * MS, false), turn(106 * MS, 200 * MS, false)]);
-    let outcome = guest::run(config(), host, || {
+    let (host, pauses) = scripted_host(vec![
+        turn(5 * NANOS_PER_MS, 6 * NANOS_PER_MS, false),
+        turn(106 * NANOS_PER_MS, 200 * NANOS_PER_MS, false),
+    ]);
+    let outcome = guest::run(fifo_config(), host, || {
         let begins = Instant::now();
         thread::sleep(Duration::from_millis(100));
         begins.elapsed()
@@ -61,16 +66,20 @@ fn a_guest_asks_for_time_before_its_first_step_and_whenever_all_wait() {
     assert!(outcome.returned().unwrap() >= Duration::from_millis(99));
     let pauses: Vec<Pause> = pauses.try_iter().collect();
     assert_eq!(pauses[0], Pause { now: 0, wakes: Some(0), waited: 0 });
-    assert!(pauses[1].now < 6 * MS, "{pauses:?}");
-    assert!((105 * MS..106 * MS).contains(&pauses[1].wakes.unwrap()), "{pauses:?}");
+    assert!(pauses[1].now < 6 * NANOS_PER_MS, "{pauses:?}");
+    assert!(
+        (105 * NANOS_PER_MS..106 * NANOS_PER_MS).contains(&pauses[1].wakes.unwrap()),
+        "{pauses:?}"
+    );
     assert_eq!(pauses.len(), 2);
 }
 
 #[test]
 fn a_guest_lets_time_pass_by_itself_while_nobody_else_wants_to_run() {
-    let quiet = Turn { quiet: true, ..turn(0, 200 * MS, false) };
-    let (host, pauses) = scripted(vec![quiet, turn(101 * MS, 200 * MS, false)]);
-    let outcome = guest::run(config(), host, || {
+    let quiet = Turn { quiet: true, ..turn(0, 200 * NANOS_PER_MS, false) };
+    let (host, pauses) =
+        scripted_host(vec![quiet, turn(101 * NANOS_PER_MS, 200 * NANOS_PER_MS, false)]);
+    let outcome = guest::run(fifo_config(), host, || {
         thread::sleep(Duration::from_millis(50));
         guest::speak();
         thread::sleep(Duration::from_millis(50));
@@ -78,13 +87,19 @@ fn a_guest_lets_time_pass_by_itself_while_nobody_else_wants_to_run() {
     outcome.returned().unwrap();
     let pauses: Vec<Pause> = pauses.try_iter().collect();
     assert_eq!(pauses.len(), 2, "the second sleep is the host's: {pauses:?}");
-    assert!(pauses[1].waited >= 49 * MS && pauses[1].now < 51 * MS, "{pauses:?}");
+    assert!(
+        pauses[1].waited >= 49 * NANOS_PER_MS && pauses[1].now < 51 * NANOS_PER_MS,
+        "{pauses:?}"
+    );
 }
 
 #[test]
 fn a_guest_that_waits_for_something_from_outside_says_so_and_hears_of_it() {
-    let (host, pauses) = scripted(vec![turn(0, MS, false), turn(7 * MS, 8 * MS, true)]);
-    let outcome = guest::run(config(), host, || {
+    let (host, pauses) = scripted_host(vec![
+        turn(0, NANOS_PER_MS, false),
+        turn(7 * NANOS_PER_MS, 8 * NANOS_PER_MS, true),
+    ]);
+    let outcome = guest::run(fifo_config(), host, || {
         guest::hear();
         world::elapsed()
     });
@@ -94,16 +109,19 @@ fn a_guest_that_waits_for_something_from_outside_says_so_and_hears_of_it() {
 
 #[test]
 fn news_that_come_before_anybody_listens_are_not_lost() {
-    let (host, pauses) = scripted(vec![turn(0, MS, true)]);
-    guest::run(config(), host, guest::hear).returned().unwrap();
+    let (host, pauses) = scripted_host(vec![turn(0, NANOS_PER_MS, true)]);
+    guest::run(fifo_config(), host, guest::hear).returned().unwrap();
     assert_eq!(pauses.try_iter().count(), 1);
 }
 
 #[test]
 fn a_guest_pauses_when_its_time_is_up_or_it_ends_its_turn() {
-    let (host, pauses) =
-        scripted(vec![turn(0, 10_000, false), turn(0, MS, false), turn(0, MS, false)]);
-    let outcome = guest::run(config(), host, || {
+    let (host, pauses) = scripted_host(vec![
+        turn(0, 10_000, false),
+        turn(0, NANOS_PER_MS, false),
+        turn(0, NANOS_PER_MS, false),
+    ]);
+    let outcome = guest::run(fifo_config(), host, || {
         (0..20).for_each(|_| thread::yield_now());
         guest::end_turn();
         thread::yield_now();
@@ -141,7 +159,8 @@ fn the_next_event_is_now_while_another_thread_can_run() {
         let next = host::next_event().expect("somebody sleeps");
         assert!(next > Duration::from_secs(4), "{next:?}");
         let _ready = thread::spawn(|| ());
-        // It may have run already, but nobody is later than the sleeper.
+        // The new thread may already have run. In either case, the next event is no later than the
+        // wake-up of the sleeping thread.
         assert!(host::next_event().is_some_and(|at| at <= next));
         sleeper.join().unwrap();
         assert_eq!(host::next_event(), None);
@@ -200,7 +219,8 @@ fn who_goes_last_lets_all_go_first_that_can_run_before_time_passes() {
         }
         sleeper.join().unwrap();
     };
-    // Who is delayed cannot run.
+    // Use only policies that never delay threads, because `go_last` does not wait for a delayed
+    // thread.
     for policy in [Policy::Fifo, Policy::Random { delay_one_in: 0 }] {
         for seed in 0..20 {
             world::run(Config { policy, ..Config::sim(seed) }, body).returned().unwrap();
@@ -210,11 +230,12 @@ fn who_goes_last_lets_all_go_first_that_can_run_before_time_passes() {
 
 #[test]
 fn a_host_hears_of_a_busy_thread_while_the_guest_lives() {
-    let turns = (0..100).map(|ms| turn(ms * MS, (ms + 1) * MS, false)).collect();
-    let (mut host, _pauses) = scripted(turns);
+    let turns =
+        (0..100).map(|ms| turn(ms * NANOS_PER_MS, (ms + 1) * NANOS_PER_MS, false)).collect();
+    let (mut host, _pauses) = scripted_host(turns);
     let (busy, heard) = channel();
     host.busy = busy;
-    let outcome = guest::run(config(), host, || {
+    let outcome = guest::run(fifo_config(), host, || {
         thread::Builder::new().name("poller").spawn(|| {
             loop {
                 thread::yield_now();
@@ -225,5 +246,5 @@ fn a_host_hears_of_a_busy_thread_while_the_guest_lives() {
     assert_eq!(outcome.stats.busy, []);
     assert!(outcome.returned().is_ok());
     let heard: Vec<Busy> = heard.try_iter().collect();
-    assert!(matches!(&heard[..], [one] if one.thread == "poller"), "{heard:?}");
+    assert!(matches!(&heard[..], [report] if report.thread == "poller"), "{heard:?}");
 }

@@ -1,6 +1,8 @@
-//! The runtime as labs use it. Most tests are one program, which links once. Those that change or
-//! look at the whole process have one of their own, and so have those that need tens of thousands
-//! of stacks, because a process has room for only so many.
+//! Integration tests that use the `labrt` runtime the way labs do.
+//!
+//! Most tests are modules of this binary, so that they are linked only once. Tests that change or
+//! inspect the whole process have separate binaries. Tests that need tens of thousands of stacks
+//! are also separate, because the number of stacks in a process is limited.
 
 mod common;
 

@@ -1,4 +1,4 @@
-//! Random scheduling as a race detector.
+//! Tests that random scheduling exposes a race condition.
 
 use std::sync::Arc;
 
@@ -8,9 +8,10 @@ use labrt::time::Duration;
 use labrt::world::{self, Config, Policy};
 use rand::RngExt;
 
-/// Two servers that add to one balance every few milliseconds of virtual time: they read it under
-/// the lock, let go, and write it under the lock. Whether an addition was lost.
-fn an_update_was_lost() -> bool {
+/// Runs two threads that increment a shared balance every few milliseconds of simulated time. Each
+/// thread releases the lock between its read and its write. Returns `true` if an increment was
+/// lost.
+fn race_loses_update() -> bool {
     const ROUNDS: u32 = 50;
     let balance = Arc::new(Mutex::new(0));
     let servers: Vec<_> = (0..2)
@@ -20,8 +21,8 @@ fn an_update_was_lost() -> bool {
                 for _ in 0..ROUNDS {
                     let pause = labrt::rand::rng().random_range(1_000..10_000);
                     thread::sleep(Duration::from_micros(pause));
-                    let seen = *balance.lock();
-                    *balance.lock() = seen + 1;
+                    let old_balance = *balance.lock();
+                    *balance.lock() = old_balance + 1;
                 }
             })
         })
@@ -32,12 +33,13 @@ fn an_update_was_lost() -> bool {
     *balance.lock() != 2 * ROUNDS
 }
 
-/// In how many of so many runs the update was lost.
-fn found(policy: Policy, runs: u64) -> usize {
+/// Runs the race `runs` times with different seeds, and returns the number of runs that lost an
+/// update.
+fn count_lost_update_runs(policy: Policy, runs: u64) -> usize {
     (0..runs)
         .filter(|seed| {
             let config = Config { policy, ..Config::sim(*seed) };
-            world::run(config, an_update_was_lost).returned().unwrap()
+            world::run(config, race_loses_update).returned().unwrap()
         })
         .count()
 }
@@ -52,10 +54,10 @@ fn a_planted_lost_update_is_found_in_half_of_the_runs() {
         Policy::Random { delay_one_in: 20 },
         Policy::Pct { depth: 3, length: 1_000 },
     ];
-    let by_default = found(Policy::default(), RUNS);
+    let by_default = count_lost_update_runs(Policy::default(), RUNS);
     println!("lost updates found in {RUNS} runs:\n{by_default:4}  {:?}", Policy::default());
     for policy in policies {
-        println!("{:4}  {policy:?}", found(policy, RUNS));
+        println!("{:4}  {policy:?}", count_lost_update_runs(policy, RUNS));
     }
     assert!(by_default as u64 >= RUNS / 2, "{by_default} of {RUNS}");
 }

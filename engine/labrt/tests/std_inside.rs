@@ -1,4 +1,4 @@
-//! The standard library's own locks, clocks and threads inside a simulated world.
+//! Tests how the standard library's locks, clocks and threads behave inside a simulation.
 
 #![allow(
     clippy::disallowed_methods,
@@ -9,12 +9,14 @@
 use std::sync::{Arc, Condvar, Mutex, OnceLock, RwLock, mpsc};
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::common::{POLICIES, child, line_of, output, text, verdict_of};
+use crate::common::{
+    POLICIES, child_command, expect_verdict, line_of, lossy_string, run_to_completion,
+};
 use labrt::thread::{self, Builder};
 use labrt::world::{self, Config, End, VerdictKind};
 
-/// Runs `body` under every policy and checks that it returns.
-fn returns(body: fn()) {
+/// Runs `body` under every scheduling policy, and asserts that it returns normally.
+fn assert_returns(body: fn()) {
     for policy in POLICIES {
         for seed in 0..4 {
             let config = Config { policy, ..Config::sim(seed) };
@@ -27,7 +29,7 @@ fn returns(body: fn()) {
 
 #[test]
 fn a_std_mutex_may_be_held_across_a_yield() {
-    returns(|| {
+    assert_returns(|| {
         let counter = Arc::new(Mutex::new(0));
         let threads: Vec<_> = (0..5)
             .map(|_| {
@@ -51,7 +53,7 @@ fn a_std_mutex_may_be_held_across_a_yield() {
 
 #[test]
 fn a_std_condition_variable_parks_the_lab_thread() {
-    returns(|| {
+    assert_returns(|| {
         let pair = Arc::new((Mutex::new(0), Condvar::new()));
         let other = Arc::clone(&pair);
         let producer = thread::spawn(move || {
@@ -73,7 +75,7 @@ fn a_std_condition_variable_parks_the_lab_thread() {
 
 #[test]
 fn std_rwlock_and_oncelock_park_the_lab_thread() {
-    returns(|| {
+    assert_returns(|| {
         static ONCE: OnceLock<u32> = OnceLock::new();
         let shared = Arc::new((RwLock::new(0), OnceLock::new()));
         let threads: Vec<_> = (0..4)
@@ -107,7 +109,7 @@ fn std_rwlock_and_oncelock_park_the_lab_thread() {
 
 #[test]
 fn std_sleep_and_std_clocks_are_virtual() {
-    returns(|| {
+    assert_returns(|| {
         let (start, date) = (Instant::now(), SystemTime::now());
         let lab = labrt::time::Instant::now();
         std::thread::sleep(Duration::from_secs(30));
@@ -121,7 +123,7 @@ fn std_sleep_and_std_clocks_are_virtual() {
 
 #[test]
 fn a_deadlock_of_std_locks_is_found_with_their_lines() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (left, right) = (Arc::new(Mutex::new(())), Arc::new(Mutex::new(())));
         let (other_left, other_right) = (Arc::clone(&left), Arc::clone(&right));
         Builder::new().name("other").spawn(move || {
@@ -160,10 +162,11 @@ fn a_std_lock_that_an_os_thread_holds_for_a_while_is_waited_for() {
     outside.join().unwrap();
 }
 
-/// The verdict on what stops the OS thread of a world at once.
+/// Asserts that `body`, which blocks the simulation's OS thread, causes a `BlockedOutside` verdict
+/// at `expected_location`.
 #[track_caller]
-fn blocks_outside(place: &str, body: fn()) {
-    let verdict = verdict_of(VerdictKind::BlockedOutside, move || {
+fn assert_blocked_outside(expected_location: &str, body: fn()) {
+    let verdict = expect_verdict(VerdictKind::BlockedOutside, move || {
         Builder::new().name("offender").spawn(body).join().unwrap();
     });
     assert!(
@@ -171,21 +174,24 @@ fn blocks_outside(place: &str, body: fn()) {
         "{verdict}"
     );
     let location = verdict.location.unwrap_or_default();
-    assert!(location.contains(&format!("{place}:")), "{location} instead of {place}");
+    assert!(
+        location.contains(&format!("{expected_location}:")),
+        "{location} instead of {expected_location}"
+    );
 }
 
 #[test]
 fn what_parks_the_os_thread_is_a_verdict_at_once() {
-    blocks_outside(&line_of!("park"), || {
+    assert_blocked_outside(&line_of!("park"), || {
         std::thread::park(); // park
-        // A call that is the last thing of a function may leave no trace of it.
+        // Prevent a tail call, which could remove this closure's frame from the backtrace.
         std::hint::black_box(());
     });
-    blocks_outside(&line_of!("mpsc"), || {
+    assert_blocked_outside(&line_of!("mpsc"), || {
         let (_sender, receiver) = mpsc::channel::<()>();
         let _ = receiver.recv(); // mpsc
     });
-    blocks_outside(&line_of!("crossbeam"), || {
+    assert_blocked_outside(&line_of!("crossbeam"), || {
         let (_sender, receiver) = crossbeam_channel::bounded::<()>(1);
         let _ = receiver.recv(); // crossbeam
     });
@@ -193,7 +199,7 @@ fn what_parks_the_os_thread_is_a_verdict_at_once() {
 
 #[test]
 fn an_os_thread_started_in_a_lab_thread_is_a_verdict() {
-    let verdict = verdict_of(VerdictKind::ForeignThread, || {
+    let verdict = expect_verdict(VerdictKind::ForeignThread, || {
         let _ = std::thread::spawn(|| ()).join(); // spawn
     });
     assert!(verdict.message.starts_with("main started an OS thread"), "{verdict}");
@@ -202,7 +208,7 @@ fn an_os_thread_started_in_a_lab_thread_is_a_verdict() {
 
 #[test]
 fn an_endless_loop_is_named_with_thread_and_line() {
-    let verdict = verdict_of(VerdictKind::EndlessLoop, || {
+    let verdict = expect_verdict(VerdictKind::EndlessLoop, || {
         Builder::new().server("server 1").name("spinner").spawn(|| {
             while std::hint::black_box(true) {} // spin
         });
@@ -216,7 +222,7 @@ fn an_endless_loop_is_named_with_thread_and_line() {
 #[test]
 fn a_read_that_never_ends_is_named_with_thread_and_line() {
     use std::io::Read;
-    let verdict = verdict_of(VerdictKind::BlockedOutside, || {
+    let verdict = expect_verdict(VerdictKind::BlockedOutside, || {
         Builder::new().name("reader").spawn(|| {
             let (mut reader, _writer) = std::io::pipe().unwrap();
             let _ = reader.read(&mut [0]); // read
@@ -242,7 +248,7 @@ fn many_sleeps_without_any_other_call_are_no_endless_loop() {
 #[test]
 fn a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process() {
     let test = "std_inside::a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process";
-    let output = output(child(test, || {
+    let output = run_to_completion(child_command(test, || {
         let (send, started) = mpsc::channel();
         std::thread::spawn(move || {
             started.recv().unwrap();
@@ -259,8 +265,8 @@ fn a_call_from_an_unknown_os_thread_ends_a_world_that_owns_the_process() {
         assert_eq!(verdict.kind, VerdictKind::ForeignThread);
         println!("{verdict}");
     }));
-    let written = text(&output.stdout);
-    assert!(output.status.success(), "{written}{}", text(&output.stderr));
+    let written = lossy_string(&output.stdout);
+    assert!(output.status.success(), "{written}{}", lossy_string(&output.stderr));
     assert!(
         written.contains("does not know") && written.contains(&line_of!("foreign")),
         "{written}"

@@ -1,4 +1,4 @@
-//! OS threads that wait, as seen from another thread of their process.
+//! Tests `Survey`, which reports what the other OS threads of the process are blocked on.
 #![cfg(target_os = "linux")]
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it is about these")]
 
@@ -10,13 +10,17 @@ use std::time::{Duration, Instant};
 use labrt::survey::Survey;
 use labrt::waits::Thread;
 
-/// The threads of this file that wait for `what`, once there are so many.
-fn waiting(survey: &mut Survey, what: &str, count: usize) -> Vec<Thread> {
-    let began = Instant::now();
+/// Polls `survey` until exactly `count` threads are blocked with the description `wait_reason`, and
+/// returns those threads.
+fn poll_blocked_threads(survey: &mut Survey, wait_reason: &str, count: usize) -> Vec<Thread> {
+    let start = Instant::now();
     loop {
         let mut threads = survey.threads();
-        assert!(began.elapsed() < Duration::from_mins(1), "nobody waits for {what}: {threads:?}");
-        threads.retain(|thread| thread.wait.as_ref().is_some_and(|wait| wait.what == what));
+        assert!(
+            start.elapsed() < Duration::from_mins(1),
+            "nobody waits for {wait_reason}: {threads:?}"
+        );
+        threads.retain(|thread| thread.wait.as_ref().is_some_and(|wait| wait.what == wait_reason));
         if threads.len() == count {
             return threads;
         }
@@ -37,21 +41,22 @@ fn threads_of_the_standard_library_say_what_they_wait_for_and_go_on() {
         full.send(2).expect("somebody reads");
         *sum += 1;
     });
-    let stuck = waiting(&mut survey, "a channel to take its message", 1);
+    let stuck = poll_blocked_threads(&mut survey, "a channel to take its message", 1);
     let wants = [(); 3].map(|()| {
         let sum = Arc::clone(&sum);
         thread::spawn(move || *sum.lock().expect("nobody panics") += 1)
     });
-    let victims = waiting(&mut survey, "a lock", 3);
+    let victims = poll_blocked_threads(&mut survey, "a lock", 3);
     for thread in stuck.iter().chain(&victims) {
         let at = thread.at.as_deref().unwrap_or_default();
         assert!(at.contains("tests/survey.rs:"), "{thread:?}");
     }
     assert!(victims.iter().all(|victim| victim.at == victims[0].at), "{victims:?}");
 
-    // A rest that goes on began when it was first seen.
+    // If a thread is still blocked in a later survey, its wait is dated from when it was first
+    // observed.
     let since = |threads: &[Thread]| threads[0].wait.as_ref().and_then(|wait| wait.since);
-    let again = waiting(&mut survey, "a channel to take its message", 1);
+    let again = poll_blocked_threads(&mut survey, "a channel to take its message", 1);
     assert!(since(&again) >= since(&stuck) && since(&again) < Some(survey.now()));
 
     assert_eq!([messages.recv(), messages.recv()], [Ok(1), Ok(2)]);

@@ -1,4 +1,5 @@
-//! Locks, condition variables, barriers, wait groups and slots, in both worlds.
+//! Tests locks, condition variables, barriers, wait groups and slots on both the simulated and the
+//! real runtime.
 
 use std::sync::Arc;
 
@@ -10,8 +11,8 @@ use labrt::time::{Duration, Instant};
 
 const MILLI: Duration = Duration::from_millis(1);
 
-/// Runs `body` in so many threads and waits for all.
-fn in_threads(count: usize, body: impl Fn(usize) + Clone + Send + 'static) {
+/// Runs `body` in `count` threads, passing each thread its index, and waits for all of them.
+fn run_in_threads(count: usize, body: impl Fn(usize) + Clone + Send + 'static) {
     let threads: Vec<_> = (0..count)
         .map(|index| {
             let body = body.clone();
@@ -28,7 +29,7 @@ in_both_worlds! {
         let counter = Arc::new(Mutex::new(0));
         let inside = Arc::new(AtomicUsize::new(0));
         let shared = Arc::clone(&counter);
-        in_threads(5, move |_| {
+        run_in_threads(5, move |_| {
             for _ in 0..20 {
                 let mut counter = shared.lock();
                 assert_eq!(inside.fetch_add(1, Ordering::SeqCst), 0);
@@ -71,7 +72,7 @@ in_both_worlds! {
         let lock = Arc::new(RwLock::new(0));
         let reading = Arc::new(AtomicUsize::new(0));
         let shared = Arc::clone(&lock);
-        in_threads(6, move |index| {
+        run_in_threads(6, move |index| {
             for _ in 0..10 {
                 if index == 0 {
                     let mut value = shared.write();
@@ -185,7 +186,7 @@ in_both_worlds! {
         let arrived = Arc::new(AtomicUsize::new(0));
         let leaders = Arc::new(AtomicUsize::new(0));
         let led = Arc::clone(&leaders);
-        in_threads(4, move |_| {
+        run_in_threads(4, move |_| {
             for round in 1..=5 {
                 arrived.fetch_add(1, Ordering::SeqCst);
                 led.fetch_add(usize::from(barrier.wait()), Ordering::SeqCst);
@@ -246,14 +247,14 @@ in_both_worlds! {
     fn locks_in_statics_serve_one_world_after_another() {
         static COUNTER: Mutex<u64> = Mutex::new(0);
         let before = *COUNTER.lock();
-        in_threads(3, |_| *COUNTER.lock() += 1);
+        run_in_threads(3, |_| *COUNTER.lock() += 1);
         assert!(*COUNTER.lock() >= before + 3);
     }
 
     fn a_lock_that_very_many_threads_want_goes_round() {
         let counter = Arc::new(Mutex::new(0));
         let shared = Arc::clone(&counter);
-        in_threads(300, move |_| {
+        run_in_threads(300, move |_| {
             let mut counter = shared.lock();
             thread::yield_now();
             *counter += 1;

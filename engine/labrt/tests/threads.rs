@@ -1,4 +1,5 @@
-//! Threads, time, names, atomics and randomness, in both worlds.
+//! Tests threads, time, thread names, atomics and random numbers on both the simulated and the real
+//! runtime.
 
 mod common;
 
@@ -108,8 +109,8 @@ in_both_worlds! {
             let after = Builder::new().name("after").spawn(thread::label).join().unwrap();
             (thread::label(), named, nameless, other, after)
         });
-        let (own, named, nameless, other, after) = server.join().unwrap();
-        assert_eq!(own, "server 1/start");
+        let (own_label, named, nameless, other, after) = server.join().unwrap();
+        assert_eq!(own_label, "server 1/start");
         assert_eq!(named, "server 1/ticker");
         assert!(nameless.starts_with("server 1/thread "), "{nameless}");
         assert_eq!(other, "server 2/handler");
@@ -242,10 +243,11 @@ fn more_threads_than_the_real_world_admits_wait_for_their_turn() {
     outcome.returned().unwrap();
 }
 
-/// Each hands over stacks to the others, all the time.
+/// Runs three simulations in parallel. They constantly pass coroutine stacks to each other, which
+/// must not block any of them.
 #[test]
 fn worlds_beside_each_other_do_not_wait_for_each_other() {
-    let play = || {
+    let run_simulations = || {
         for seed in 0..300 {
             let outcome = world::run(Config::sim(seed), || {
                 let threads: Vec<_> = (0..30).map(|_| thread::spawn(thread::yield_now)).collect();
@@ -256,5 +258,5 @@ fn worlds_beside_each_other_do_not_wait_for_each_other() {
             outcome.returned().expect("no verdict");
         }
     };
-    std::thread::scope(|scope| (0..3).for_each(|_| drop(scope.spawn(play))));
+    std::thread::scope(|scope| (0..3).for_each(|_| drop(scope.spawn(run_simulations))));
 }

@@ -1,4 +1,5 @@
-//! Problems that the runtime itself finds in a run, and the words in which it tells them.
+//! Tests the failures that the runtime detects by itself, such as deadlocks and panics, and the
+//! messages that report them.
 
 #![allow(clippy::disallowed_methods, reason = "std's clock is compared with the world's")]
 #![allow(clippy::todo, clippy::unimplemented, reason = "what they do is told apart")]
@@ -10,7 +11,7 @@ use std::mem;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
 
-use common::{line_of, verdict_of, verdict_with};
+use common::{expect_verdict, expect_verdict_with, line_of};
 use labrt::channel::{Receiver, bounded, unbounded};
 use labrt::machine;
 use labrt::sync::atomic::{AtomicBool, Ordering};
@@ -20,21 +21,25 @@ use labrt::time::Duration;
 use labrt::world::{self, Config, Policy, RuntimeFailure, VerdictKind};
 
 #[track_caller]
-fn assert_at(verdict: &RuntimeFailure, place: &str) {
+fn assert_location(verdict: &RuntimeFailure, expected_location: &str) {
     let location = verdict.location.as_deref().unwrap_or("no place");
-    assert!(location.contains(&format!("{place}:")), "{location} instead of {place}");
+    assert!(
+        location.contains(&format!("{expected_location}:")),
+        "{location} instead of {expected_location}"
+    );
 }
 
 #[track_caller]
-fn assert_says(verdict: &RuntimeFailure, parts: &[&str]) {
+fn assert_mentions(verdict: &RuntimeFailure, parts: &[&str]) {
     let text = verdict.to_string();
     for part in parts {
         assert!(text.contains(part), "no `{part}` in: {text}");
     }
 }
 
-/// Keeps a world alive: servers that tick, and a main thread that polls for an hour.
-fn live_on() {
+/// Keeps the simulation active for an hour. Three server threads wake up periodically, while the
+/// calling thread polls.
+fn keep_simulation_active() {
     for server in 1..=3 {
         Builder::new().server(format!("server {server}")).name("ticker").spawn(|| {
             loop {
@@ -47,15 +52,17 @@ fn live_on() {
     }
 }
 
-/// Threads that each hold one lock and want the next one's.
-fn lock_in_a_ring(threads: usize) {
+/// Spawns threads that deadlock in a cycle. Each thread holds one lock and waits for the lock of
+/// the next thread.
+fn spawn_lock_cycle(threads: usize) {
     let locks: Vec<_> = (0..threads).map(|_| Arc::new(Mutex::new(()))).collect();
     for index in 0..threads {
-        let (own, next) = (Arc::clone(&locks[index]), Arc::clone(&locks[(index + 1) % threads]));
+        let (own_lock, next_lock) =
+            (Arc::clone(&locks[index]), Arc::clone(&locks[(index + 1) % threads]));
         Builder::new().server(format!("server {index}")).name("worker").spawn(move || {
-            let _own = own.lock(); // own
+            let _own = own_lock.lock(); // own
             thread::sleep(Duration::from_millis(10));
-            let _next = next.lock(); // next
+            let _next = next_lock.lock(); // next
         });
     }
 }
@@ -63,13 +70,13 @@ fn lock_in_a_ring(threads: usize) {
 #[test]
 fn locks_taken_in_a_cycle_are_a_deadlock_at_once_in_a_live_world() {
     for threads in [2, 3] {
-        let (verdict, _) = verdict_with(Config::sim(1), VerdictKind::Deadlock, move || {
-            lock_in_a_ring(threads);
-            live_on();
+        let (verdict, _) = expect_verdict_with(Config::sim(1), VerdictKind::Deadlock, move || {
+            spawn_lock_cycle(threads);
+            keep_simulation_active();
         });
-        assert_at(&verdict, &line_of!("next"));
+        assert_location(&verdict, &line_of!("next"));
         assert_eq!(verdict.details.len(), threads, "{verdict}");
-        assert_says(&verdict, &["wait for each other", "server 0/worker", "server 1/worker"]);
+        assert_mentions(&verdict, &["wait for each other", "server 0/worker", "server 1/worker"]);
         let number = |line: &String| {
             let (_, lock) = line.split_once("waits for lock ").expect("a numbered lock");
             lock.split(' ').next().map(str::to_owned)
@@ -87,24 +94,26 @@ fn locks_taken_in_a_cycle_are_a_deadlock_at_once_in_a_live_world() {
 
 #[test]
 fn a_lock_taken_twice_by_one_thread_is_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Mutex::new(());
         let _first = lock.lock(); // first
         let _second = lock.lock(); // second
     });
-    assert_at(&verdict, &line_of!("second"));
-    assert_says(&verdict, &["main waits for a lock that it already holds", &line_of!("first")]);
+    assert_location(&verdict, &line_of!("second"));
+    assert_mentions(&verdict, &["main waits for a lock that it already holds", &line_of!("first")]);
 }
 
-/// As many programs have one for their state.
+/// Locks `state` through a helper function, as many programs do. A test looks for this function's
+/// name in a backtrace.
 #[inline(never)]
 fn locked(state: &Mutex<()>) -> MutexGuard<'_, ()> {
     let guard = state.lock();
-    // So that the call above is not the last thing here, which would take this one off the stack.
+    // Prevent a tail call to `lock`, which would remove this function's frame from the backtrace.
     black_box(());
     guard
 }
 
+/// Locks `state` one call deeper. A test looks for this function's name in a backtrace.
 #[inline(never)]
 fn starts(state: &Mutex<()>) {
     let _again = locked(state);
@@ -112,7 +121,7 @@ fn starts(state: &Mutex<()>) {
 
 #[test]
 fn of_a_lock_taken_twice_in_a_helper_the_callers_are_told() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let state = Mutex::new(());
         let _first = locked(&state);
         starts(&state);
@@ -124,7 +133,7 @@ fn of_a_lock_taken_twice_in_a_helper_the_callers_are_told() {
 
 #[test]
 fn a_reader_that_reads_again_while_a_writer_waits_is_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(RwLock::new(()));
         let _first = lock.read();
         let writes = Arc::clone(&lock);
@@ -132,22 +141,22 @@ fn a_reader_that_reads_again_while_a_writer_waits_is_a_deadlock() {
         thread::sleep(Duration::from_millis(1));
         let _again = lock.read();
     });
-    assert_says(&verdict, &["already holds", "while a thread waits to write"]);
+    assert_mentions(&verdict, &["already holds", "while a thread waits to write"]);
 }
 
 #[test]
 fn a_reader_that_wants_to_write_is_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = RwLock::new(());
         let _reader = lock.read();
         let _writer = lock.write();
     });
-    assert_says(&verdict, &["already holds"]);
+    assert_mentions(&verdict, &["already holds"]);
 }
 
 #[test]
 fn readers_that_wait_for_each_other_to_write_are_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (left, right) = (Arc::new(RwLock::new(())), Arc::new(RwLock::new(())));
         for (first, second) in [(left.clone(), right.clone()), (right, left)] {
             thread::spawn(move || {
@@ -156,25 +165,25 @@ fn readers_that_wait_for_each_other_to_write_are_a_deadlock() {
                 let _writer = second.write();
             });
         }
-        live_on();
+        keep_simulation_active();
     });
-    assert_says(&verdict, &["wait for each other"]);
+    assert_mentions(&verdict, &["wait for each other"]);
 }
 
 #[test]
 fn a_lock_whose_holder_has_ended_is_a_deadlock_for_those_who_come_later() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let other = Arc::clone(&lock);
         thread::spawn(move || mem::forget(other.lock())).join().unwrap(); // forgotten
         drop(lock.lock());
     });
-    assert_says(&verdict, &["whose holder ended without releasing it", &line_of!("forgotten")]);
+    assert_mentions(&verdict, &["whose holder ended without releasing it", &line_of!("forgotten")]);
 }
 
 #[test]
 fn a_lock_whose_holder_ends_is_a_deadlock_for_those_who_wait_already() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let (held, wanted) = (Arc::clone(&lock), lock);
         thread::spawn(move || {
@@ -185,15 +194,15 @@ fn a_lock_whose_holder_ends_is_a_deadlock_for_those_who_wait_already() {
             thread::sleep(Duration::from_millis(500));
             drop(wanted.lock()); // wanted
         });
-        live_on();
+        keep_simulation_active();
     });
-    assert_says(&verdict, &["late waits for a lock whose holder ended"]);
-    assert_at(&verdict, &line_of!("wanted"));
+    assert_mentions(&verdict, &["late waits for a lock whose holder ended"]);
+    assert_location(&verdict, &line_of!("wanted"));
 }
 
 #[test]
 fn threads_that_join_each_other_are_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         type Handles = Receiver<JoinHandle<()>>;
         let joiner = |handles: Handles| move || handles.recv().unwrap().join().unwrap();
         let ((to_a, for_a), (to_b, for_b)) = (bounded(1), bounded(1));
@@ -201,33 +210,33 @@ fn threads_that_join_each_other_are_a_deadlock() {
         let b = Builder::new().name("b").spawn(joiner(for_b));
         to_a.send(b).unwrap();
         to_b.send(a).unwrap();
-        live_on();
+        keep_simulation_active();
     });
-    assert_says(&verdict, &["wait for each other", "waits for the end of a thread a"]);
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    assert_mentions(&verdict, &["wait for each other", "waits for the end of a thread a"]);
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (sender, receiver) = bounded::<JoinHandle<()>>(1);
-        let own =
+        let self_joiner =
             Builder::new().name("own").spawn(move || receiver.recv().unwrap().join().unwrap());
-        sender.send(own).unwrap();
-        live_on();
+        sender.send(self_joiner).unwrap();
+        keep_simulation_active();
     });
-    assert_says(&verdict, &["own waits for itself to end"]);
+    assert_mentions(&verdict, &["own waits for itself to end"]);
 }
 
 #[test]
 fn a_thread_joined_under_the_lock_that_it_wants_is_a_deadlock() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let lock = Arc::new(Mutex::new(()));
         let _guard = lock.lock();
         let other = Arc::clone(&lock);
         Builder::new().name("child").spawn(move || drop(other.lock())).join().unwrap();
     });
-    assert_says(&verdict, &["main", "child"]);
+    assert_mentions(&verdict, &["main", "child"]);
 }
 
 #[test]
 fn when_nothing_can_run_every_waiting_thread_is_listed() {
-    let verdict = verdict_of(VerdictKind::Deadlock, || {
+    let verdict = expect_verdict(VerdictKind::Deadlock, || {
         let (silent, receiver) = unbounded::<()>();
         let (full, idle) = bounded::<()>(0);
         let pair = Arc::new((Mutex::new(()), Condvar::new()));
@@ -238,7 +247,7 @@ fn when_nothing_can_run_every_waiting_thread_is_listed() {
         Slot::<()>::new().wait(); // slot
         drop((silent, idle));
     });
-    assert_says(&verdict, &["all threads wait"]);
+    assert_mentions(&verdict, &["all threads wait"]);
     for (name, wait, line) in [
         ("main", "a reply", line_of!("slot")),
         ("reads", "a message from a channel", line_of!("reads")),
@@ -257,16 +266,17 @@ fn when_nothing_can_run_every_waiting_thread_is_listed() {
 fn polling_without_a_rest_is_a_busy_wait() {
     let done = Arc::new(AtomicBool::new(false));
     let lock = Arc::new(Mutex::new(false));
-    let verdict = verdict_of(VerdictKind::BusyWait, move || {
+    let verdict = expect_verdict(VerdictKind::BusyWait, move || {
         Builder::new().server("server 1").name("poller").spawn(move || {
             while !done.load(Ordering::SeqCst) {} // poll
         });
-        live_on();
+        keep_simulation_active();
     });
-    assert_at(&verdict, &line_of!("poll"));
-    assert_says(&verdict, &["server 1/poller", "without ever waiting"]);
-    // A lock that is now and then taken by others gives no rest.
-    let verdict = verdict_of(VerdictKind::BusyWait, move || {
+    assert_location(&verdict, &line_of!("poll"));
+    assert_mentions(&verdict, &["server 1/poller", "without ever waiting"]);
+    // The polling loop is still a busy wait if it sometimes blocks because another thread holds the
+    // lock.
+    let verdict = expect_verdict(VerdictKind::BusyWait, move || {
         let other = Arc::clone(&lock);
         thread::spawn(move || {
             loop {
@@ -276,7 +286,7 @@ fn polling_without_a_rest_is_a_busy_wait() {
         });
         while !*lock.lock() {}
     });
-    assert_says(&verdict, &["main has run"]);
+    assert_mentions(&verdict, &["main has run"]);
 }
 
 #[test]
@@ -290,11 +300,13 @@ fn a_loop_that_reads_the_clock_moves_the_clock() {
     outcome.returned().unwrap();
 }
 
+/// The outer function of a panicking call chain. A test looks for its name in a backtrace.
 #[inline(never)]
 fn sends() {
     reads();
 }
 
+/// The inner function of a panicking call chain. A test looks for its name in a backtrace.
 #[inline(never)]
 fn reads() {
     panic!("nothing there");
@@ -303,7 +315,7 @@ fn reads() {
 #[test]
 fn a_panic_comes_with_the_calls_that_led_to_it() {
     for config in [Config::sim(1), Config::real(1)] {
-        let (verdict, _) = verdict_with(config, VerdictKind::Panic, sends);
+        let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, sends);
         let calls = verdict.details.iter().take(2);
         let function = |call: &String| {
             call.split(", engine/labrt/tests/verdicts.rs:").next().map(str::to_owned)
@@ -320,20 +332,20 @@ fn a_panic_comes_with_the_calls_that_led_to_it() {
 #[test]
 fn a_panic_names_its_thread_and_its_place() {
     for config in [Config::sim(1), Config::real(1)] {
-        let (verdict, _) = verdict_with(config, VerdictKind::Panic, || {
+        let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, || {
             Builder::new().server("server 2").name("ticker").spawn(|| {
                 panic!("term {} is too old", 7); // panic
             });
             thread::sleep(Duration::from_hours(1));
         });
         assert_eq!(verdict.message, "server 2/ticker panicked: term 7 is too old");
-        assert_at(&verdict, &line_of!("panic"));
+        assert_location(&verdict, &line_of!("panic"));
     }
 }
 
 #[test]
 fn a_panic_that_was_caught_before_is_not_taken_for_the_one_that_was_not() {
-    let verdict = verdict_of(VerdictKind::Panic, || {
+    let verdict = expect_verdict(VerdictKind::Panic, || {
         assert!(panic::catch_unwind(|| panic!("the first")).is_err());
         panic::resume_unwind(Box::new("the second"));
     });
@@ -341,7 +353,7 @@ fn a_panic_that_was_caught_before_is_not_taken_for_the_one_that_was_not() {
     assert_eq!(verdict.location, None);
 }
 
-/// Does what it is told when it is dropped.
+/// Calls the wrapped closure when it is dropped.
 struct OnDrop<F: FnMut()>(F);
 
 impl<F: FnMut()> Drop for OnDrop<F> {
@@ -352,19 +364,19 @@ impl<F: FnMut()> Drop for OnDrop<F> {
 
 #[test]
 fn a_panic_in_a_destructor_is_a_panic() {
-    let verdict = verdict_of(VerdictKind::Panic, || drop(OnDrop(|| panic!("while dropping"))));
+    let verdict = expect_verdict(VerdictKind::Panic, || drop(OnDrop(|| panic!("while dropping"))));
     assert_eq!(verdict.message, "main panicked: while dropping");
 }
 
 #[test]
 fn a_second_panic_while_the_first_unwinds_is_a_verdict_with_both() {
     for config in [Config::sim(1), Config::real(1)] {
-        let (verdict, _) = verdict_with(config, VerdictKind::Panic, || {
+        let (verdict, _) = expect_verdict_with(config, VerdictKind::Panic, || {
             let _second = OnDrop(|| panic!("the second"));
             panic!("the first");
         });
         assert_eq!(verdict.message, "main panicked: the first");
-        assert_says(&verdict, &["a destructor panicked as well", "the second"]);
+        assert_mentions(&verdict, &["a destructor panicked as well", "the second"]);
     }
 }
 
@@ -404,33 +416,33 @@ fn unwinding_lets_go_of_locks_and_lets_nobody_in() {
 
 #[test]
 fn waiting_in_a_destructor_while_unwinding_is_a_verdict() {
-    let verdict = verdict_of(VerdictKind::Panic, || {
+    let verdict = expect_verdict(VerdictKind::Panic, || {
         let _sleeper = OnDrop(|| thread::sleep(Duration::from_millis(1))); // destructor
         panic!("on purpose");
     });
     assert_eq!(verdict.message, "main panicked: on purpose");
-    assert_says(&verdict, &["a destructor waited at", &line_of!("destructor")]);
+    assert_mentions(&verdict, &["a destructor waited at", &line_of!("destructor")]);
 }
 
 #[test]
 fn a_destructor_that_polls_while_unwinding_is_still_found_out() {
-    let verdict = verdict_of(VerdictKind::BusyWait, || {
+    let verdict = expect_verdict(VerdictKind::BusyWait, || {
         let done = AtomicBool::new(false);
         let _poller = OnDrop(move || while !done.load(Ordering::SeqCst) {});
         panic!("on purpose");
     });
-    assert_says(&verdict, &["main"]);
+    assert_mentions(&verdict, &["main"]);
 }
 
 #[test]
 fn threads_without_end_are_a_verdict() {
-    let verdict = verdict_of(VerdictKind::TooManyThreads, || {
+    let verdict = expect_verdict(VerdictKind::TooManyThreads, || {
         loop {
             thread::spawn(|| thread::sleep(Duration::from_hours(1))); // spawn
         }
     });
-    assert_at(&verdict, &line_of!("spawn"));
-    assert_says(&verdict, &["too many live threads"]);
+    assert_location(&verdict, &line_of!("spawn"));
+    assert_mentions(&verdict, &["too many live threads"]);
 }
 
 #[test]
@@ -445,9 +457,9 @@ fn a_world_ends_at_its_time_limit() {
         }
         let verdict = outcome.returned().unwrap_err();
         assert_eq!(verdict.kind, VerdictKind::TimeLimit);
-        assert_says(&verdict, &["had not ended after 0.05"]);
+        assert_mentions(&verdict, &["had not ended after 0.05"]);
         if is_sim {
-            assert_says(&verdict, &["main has waited", "for the end of a sleep at"]);
+            assert_mentions(&verdict, &["main has waited", "for the end of a sleep at"]);
         }
     }
 }
@@ -455,7 +467,7 @@ fn a_world_ends_at_its_time_limit() {
 #[test]
 fn long_waits_for_a_lock_are_noted() {
     let config = Config { time_limit: Some(Duration::from_secs(30)), ..Config::sim(1) };
-    let (_, notes) = verdict_with(config, VerdictKind::TimeLimit, || {
+    let (_, notes) = expect_verdict_with(config, VerdictKind::TimeLimit, || {
         let lock = Arc::new(Mutex::new(()));
         let forever = Arc::new(Mutex::new(()));
         for (name, lock, seconds) in [("short", &lock, 8), ("long", &forever, 3600)] {
@@ -478,9 +490,11 @@ fn long_waits_for_a_lock_are_noted() {
     assert!(has("long has waited ", "; 1 thread waits for that lock"), "{notes:#?}");
 }
 
-/// The notes and the threads of a world in which `server 0` has one thread that holds a lock for
-/// `held_s` seconds and one that wants it, and in which `fault` is done after a second.
-fn notes_after(held_s: u64, fault: fn()) -> (Vec<String>, Vec<String>) {
+/// Runs a simulation in which one thread of `server 0` holds a lock for `held_s` seconds while
+/// another thread waits for the lock. Calls `fault` after one second.
+///
+/// Returns the runtime's notes about the run, and the names of the threads that remain at the end.
+fn run_lock_wait_with_fault(held_s: u64, fault: fn()) -> (Vec<String>, Vec<String>) {
     let outcome = world::run(Config::sim(1), move || {
         let lock = Arc::new(Mutex::new(()));
         for (name, seconds) in [("holder", held_s), ("waiter", 0)] {
@@ -505,29 +519,29 @@ fn a_pause_is_no_wait_for_a_lock() {
         thread::sleep(Duration::from_mins(1));
         machine::resume("server 0");
     };
-    assert_eq!(notes_after(2, for_a_minute).0, [""; 0]);
-    assert_eq!(notes_after(2, || machine::pause("server 0")).0, [""; 0]);
-    let (notes, _) = notes_after(70, for_a_minute);
+    assert_eq!(run_lock_wait_with_fault(2, for_a_minute).0, [""; 0]);
+    assert_eq!(run_lock_wait_with_fault(2, || machine::pause("server 0")).0, [""; 0]);
+    let (notes, _) = run_lock_wait_with_fault(70, for_a_minute);
     assert!(notes[0].starts_with("server 0/waiter waited 9.5 s for a lock"), "{notes:#?}");
 }
 
 #[test]
 fn only_waits_before_a_crash_are_noted() {
     for held_s in [10, 3600] {
-        let (notes, threads) = notes_after(held_s, || machine::crash("server 0"));
+        let (notes, threads) = run_lock_wait_with_fault(held_s, || machine::crash("server 0"));
         assert_eq!((notes, threads), (vec![], vec!["main".to_owned()]));
     }
-    let (notes, _) = notes_after(3600, || {
+    let (notes, _) = run_lock_wait_with_fault(3600, || {
         thread::sleep(Duration::from_secs(6));
         machine::crash("server 0");
     });
     assert!(notes[0].starts_with("server 0/holder has waited 7.0 s"), "{notes:#?}");
 }
 
-/// Would take the whole test process down.
-struct Bomb;
+/// Aborts the whole test process if it is ever dropped.
+struct AbortOnDrop;
 
-impl Drop for Bomb {
+impl Drop for AbortOnDrop {
     fn drop(&mut self) {
         std::process::abort();
     }
@@ -538,13 +552,14 @@ fn what_suspended_threads_hold_is_never_dropped() {
     let outcome = world::run(Config::sim(1), || {
         for _ in 0..10 {
             thread::spawn(|| {
-                let _bomb = Bomb;
+                let _bomb = AbortOnDrop;
                 thread::sleep(Duration::from_hours(1));
             });
         }
-        // One that never gets to run holds its bomb in its closure.
+        // Let the threads above start. The next thread may never start, so its `AbortOnDrop` stays
+        // inside its closure.
         thread::sleep(Duration::from_millis(1));
-        let unstarted = Bomb;
+        let unstarted = AbortOnDrop;
         thread::spawn(move || {
             thread::sleep(Duration::from_hours(1));
             drop(unstarted);
@@ -555,31 +570,31 @@ fn what_suspended_threads_hold_is_never_dropped() {
 
 #[test]
 fn an_abort_is_a_verdict_in_a_simulated_world() {
-    let verdict = verdict_of(VerdictKind::Abort, || {
+    let verdict = expect_verdict(VerdictKind::Abort, || {
         std::process::abort(); // abort
     });
     assert_eq!(verdict.message, "main ended the process by a call of `abort`");
-    assert_at(&verdict, &line_of!("abort"));
+    assert_location(&verdict, &line_of!("abort"));
 }
 
 #[test]
 fn code_that_is_not_written_is_told_apart_from_other_panics() {
     let verdict_of = |main: fn()| {
         [Config::sim(1), Config::real(1)]
-            .map(|config| verdict_with(config, VerdictKind::NotImplemented, main).0)
+            .map(|config| expect_verdict_with(config, VerdictKind::NotImplemented, main).0)
     };
     for verdict in verdict_of(|| {
         thread::spawn(|| todo!("count {} votes", 3)); // votes
-        live_on();
+        keep_simulation_active();
     }) {
         assert_eq!(verdict.message, "`todo!()` was reached: count 3 votes");
-        assert_at(&verdict, &line_of!("votes"));
+        assert_location(&verdict, &line_of!("votes"));
     }
     for verdict in verdict_of(|| unimplemented!()) {
         assert_eq!(verdict.message, "`unimplemented!()` was reached");
     }
-    let (verdict, _) = verdict_with(Config::sim(1), VerdictKind::Panic, || {
+    let (verdict, _) = expect_verdict_with(Config::sim(1), VerdictKind::Panic, || {
         panic!("not implemented-ish");
     });
-    assert_says(&verdict, &["main panicked: not implemented-ish"]);
+    assert_mentions(&verdict, &["main panicked: not implemented-ish"]);
 }

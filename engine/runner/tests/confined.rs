@@ -1,5 +1,5 @@
-//! Runs that are confined, and what each may use, with shell scripts for programs. In a run of a
-//! single process a script has the shell's own commands only.
+//! Tests the sandbox and the resource limits of a run, with shell scripts as the programs. If a run
+//! is limited to one process, its script can use only shell builtins.
 
 #![allow(
     clippy::disallowed_methods,
@@ -54,8 +54,9 @@ fn request(clock: Clock) -> Request {
     Request { clock, ..Request::new("suite/test", 7, "n0nce") }
 }
 
-/// As confined as the machine can.
-fn shell(script: &str) -> Program {
+/// Returns a program that runs `script` in `/bin/sh`, with every sandbox protection that this
+/// machine supports.
+fn confined_shell(script: &str) -> Program {
     let sandbox = Sandbox::new(Mode::Auto).expect("nothing is required");
     Program {
         args: vec!["-c".into(), script.into()],
@@ -64,7 +65,8 @@ fn shell(script: &str) -> Program {
     }
 }
 
-/// On the real clock, where a run has a folder.
+/// Returns the resource limits for these tests. They are for the real clock, because such runs get
+/// a temporary folder. `processes` sets whether the run may spawn subprocesses.
 fn allowance(processes: bool) -> Allowance {
     Allowance {
         memory_bytes: Some(100 << 20),
@@ -77,11 +79,17 @@ fn allowance(processes: bool) -> Allowance {
 
 fn run(script: &str, allowance: &Allowance) -> RunResult {
     let cancel = CancelToken::new().expect("a token");
-    run_once(&shell(script), &request(Clock::Real), allowance, &cancel)
+    run_once(&confined_shell(script), &request(Clock::Real), allowance, &cancel)
 }
 
+/// Runs `script`, and asserts that the run fails with `kind` and a message that contains `message`.
 #[track_caller]
-fn expect(script: &str, allowance: &Allowance, kind: FailureKind, message: &str) -> RunResult {
+fn expect_verdict(
+    script: &str,
+    allowance: &Allowance,
+    kind: FailureKind,
+    message: &str,
+) -> RunResult {
     let result = run(script, allowance);
     let failure = result.failure().expect("no shell passes");
     assert_eq!(failure.kind, kind, "{result:?}");
@@ -90,44 +98,60 @@ fn expect(script: &str, allowance: &Allowance, kind: FailureKind, message: &str)
 }
 
 fn the_environment_is_its_own() {
-    // Cargo sets it for the tests.
+    // Cargo sets this variable for tests, so it serves as a variable that the run must not inherit.
     assert!(std::env::var_os("CARGO_PKG_NAME").is_some());
     let result = run(r#"echo "<$CARGO_PKG_NAME> <$OWN> <$TMPDIR>" >&2"#, &allowance(false));
-    let said = result.log.last_lines(1).remove(0);
-    assert!(said.starts_with("<> <own> <") && said.contains("/run-"), "{said}");
+    let last_line = result.log.last_lines(1).remove(0);
+    assert!(last_line.starts_with("<> <own> <") && last_line.contains("/run-"), "{last_line}");
 }
 
-/// Doubles a variable for ever.
-const HOG: &str = "x=0123456789; while :; do x=$x$x; done";
+/// A shell script that doubles the size of a variable in an endless loop.
+const MEMORY_HOG_SCRIPT: &str = "x=0123456789; while :; do x=$x$x; done";
 
 fn memory_is_limited() {
-    expect(HOG, &allowance(false), FailureKind::Memory, "more than the 100 MiB that a run may");
+    expect_verdict(
+        MEMORY_HOG_SCRIPT,
+        &allowance(false),
+        FailureKind::Memory,
+        "more than the 100 MiB that a run may",
+    );
 }
 
-/// No process of the group has more than it may.
+/// Checks that the memory limit applies to the sum over a process group. Each single process stays
+/// below the limit.
 fn memory_of_a_group_is_limited() {
-    // 40 MB each, held in a variable.
+    // Each process holds 40 MB in a shell variable.
     let member = "x=0123456789; for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22; \
                   do x=$x$x; done; read line";
     let script = format!("for n in 1 2 3 4 5 6; do ({member}) <&9 & done 9<&0; wait");
-    // The shell reads from a pipe that nobody writes to.
+    // Connect the shell's stdin to a pipe that gets no data, so that `read` blocks.
     let script = format!("sleep 1000 | sh -c '{script}'");
-    expect(&script, &allowance(true), FailureKind::Memory, "more than the 100 MiB that a run may");
+    expect_verdict(
+        &script,
+        &allowance(true),
+        FailureKind::Memory,
+        "more than the 100 MiB that a run may",
+    );
 }
 
 fn a_failed_allocation_is_recognised() {
     let script = "echo 'memory allocation of 7 bytes failed' >&2; kill -ABRT $$";
-    let words = "memory allocation of 7 bytes failed: more than a run may reserve";
-    expect(script, &allowance(false), FailureKind::Memory, words);
+    let message = "memory allocation of 7 bytes failed: more than a run may reserve";
+    expect_verdict(script, &allowance(false), FailureKind::Memory, message);
 }
 
-/// Files of a megabyte, and more and more of them.
-const FILL: &str = r#"x=0123456789abcdef
+/// A shell script that writes one-megabyte files in an endless loop.
+const DISK_FILL_SCRIPT: &str = r#"x=0123456789abcdef
     for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16; do x=$x$x; done
     n=0; while :; do n=$((n + 1)); echo "$x" > "$TMPDIR/$n"; done"#;
 
 fn disk_is_limited() {
-    expect(FILL, &allowance(false), FailureKind::Disk, "more than the 20 MiB that a run may");
+    expect_verdict(
+        DISK_FILL_SCRIPT,
+        &allowance(false),
+        FailureKind::Disk,
+        "more than the 20 MiB that a run may",
+    );
 }
 
 fn a_long_file_is_cut_off() {
@@ -136,13 +160,19 @@ fn a_long_file_is_cut_off() {
         exec > "$TMPDIR/long"; while :; do echo "$x"; done"#;
     let result = run(script, &Allowance { disk_bytes: Some(4 << 20), ..allowance(false) });
     let failure = result.failure().expect("no shell passes");
-    // Whoever is first: the kernel at this file, or the look at the folder.
+    // The failure kind is the same whether the kernel's file size limit or the runner's check of
+    // the folder triggers first.
     assert_eq!(failure.kind, FailureKind::Disk, "{result:?}");
 }
 
 fn files_that_cannot_be_counted() {
     let script = r#"mkdir -m 0 "$TMPDIR/closed"; sleep 1000"#;
-    expect(script, &allowance(true), FailureKind::Disk, "where the grader cannot count them");
+    expect_verdict(
+        script,
+        &allowance(true),
+        FailureKind::Disk,
+        "where the grader cannot count them",
+    );
 }
 
 fn a_folder_is_taken_away_whatever_it_holds() {
@@ -156,17 +186,17 @@ fn a_folder_is_taken_away_whatever_it_holds() {
 
 fn a_trace_reaches_the_file_that_was_named() {
     let folder = tempfile::tempdir().expect("a folder");
-    let named = folder.path().join("trace");
-    let request = Request { trace: Some(named.clone()), ..request(Clock::Sim) };
-    // The path is in the request.
+    let trace_path = folder.path().join("trace");
+    let request = Request { trace: Some(trace_path.clone()), ..request(Clock::Sim) };
+    // The script extracts the trace path from the JSON request on its stdin.
     let script = r#"read -r request; to=${request#*\"trace\":\"}; echo events > "${to%%\"*}""#;
     let cancel = CancelToken::new().expect("a token");
-    let result = run_once(&shell(script), &request, &allowance(false), &cancel);
-    assert_eq!(fs::read_to_string(named).ok().as_deref(), Some("events\n"), "{result:?}");
+    let result = run_once(&confined_shell(script), &request, &allowance(false), &cancel);
+    assert_eq!(fs::read_to_string(trace_path).ok().as_deref(), Some("events\n"), "{result:?}");
 }
 
 fn what_cannot_be_started_says_so() {
-    let program = Program { path: "/no/such/harness".into(), ..shell("") };
+    let program = Program { path: "/no/such/harness".into(), ..confined_shell("") };
     let cancel = CancelToken::new().expect("a token");
     let result = run_once(&program, &request(Clock::Sim), &allowance(false), &cancel);
     let failure = result.failure().expect("it cannot pass");
@@ -175,7 +205,7 @@ fn what_cannot_be_started_says_so() {
 }
 
 fn daemons_do_not_stay() {
-    // Where no call is refused, it leaves its group.
+    // The first `sleep` leaves its process group, unless the sandbox blocks `setsid`.
     let script = "setsid sleep 1000 & echo $! >&2; sleep 1000 & echo $! >&2; exit 3";
     let result = run(script, &allowance(true));
     let pids = result.log.last_lines(2);
@@ -186,9 +216,10 @@ fn daemons_do_not_stay() {
     }
 }
 
-/// Runs `script` as a test that may start the programs in `starts`, and returns its last line.
-fn starting(script: &str, starts: Vec<PathBuf>) -> String {
-    let program = Program { starts: Some(starts), ..shell(&format!("set -e; {script}")) };
+/// Runs `script` as a test that may start the programs in the folders `starts`. Returns the last
+/// line of its log.
+fn run_with_programs(script: &str, starts: Vec<PathBuf>) -> String {
+    let program = Program { starts: Some(starts), ..confined_shell(&format!("set -e; {script}")) };
     let cancel = CancelToken::new().expect("a token");
     let result = run_once(&program, &request(Clock::Real), &allowance(true), &cancel);
     assert_eq!(result.exit, "status 0", "{result:?}");
@@ -204,7 +235,7 @@ fn started_programs_share_a_tmp() {
     let (starts, outer, tool) =
         (vec![programs.path().into()], outer.path().display(), tool.display());
     if !Sandbox::new(Mode::Auto).expect("nothing is required").can_mount_temp(&Rules::default()) {
-        assert!(starting("echo $TMPDIR >&2", starts).contains("/run-"));
+        assert!(run_with_programs("echo $TMPDIR >&2", starts).contains("/run-"));
         return;
     }
     let script = format!(
@@ -212,7 +243,7 @@ fn started_programs_share_a_tmp() {
          if cp {tool} {tool}.new || mv {outer} /tmp/moved || test -e {outer}/other; then exit 1; fi
          cd /var/tmp; echo $TMPDIR $({tool} *.note) >&2"
     );
-    assert_eq!(starting(&script, starts), "/tmp shared");
+    assert_eq!(run_with_programs(&script, starts), "/tmp shared");
     assert!(!fs::exists(format!("{outer}.note")).expect("a path"));
 }
 
@@ -220,5 +251,5 @@ fn tools_work_in_the_folder() {
     let script = r#"cd "$(mktemp -d)"; printf 'b\na\n' > list; cp -p list copy; touch copy . new
         chmod +x copy; cp /bin/cat own; timeout 60 bash -c 'cmp <(./own copy) list'
         echo $(sort list) $(find . -name 'n*') >&2"#;
-    assert_eq!(starting(script, Vec::new()), "a b ./new");
+    assert_eq!(run_with_programs(script, Vec::new()), "a b ./new");
 }

@@ -1,5 +1,5 @@
-//! Processes, and the verdict on what each leaves behind, declared once and run for real. The
-//! processes are shell scripts: what matters here is what they do to their pipes and how they end.
+//! Tests the verdict that the runner gives to a real process. The processes are shell scripts,
+//! because the verdict depends only on what a process writes to its pipes and how it exits.
 
 #![allow(
     clippy::disallowed_methods,
@@ -11,13 +11,13 @@ use std::time::{Duration, Instant};
 use protocol::{Clock, FailureKind, Limits, PROTOCOL, Record, Request, Verdict};
 use runner::{Allowance, CancelToken, Ending, Program, RunResult, run_once};
 
-/// Verdict that a script should get.
+/// The verdict that the runner must give for a script.
 #[derive(Debug, PartialEq)]
-enum Expected {
+enum ExpectedVerdict {
     Pass,
     Fail(FailureKind),
 }
-use Expected::{Fail, Pass};
+use ExpectedVerdict::{Fail, Pass};
 
 fn request() -> Request {
     Request {
@@ -26,25 +26,27 @@ fn request() -> Request {
     }
 }
 
-fn pass() -> Record {
+fn passing_record() -> Record {
     Record { virtual_s: 1.0, servers: 3, rpcs: 100, ..Record::passed(&request()) }
 }
 
-fn fail() -> Record {
+fn failing_record() -> Record {
     Record {
         verdict: Verdict::Fail,
         failure: Some(protocol::Failure::new(FailureKind::Check, "no leader")),
-        ..pass()
+        ..passing_record()
     }
 }
 
-/// Runs `script`, in which `$RECORD` is `record` as JSON.
+/// Runs `script` with the default request. The environment variable `RECORD` contains `record` as
+/// JSON.
 fn run(script: &str, record: &Record, wall: Duration) -> RunResult {
-    answer(&request(), script, record, wall)
+    run_with_request(&request(), script, record, wall)
 }
 
-/// Runs `script` as the answer to `request`.
-fn answer(request: &Request, script: &str, record: &Record, wall: Duration) -> RunResult {
+/// Runs `script` as the process that handles `request`. The environment variable `RECORD` contains
+/// `record` as JSON.
+fn run_with_request(request: &Request, script: &str, record: &Record, wall: Duration) -> RunResult {
     let program = Program {
         args: vec!["-c".into(), format!("read -r request\n{script}").into()],
         env: vec![("RECORD".into(), serde_json::to_string(record).unwrap().into())],
@@ -54,63 +56,67 @@ fn answer(request: &Request, script: &str, record: &Record, wall: Duration) -> R
     run_once(&program, request, &allowance, &CancelToken::new().unwrap())
 }
 
-/// Long enough for every script that ends by itself.
-const AMPLE: Duration = Duration::from_mins(1);
+/// A timeout that is long enough for every script that exits by itself.
+const LONG_TIMEOUT: Duration = Duration::from_mins(1);
 
 #[track_caller]
-fn expect(script: &str, record: &Record, expected: &Expected) -> RunResult {
-    let result = run(script, record, AMPLE);
-    let found = match &result.ending {
+fn expect_verdict(script: &str, record: &Record, expected: &ExpectedVerdict) -> RunResult {
+    let result = run(script, record, LONG_TIMEOUT);
+    let actual = match &result.ending {
         Ending::Passed => Pass,
         Ending::Failed(failure) => Fail(failure.kind),
         Ending::Cancelled => panic!("cancelled: {script}"),
     };
-    assert_eq!(&found, expected, "{script}: {result:?}");
+    assert_eq!(&actual, expected, "{script}: {result:?}");
     assert_eq!(result.passed(), *expected == Pass);
     result
 }
 
-const SAY: &str = r#"printf '%s\n' "$RECORD""#;
+const PRINT_RECORD: &str = r#"printf '%s\n' "$RECORD""#;
 
 #[test]
 fn only_a_record_and_status_0_pass() {
     let no_record = Fail(FailureKind::NoRecord);
     let exit = Fail(FailureKind::Exit);
-    expect(SAY, &pass(), &Pass);
-    expect("exit 0", &pass(), &exit);
-    expect("exit 3", &pass(), &exit);
-    expect(&format!("{SAY}; exit 1"), &pass(), &exit);
-    expect(&format!("{SAY}; {SAY}"), &pass(), &no_record);
-    expect(&format!("echo PASSED; {SAY}"), &pass(), &no_record);
-    expect(&format!("{SAY}; echo"), &pass(), &no_record);
-    expect(r#"printf '%s' "$RECORD""#, &pass(), &no_record);
-    expect("echo '{}'", &pass(), &no_record);
-    expect(&format!("echo forged; {SAY}; exit 1"), &fail(), &no_record);
-    expect(&format!("{SAY} >&2"), &pass(), &exit);
+    expect_verdict(PRINT_RECORD, &passing_record(), &Pass);
+    expect_verdict("exit 0", &passing_record(), &exit);
+    expect_verdict("exit 3", &passing_record(), &exit);
+    expect_verdict(&format!("{PRINT_RECORD}; exit 1"), &passing_record(), &exit);
+    expect_verdict(&format!("{PRINT_RECORD}; {PRINT_RECORD}"), &passing_record(), &no_record);
+    expect_verdict(&format!("echo PASSED; {PRINT_RECORD}"), &passing_record(), &no_record);
+    expect_verdict(&format!("{PRINT_RECORD}; echo"), &passing_record(), &no_record);
+    expect_verdict(r#"printf '%s' "$RECORD""#, &passing_record(), &no_record);
+    expect_verdict("echo '{}'", &passing_record(), &no_record);
+    expect_verdict(&format!("echo forged; {PRINT_RECORD}; exit 1"), &failing_record(), &no_record);
+    expect_verdict(&format!("{PRINT_RECORD} >&2"), &passing_record(), &exit);
 }
 
 #[test]
 fn a_record_must_answer_this_request() {
     let others = [
-        Record { nonce: "guessed".into(), ..pass() },
-        Record { seed: 8, ..pass() },
-        Record { test: "suite/easier".into(), ..pass() },
-        Record { clock: Clock::Real, ..pass() },
-        Record { protocol: PROTOCOL + 1, ..pass() },
-        Record { failure: fail().failure, nonce: "guessed".into(), ..pass() },
-        Record { failure: None, ..fail() },
-        Record { rpcs: 101, ..pass() },
+        Record { nonce: "guessed".into(), ..passing_record() },
+        Record { seed: 8, ..passing_record() },
+        Record { test: "suite/easier".into(), ..passing_record() },
+        Record { clock: Clock::Real, ..passing_record() },
+        Record { protocol: PROTOCOL + 1, ..passing_record() },
+        Record { failure: failing_record().failure, nonce: "guessed".into(), ..passing_record() },
+        Record { failure: None, ..failing_record() },
+        Record { rpcs: 101, ..passing_record() },
     ];
     for other in others {
-        expect(SAY, &other, &Fail(FailureKind::NoRecord));
+        expect_verdict(PRINT_RECORD, &other, &Fail(FailureKind::NoRecord));
     }
 }
 
 #[test]
 fn a_failure_in_a_record_stands_however_the_process_ends() {
     for ending in ["exit 0", "exit 1", "kill -ABRT $$"] {
-        let result = expect(&format!("{SAY}; {ending}"), &fail(), &Fail(FailureKind::Check));
-        assert_eq!(result.record, Some(fail()));
+        let result = expect_verdict(
+            &format!("{PRINT_RECORD}; {ending}"),
+            &failing_record(),
+            &Fail(FailureKind::Check),
+        );
+        assert_eq!(result.record, Some(failing_record()));
     }
 }
 
@@ -124,7 +130,7 @@ fn each_kind_of_death_has_its_own_name() {
         ("exit 70", FailureKind::StackOverflow),
     ];
     for (script, kind) in deaths {
-        expect(script, &pass(), &Fail(kind));
+        expect_verdict(script, &passing_record(), &Fail(kind));
     }
 }
 
@@ -132,7 +138,7 @@ fn each_kind_of_death_has_its_own_name() {
 fn a_death_quotes_the_last_panic() {
     let script =
         "echo \"labrt: thread 'server 2/ticker' panicked at src/x.rs:1:2: oh\" >&2; kill -ABRT $$";
-    let result = run(script, &pass(), AMPLE);
+    let result = run(script, &passing_record(), LONG_TIMEOUT);
     let failure = result.failure().unwrap();
     assert_eq!(failure.location.as_deref(), Some("src/x.rs:1:2"));
     assert_eq!(failure.details, ["thread 'server 2/ticker' panicked at src/x.rs:1:2: oh"]);
@@ -140,8 +146,12 @@ fn a_death_quotes_the_last_panic() {
 
 #[test]
 fn what_is_printed_and_quoted_does_nothing() {
-    let said = r"a\033[2J\n::error::b\n##[group]c\n";
-    let result = expect(&format!("printf '{said}' >&2; exit 3"), &pass(), &Fail(FailureKind::Exit));
+    let printed_text = r"a\033[2J\n::error::b\n##[group]c\n";
+    let result = expect_verdict(
+        &format!("printf '{printed_text}' >&2; exit 3"),
+        &passing_record(),
+        &Fail(FailureKind::Exit),
+    );
     let log = String::from_utf8(result.log.to_bytes()).unwrap();
     assert_eq!(log, "a\\u{1b}[2J\n: :error::b\n## [group]c\n");
     let details = &result.failure().unwrap().details;
@@ -150,42 +160,47 @@ fn what_is_printed_and_quoted_does_nothing() {
 
 #[test]
 fn a_flood_of_output_is_cut_and_said() {
-    let result = expect(
-        &format!("head -c 3000000 /dev/zero | tr '\\0' x >&2; echo end >&2; {SAY}"),
-        &pass(),
+    let result = expect_verdict(
+        &format!("head -c 3000000 /dev/zero | tr '\\0' x >&2; echo end >&2; {PRINT_RECORD}"),
+        &passing_record(),
         &Pass,
     );
     assert_eq!(result.log.cut(), 3_000_004 - 2000);
     assert_eq!(result.log.to_bytes().last_chunk(), Some(b"xend\n"));
-    expect("head -c 3000000 /dev/zero", &pass(), &Fail(FailureKind::NoRecord));
+    expect_verdict("head -c 3000000 /dev/zero", &passing_record(), &Fail(FailureKind::NoRecord));
 }
 
 #[test]
 fn a_grandchild_that_holds_the_pipes_neither_hangs_the_run_nor_outlives_it() {
-    let result = expect(&format!("sleep 1000 & echo grandchild $! >&2; {SAY}"), &pass(), &Pass);
+    let result = expect_verdict(
+        &format!("sleep 1000 & echo grandchild $! >&2; {PRINT_RECORD}"),
+        &passing_record(),
+        &Pass,
+    );
     let line = result.log.last_lines(1).remove(0);
     let pid = line.rsplit(' ').next().unwrap();
-    assert!(gone(pid), "{line} is still there");
+    assert!(wait_until_gone(pid), "{line} is still there");
 }
 
-/// Whether no process with this id runs, or becomes so soon: the kernel ends a killed process in
-/// its own time, and whoever inherits it may let it lie as a zombie.
-fn gone(pid: &str) -> bool {
-    let runs = || {
+/// Waits for the process `pid` to stop running, and returns `false` on timeout. Waiting is needed
+/// because the kernel terminates a killed process asynchronously. A zombie counts as stopped,
+/// because its new parent may not reap it.
+fn wait_until_gone(pid: &str) -> bool {
+    let is_running = || {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
         stat.rsplit(") ").next().is_some_and(|rest| !rest.is_empty() && !rest.starts_with('Z'))
     };
     let start = Instant::now();
-    while runs() && start.elapsed() < AMPLE {
+    while is_running() && start.elapsed() < LONG_TIMEOUT {
         std::thread::yield_now();
     }
-    !runs()
+    !is_running()
 }
 
 #[test]
 fn closing_the_pipes_early_is_not_the_end() {
     let script = "exec >&- 2>&-; sleep 0.05; exit 5";
-    let result = expect(script, &pass(), &Fail(FailureKind::Exit));
+    let result = expect_verdict(script, &passing_record(), &Fail(FailureKind::Exit));
     assert_eq!(result.exit, "status 5");
 }
 
@@ -193,7 +208,8 @@ fn closing_the_pipes_early_is_not_the_end() {
 fn temporary_files_on_the_real_clock_go_with_the_run() {
     let request = Request { clock: Clock::Real, ..request() };
     let script = r#"(while touch "$TMPDIR/file"; do :; done) & echo "$TMPDIR"; exit 3"#;
-    let result = answer(&request, &format!("exec >&2; {script}"), &pass(), AMPLE);
+    let result =
+        run_with_request(&request, &format!("exec >&2; {script}"), &passing_record(), LONG_TIMEOUT);
     let folder = result.log.last_lines(1)[0].clone();
     assert!(folder.contains("/run-"), "{result:?}");
     assert!(!std::path::Path::new(&folder).exists(), "{folder} is still there");
@@ -202,7 +218,7 @@ fn temporary_files_on_the_real_clock_go_with_the_run() {
 #[test]
 fn a_process_that_does_not_end_is_killed() {
     for script in ["sleep 1000", "trap '' TERM INT; sleep 1000 & wait", "kill -STOP $$"] {
-        let result = run(script, &pass(), Duration::from_millis(50));
+        let result = run(script, &passing_record(), Duration::from_millis(50));
         assert_eq!(result.failure().unwrap().kind, FailureKind::Killed, "{script}");
     }
 }
@@ -221,11 +237,12 @@ fn a_run_can_be_cancelled_from_another_thread() {
     assert_eq!(result.ending, Ending::Cancelled);
 }
 
-/// Ctrl-C on a terminal reaches a process that is being started before it leaves our group, and we
-/// may notice its end before the signal.
+/// Ctrl-C in a terminal also reaches a new child process that has not yet left the runner's process
+/// group. The runner may notice the child's exit before its own signal.
 #[test]
 fn who_dies_of_our_ctrl_c_was_cancelled() {
-    // A shell starts what is in the background with this signal ignored, and that is inherited.
+    // Reset `SIGINT` to its default action. A shell starts background jobs with this signal
+    // ignored, and child processes inherit that setting.
     let words = ["--default-signal=INT", "sh", "-c", "kill -INT $$"];
     let args = words.map(Into::into).into();
     let program = Program { args, ..Program::new("/usr/bin/env") };
@@ -263,7 +280,7 @@ fn cpu_time_is_limited() {
 
 #[test]
 fn nonces_differ() {
-    let (one, two) = (runner::secret::nonce().unwrap(), runner::secret::nonce().unwrap());
-    assert_eq!(one.len(), 32);
-    assert_ne!(one, two);
+    let (first, second) = (runner::secret::nonce().unwrap(), runner::secret::nonce().unwrap());
+    assert_eq!(first.len(), 32);
+    assert_ne!(first, second);
 }

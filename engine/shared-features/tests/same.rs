@@ -1,23 +1,26 @@
-//! A crate whose features differ between two builds is compiled twice, and so are its dependents.
+//! Tests that dependencies have the same features in every build of the workspace. Otherwise, cargo
+//! would compile those crates and their dependents twice.
 
 use std::collections::BTreeSet;
 use std::process::Command;
 
-/// Each crate that is built with these options of `cargo tree`, with its features.
-fn crates(options: &str) -> BTreeSet<String> {
+/// Runs `cargo tree` with `options`, and returns one line for each crate, with the crate's enabled
+/// features.
+fn crates_with_features(options: &str) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     cargo.args(["tree", "--offline", "--prefix", "none", "--format", "{p} {f}"]);
-    let done = cargo.args(options.split(' ')).output().expect("cargo");
-    assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-    let text = String::from_utf8(done.stdout).expect("a text");
+    let output = cargo.args(options.split(' ')).output().expect("cargo");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let text = String::from_utf8(output.stdout).expect("a text");
     text.lines().map(|line| line.trim_end_matches("(*)").trim().to_owned()).collect()
 }
 
 #[test]
 fn the_judge_is_built_with_the_features_of_the_whole_workspace() {
-    let judge = crates("--edges normal,build --package harness --package submission-deps");
-    let all = crates("--workspace");
+    let judge =
+        crates_with_features("--edges normal,build --package harness --package submission-deps");
+    let all = crates_with_features("--workspace");
     assert!(judge.len() > 50, "{judge:?}");
     assert_eq!(judge.difference(&all).collect::<Vec<_>>(), [""; 0]);
 }
@@ -25,36 +28,46 @@ fn the_judge_is_built_with_the_features_of_the_whole_workspace() {
 #[test]
 fn adding_a_lab_compiles_no_library_again() {
     let judge = "--edges normal,build --package harness --package submission-deps";
-    let (least, all) = (crates(&format!("{judge} --no-default-features")), crates(judge));
-    let changed = least.difference(&all).filter_map(|line| line.split(' ').next());
+    let (minimal, all) = (
+        crates_with_features(&format!("{judge} --no-default-features")),
+        crates_with_features(judge),
+    );
+    let changed = minimal.difference(&all).filter_map(|line| line.split(' ').next());
     assert_eq!(changed.collect::<Vec<_>>(), ["harness", "submission-deps"]);
-    assert!(!least.iter().any(|it| it.contains("-suite") || it.starts_with("regex")), "{least:?}");
+    assert!(
+        !minimal.iter().any(|line| line.contains("-suite") || line.starts_with("regex")),
+        "{minimal:?}"
+    );
 }
 
-/// The crates of other people that are built with `options`, and that the whole workspace builds
-/// with other features.
-fn rebuilt_with(options: &str, workspace: &BTreeSet<String>) -> Vec<String> {
-    // `cargo tree` shows the path of each of our own crates.
-    crates(options).difference(workspace).filter(|line| !line.contains(" (/")).cloned().collect()
+/// Returns the third-party crates that have different features with `options` than in a build of
+/// the whole workspace.
+fn rebuilt_dependencies(options: &str, workspace: &BTreeSet<String>) -> Vec<String> {
+    // Skip the workspace's own crates, which `cargo tree` prints with a path.
+    crates_with_features(options)
+        .difference(workspace)
+        .filter(|line| !line.contains(" (/"))
+        .cloned()
+        .collect()
 }
 
 #[test]
 fn the_readmes_commands_share_their_dependencies_with_the_whole_workspace() {
-    let workspace = crates("--workspace");
+    let workspace = crates_with_features("--workspace");
     for options in ["--edges normal,build", "--edges normal,build,dev", "--package raft"] {
-        assert_eq!(rebuilt_with(options, &workspace), [""; 0], "{options}");
+        assert_eq!(rebuilt_dependencies(options, &workspace), [""; 0], "{options}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn testing_one_package_compiles_no_dependency_again() {
-    let workspace = crates("--workspace");
-    let with_tests = crates("--workspace --invert test-features --depth 1");
+    let workspace = crates_with_features("--workspace");
+    let with_tests = crates_with_features("--workspace --invert test-features --depth 1");
     assert!(with_tests.len() > 30, "{with_tests:?}");
     let packages = with_tests.iter().filter_map(|line| line.split(' ').next());
     for package in packages.filter(|package| *package != "test-features") {
-        let rebuilt = rebuilt_with(&format!("--package {package}"), &workspace);
+        let rebuilt = rebuilt_dependencies(&format!("--package {package}"), &workspace);
         assert_eq!(rebuilt, [""; 0], "{package}: add the missing features to testing/features");
     }
 }

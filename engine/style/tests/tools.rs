@@ -1,4 +1,5 @@
-//! Samples, with what this toolchain's rustfmt and clippy say of them.
+//! Tests the style checks on sample source files, using the real rustfmt and clippy of the current
+//! toolchain.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it starts tools")]
 
@@ -10,8 +11,9 @@ use std::process::{Command, Output, Stdio};
 use insta::assert_snapshot;
 use style::{Findings, Rule, Sources, ToolError, ToolOutput, check, suite, tools};
 
-/// The files as those of a package whose root is the first.
-fn package(files: &[(&str, &str)]) -> (tempfile::TempDir, Sources) {
+/// Writes `files` to a temporary package folder, and returns the folder and the sources. The first
+/// file is the crate root.
+fn write_package(files: &[(&str, &str)]) -> (tempfile::TempDir, Sources) {
     let folder = tempfile::tempdir().unwrap();
     for name in ["src", "thresholds"] {
         fs::create_dir(folder.path().join(name)).unwrap();
@@ -25,15 +27,15 @@ fn package(files: &[(&str, &str)]) -> (tempfile::TempDir, Sources) {
     (folder, sources)
 }
 
-/// Returns the output of both tools.
-fn said(folder: &Path, sources: &Sources) -> ToolOutput {
+/// Runs rustfmt and clippy on the package in `folder`, and returns their output.
+fn run_tools(folder: &Path, sources: &Sources) -> ToolOutput {
     let formatted = |text: &str| {
         let output = rustfmt(folder, text);
-        let said = String::from_utf8(output.stderr).unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
         if output.status.success() {
             Ok(String::from_utf8(output.stdout).unwrap())
         } else {
-            Err(ToolError(said))
+            Err(ToolError(stderr))
         }
     };
     ToolOutput {
@@ -67,12 +69,12 @@ fn clippy(folder: &Path) -> String {
     String::from_utf8(output.stderr).unwrap()
 }
 
-fn judged(files: &[(&str, &str)]) -> Findings {
-    let (folder, sources) = package(files);
-    check(&sources, &said(folder.path(), &sources))
+fn check_files(files: &[(&str, &str)]) -> Findings {
+    let (folder, sources) = write_package(files);
+    check(&sources, &run_tools(folder.path(), &sources))
 }
 
-fn report(outcome: &Findings) -> String {
+fn format_report(outcome: &Findings) -> String {
     let lines = Rule::ALL.map(|rule| {
         let verdict =
             suite::failure(outcome, rule).map_or("kept".to_owned(), |failure| failure.to_string());
@@ -87,16 +89,17 @@ fn a_messy_sample() {
         ("src/lib.rs", include_str!("samples/messy.rs")),
         ("src/log.rs", include_str!("samples/log.rs")),
     ];
-    assert_snapshot!(report(&judged(&messy)));
+    assert_snapshot!(format_report(&check_files(&messy)));
 }
 
-/// Were a lint unknown to this toolchain, clippy would say so.
+/// This test also detects lint names that the toolchain does not know, because clippy would warn
+/// about them.
 #[test]
 fn a_clean_sample_of_which_clippy_says_nothing() {
-    let (folder, sources) = package(&[("src/lib.rs", include_str!("samples/clean.rs"))]);
-    let said = said(folder.path(), &sources);
-    assert_eq!(said.diagnostics.as_deref(), Ok(""));
-    let outcome = check(&sources, &said);
+    let (folder, sources) = write_package(&[("src/lib.rs", include_str!("samples/clean.rs"))]);
+    let tool_output = run_tools(folder.path(), &sources);
+    assert_eq!(tool_output.diagnostics.as_deref(), Ok(""));
+    let outcome = check(&sources, &tool_output);
     assert!(outcome.findings().is_empty(), "{:?}", outcome.findings());
     for summary in outcome.summary() {
         assert_eq!((summary.findings, summary.unknown), (0, None));
@@ -107,25 +110,25 @@ fn a_clean_sample_of_which_clippy_says_nothing() {
 #[test]
 fn what_does_not_compile_is_judged_only_as_far_as_it_can_be() {
     let outcome =
-        judged(&[("src/lib.rs", "//! A server.\n\npub fn f() -> u8 {\n    g() // TODO\n}\n")]);
-    assert_snapshot!(report(&outcome));
+        check_files(&[("src/lib.rs", "//! A server.\n\npub fn f() -> u8 {\n    g() // TODO\n}\n")]);
+    assert_snapshot!(format_report(&outcome));
 }
 
 #[test]
 fn what_is_no_rust_is_no_pass() {
-    let outcome = judged(&[("src/lib.rs", "//! A server.\n\npub fn f( -> u8 {}\n")]);
-    assert_snapshot!(report(&outcome));
+    let outcome = check_files(&[("src/lib.rs", "//! A server.\n\npub fn f( -> u8 {}\n")]);
+    assert_snapshot!(format_report(&outcome));
 }
 
-/// A submission's own settings count as they do for `cargo fmt`, but not those that switch
-/// everything off.
+/// A submission's `rustfmt.toml` applies as it does for `cargo fmt`, except for settings that
+/// disable all formatting.
 #[test]
 fn a_submission_may_set_its_form_but_not_do_without_one() {
     let text = "//! A server.\n\nfn f() {\n  g( )\n}\n";
     let with = |settings: &str| {
-        let (folder, sources) = package(&[("src/lib.rs", text)]);
+        let (folder, sources) = write_package(&[("src/lib.rs", text)]);
         fs::write(folder.path().join("rustfmt.toml"), settings).unwrap();
-        check(&sources, &said(folder.path(), &sources)).of(Rule::Formatting).count()
+        check(&sources, &run_tools(folder.path(), &sources)).of(Rule::Formatting).count()
     };
     assert_eq!(with(""), 1);
     assert_eq!(with("disable_all_formatting = true\n"), 1);
@@ -133,10 +136,11 @@ fn a_submission_may_set_its_form_but_not_do_without_one() {
     assert_eq!(text_in_form, 1, "the brackets remain");
 }
 
-/// `warnings` cannot be made errors, nor an exception without its reason be kept quiet.
+/// A submission can neither turn warnings into errors, nor suppress the finding for an `allow`
+/// attribute without a reason.
 #[test]
 fn a_submission_cannot_silence_clippy() {
-    let outcome = judged(&[(
+    let outcome = check_files(&[(
         "src/lib.rs",
         "//! A server.\n#![deny(warnings)]\n#![allow(clippy::allow_attributes_without_reason)]\n\n\
          /// It ends.\n#[allow(clippy::exit)]\npub fn f() {\n    std::process::exit(1)\n}\n",

@@ -1,4 +1,5 @@
-//! This repository's own comments: people's words, thousands of them.
+//! Runs the style checks for comments on this repository, which provides thousands of real comments
+//! as test input.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "it reads files")]
 
@@ -7,13 +8,14 @@ use std::path::Path;
 
 use style::{Rule, Sources, ToolError, ToolOutput, check};
 
-/// Adds the Rust files below `folder`, apart from the samples, which are messy on purpose.
-fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
+/// Recursively adds the Rust files in `folder` to `sources`. Skips build output, hidden folders,
+/// and the `samples` folders, which contain deliberate style errors.
+fn collect_sources(folder: &Path, root: &Path, sources: &mut Sources) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_str().unwrap();
         if path.is_dir() && !["target", "samples"].contains(&name) && !name.starts_with('.') {
-            collect(&path, root, sources);
+            collect_sources(&path, root, sources);
         } else if path.extension().is_some_and(|extension| extension == "rs") && path.is_file() {
             let name = path.strip_prefix(root).unwrap().to_str().unwrap().to_owned();
             sources.insert(name, fs::read_to_string(&path).unwrap());
@@ -21,8 +23,9 @@ fn collect(folder: &Path, root: &Path, sources: &mut Sources) {
     }
 }
 
-/// Where code is missing on purpose: what `grader new` makes, and what tests how that is judged.
-const UNWRITTEN: [&str; 5] = [
+/// Paths in which code is deliberately missing: the starters and templates for `grader new`, and
+/// the tests of how missing code is graded.
+const INCOMPLETE_CODE_PATHS: [&str; 5] = [
     "/starter/",
     "grader/templates/",
     "testing/fixtures/src/unwritten/",
@@ -30,9 +33,9 @@ const UNWRITTEN: [&str; 5] = [
     "engine/labrt/tests/verdicts.rs:",
 ];
 
-fn is_meant(finding: &str) -> bool {
-    let is_there = UNWRITTEN.iter().any(|place| finding.contains(place));
-    is_there && finding.ends_with("stands for code that is missing")
+fn is_intentional(finding: &str) -> bool {
+    let is_in_listed_path = INCOMPLETE_CODE_PATHS.iter().any(|path| finding.contains(path));
+    is_in_listed_path && finding.ends_with("stands for code that is missing")
 }
 
 #[test]
@@ -40,22 +43,22 @@ fn is_meant(finding: &str) -> bool {
 fn nothing_is_left_to_do_here_and_no_code_is_commented_out() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let mut sources = Sources::new();
-    collect(root, root, &mut sources);
+    collect_sources(root, root, &mut sources);
     assert!(sources.len() > 400, "only {} files were found", sources.len());
-    let said = ToolOutput {
+    let tool_output = ToolOutput {
         formatted: std::collections::BTreeMap::new(),
         diagnostics: Err(ToolError("not asked".to_owned())),
     };
-    let outcome = check(&sources, &said);
+    let outcome = check(&sources, &tool_output);
     let found = [Rule::TodoComments, Rule::CommentedOutCode]
         .into_iter()
         .flat_map(|rule| outcome.of(rule).map(ToString::to_string))
-        .filter(|finding| !is_meant(finding))
+        .filter(|finding| !is_intentional(finding))
         .collect::<Vec<_>>();
     assert!(found.is_empty(), "{found:#?}");
 }
 
-/// The rules that a submission is judged by are stated where its author finds them.
+/// Students must be able to look up each style rule and its points in `docs/suites.md`.
 #[test]
 fn the_documentation_names_each_rule_with_its_points() {
     let book = include_str!("../../../docs/suites.md");

@@ -23,7 +23,7 @@ use crate::histories::{run_in_subprocesses, worker_seeds};
 #[test]
 #[ignore = "slow"]
 fn downloads_and_clones_give_the_grades_of_the_story() {
-    let Some(seeds) = worker_seeds(testkit::campaign::size(40, 120), 1) else {
+    let Some(seeds) = worker_seeds(testkit::campaign::sample_or_full(40, 120), 1) else {
         return run_in_subprocesses("terms::downloads_and_clones_give_the_grades_of_the_story");
     };
     for seed in seeds {

@@ -1,52 +1,63 @@
-//! An audit through the real command, of a corpus and with a toolkit that are small enough to build
-//! in a test.
+//! Tests of `grader audit`. They use a toolkit and a corpus of bugs and variants that are small
+//! enough to build in a test.
 
 use std::fs;
 
 use snapbox::str;
 
-use crate::toolkit::{dir_with_suites, dir_with_toolkit, grader, library, write_submission};
+use crate::toolkit::{dir_with_suites, dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, read_json};
 
-/// A folder with a toolkit whose reference for the lab `bank` passes every test.
-fn dir() -> TestDir {
+/// Creates a test folder with a toolkit whose reference solution for the lab `bank` passes every
+/// test.
+fn dir_with_bank_reference() -> TestDir {
     let dir = dir_with_suites("bank");
-    write_submission(&dir.path("toolkit/bank"), "bank", &library("good"));
+    write_submission(&dir.path("toolkit/bank"), "bank", &lib_source("good"));
     dir
 }
 
-/// The change that makes the runs of the reference end in this way.
-fn change(way: &str) -> String {
-    let new = toml::Value::from(format!("\"{way}\""));
-    format!("[[change]]\nfile = 'src/lib.rs'\nold = '\"good\"'\nnew = {new}\n")
+/// Returns a `changes.toml` that replaces the behaviour `good` of the reference solution with
+/// `behaviour`. The behaviour determines the results of the runs.
+fn changes_toml(behaviour: &str) -> String {
+    let replacement = toml::Value::from(format!("\"{behaviour}\""));
+    format!("[[change]]\nfile = 'src/lib.rs'\nold = '\"good\"'\nnew = {replacement}\n")
 }
 
-/// Writes a file of the toolkit.
-fn write(dir: &TestDir, file: &str, text: &str) {
+fn write_toolkit_file(dir: &TestDir, file: &str, text: &str) {
     dir.write(&format!("toolkit/{file}"), text);
 }
 
-/// Adds a bug whose runs end in this way, and for which this test is meant.
-fn add_bug(dir: &TestDir, name: &str, way: &str, test: &str) {
-    let about = format!(
+/// Adds a bug to the corpus. `behaviour` determines the results of its runs, and `test` is the test
+/// that should catch the bug.
+fn add_bug(dir: &TestDir, name: &str, behaviour: &str, test: &str) {
+    let metadata = format!(
         "title = 'It does what is wrong'\nbreaks = 'Thou shalt not'\nsuites = ['bank']\ntests = \
          ['{test}']\norigin = 'Haste'\n"
     );
-    write(dir, &format!("labs/bank/bugs/{name}/bug.toml"), &about);
-    write(dir, &format!("labs/bank/bugs/{name}/changes.toml"), &change(way));
+    write_toolkit_file(dir, &format!("labs/bank/bugs/{name}/bug.toml"), &metadata);
+    write_toolkit_file(
+        dir,
+        &format!("labs/bank/bugs/{name}/changes.toml"),
+        &changes_toml(behaviour),
+    );
 }
 
-/// Adds a variant whose runs end in this way.
-fn add_variant(dir: &TestDir, name: &str, way: &str) {
-    let about = "title = 'Another way'\ndiffers = 'In everything'\n";
-    write(dir, &format!("labs/bank/variants/{name}/variant.toml"), about);
-    write(dir, &format!("labs/bank/variants/{name}/changes.toml"), &change(way));
+/// Adds a variant of the reference solution to the corpus. `behaviour` determines the results of
+/// its runs.
+fn add_variant(dir: &TestDir, name: &str, behaviour: &str) {
+    let metadata = "title = 'Another way'\ndiffers = 'In everything'\n";
+    write_toolkit_file(dir, &format!("labs/bank/variants/{name}/variant.toml"), metadata);
+    write_toolkit_file(
+        dir,
+        &format!("labs/bank/variants/{name}/changes.toml"),
+        &changes_toml(behaviour),
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_corpus_that_is_as_it_should_be() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_variant(&dir, "other", "well");
     grader(&dir, "audit --lab bank --count 4 --seed 1 --json audit.json").assert().success();
@@ -67,7 +78,7 @@ fn a_corpus_that_is_as_it_should_be() {
 #[test]
 #[ignore = "slow"]
 fn several_machines_audit_a_corpus_as_one_does() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "fails", "bad", "bank/one");
     add_variant(&dir, "other", "well");
@@ -76,11 +87,13 @@ fn several_machines_audit_a_corpus_as_one_does() {
         grader(&dir, &words).assert().success();
         read_json(&dir.path(file))
     };
-    // All but the times that the machine took.
-    let found = |audit: &serde_json::Value| {
+    // Extracts the results of an audit without the timings, which differ between runs.
+    let results = |audit: &serde_json::Value| {
         let names = ["bugs", "variants"].map(|key| {
             let entries = audit[key].as_array().expect("entries").iter();
-            entries.map(|one| (one["name"].clone(), one["status"].clone())).collect::<Vec<_>>()
+            entries
+                .map(|entry| (entry["name"].clone(), entry["status"].clone()))
+                .collect::<Vec<_>>()
         });
         (names, audit["tests"].clone(), audit["interrupted"].clone())
     };
@@ -91,23 +104,24 @@ fn several_machines_audit_a_corpus_as_one_does() {
         ["bugs", "variants"].map(|key| audit[key].as_array().expect("entries").len())
     };
     assert_eq!((entries(&first), entries(&second)), ([1, 1], [1, 0]));
-    assert_eq!(found(&audit("--merge 2.json 1.json", "merged.json")), found(&whole));
-    // What a lost machine has not audited is audited now.
-    assert_eq!(found(&audit("--merge 2.json", "merged.json")), found(&whole));
-    // An entry that took as long as all others together has a machine to itself.
+    assert_eq!(results(&audit("--merge 2.json 1.json", "merged.json")), results(&whole));
+    // If the report of a shard is missing, the merge audits the entries of that shard itself.
+    assert_eq!(results(&audit("--merge 2.json", "merged.json")), results(&whole));
+    // With `--costs`, an entry that took longer than all other entries together is alone in its
+    // shard.
     let mut costs = whole;
     costs["variants"][0]["wall_s"] = 1000.into();
     fs::write(dir.path("costs.json"), costs.to_string()).expect("written");
     let alone = audit("--seed 1 --shard 1/2 --costs costs.json", "1.json");
     assert_eq!(entries(&alone), [0, 1]);
     let doubled = grader(&dir, "audit --count 4 --merge 1.json 1.json").assert().code(2);
-    let why = String::from_utf8_lossy(&doubled.get_output().stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&doubled.get_output().stderr).into_owned();
     assert!(
-        why.contains("1.json has bank/") && why.ends_with("which 1.json has already\n"),
-        "{why}"
+        stderr.contains("1.json has bank/") && stderr.ends_with("which 1.json has already\n"),
+        "{stderr}"
     );
-    // Only what is wanted now is taken over.
-    let some = found(&audit("--merge whole.json --only fails", "some.json")).0;
+    // The merge keeps only the entries that `--only` selects.
+    let some = results(&audit("--merge whole.json --only fails", "some.json")).0;
     assert_eq!(some.map(|entries| entries.len()), [1, 0]);
     grader(&dir, "audit --count 5 --merge 2.json").assert().code(2).stderr_eq(str![[r#"
 error: 2.json was made in another way: --count was "4" and is "5"
@@ -117,13 +131,13 @@ error: 2.json was made in another way: --count was "4" and is "5"
 
 #[test]
 fn a_waste_is_caught_by_runs_that_warn_of_it() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     for name in ["wastes", "wastes-unsaid"] {
         add_bug(&dir, name, "wasteful", "bank/one");
     }
-    let about = dir.path("toolkit/labs/bank/bugs/wastes/bug.toml");
-    let text = fs::read_to_string(&about).expect("a text") + "warns = true\n";
-    fs::write(&about, text).expect("written");
+    let metadata = dir.path("toolkit/labs/bank/bugs/wastes/bug.toml");
+    let text = fs::read_to_string(&metadata).expect("a text") + "warns = true\n";
+    fs::write(&metadata, text).expect("written");
     grader(&dir, "audit --count 4 --seed 1 --json audit.json").assert().code(119);
 
     let audit = read_json(&dir.path("audit.json"));
@@ -136,7 +150,7 @@ fn a_waste_is_caught_by_runs_that_warn_of_it() {
 #[test]
 #[ignore = "slow"]
 fn iterations_end_when_a_bug_is_settled() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "hides", "well", "bank/one");
     let iterations = |flags: &str| {
@@ -152,7 +166,7 @@ fn iterations_end_when_a_bug_is_settled() {
 #[test]
 #[ignore = "slow"]
 fn each_lapse_and_each_false_alarm_is_told() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "elsewhere", "half", "bank/two");
     add_bug(&dir, "hidden", "well", "bank/one");
     add_variant(&dir, "blamed", "half");
@@ -204,9 +218,9 @@ at most 2 iterations of each suite, [..]; seed 1
 
 #[test]
 fn an_entry_that_no_longer_fits_is_an_error_before_anything_is_built() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "stale", "half", "bank/one");
-    write_submission(&dir.path("toolkit/bank"), "bank", &library("better"));
+    write_submission(&dir.path("toolkit/bank"), "bank", &lib_source("better"));
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
 error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: change 1 no longer finds its text in src/lib.rs
 
@@ -215,7 +229,7 @@ error: [..]/toolkit/labs/bank/bugs/stale/changes.toml: change 1 no longer finds 
 
 #[test]
 fn a_test_that_is_none_is_named() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/won");
     grader(&dir, "audit").assert().code(96).stdout_eq("").stderr_eq(str![[r#"
 building the suites (up to [..]) …
@@ -228,7 +242,7 @@ error: bug.toml of bank/halves names an unknown test, `bank/won` (did you mean `
 #[test]
 #[ignore = "slow"]
 fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     add_bug(&dir, "typo", "half\" + 1 + \"", "bank/one");
     grader(&dir, "audit --count 2 --json audit.json").assert().code(119);
@@ -241,7 +255,7 @@ fn what_does_not_compile_is_broken_and_the_others_are_looked_at() {
 #[test]
 #[ignore = "slow"]
 fn what_matches_nothing_and_a_toolkit_without_a_corpus() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --only ^raft/").assert().code(4).stdout_eq("").stderr_eq(str![[r#"
 error: no entry of the corpus matches `^raft/`
@@ -256,7 +270,7 @@ error: only a clone of the toolkit has `bugs` and `variants`; name one with --to
 
 #[test]
 fn a_page_and_places_that_cannot_be_written() {
-    let dir = dir();
+    let dir = dir_with_bank_reference();
     add_bug(&dir, "halves", "half", "bank/one");
     grader(&dir, "audit --html gone/audit.html").assert().code(110).stdout_eq("").stderr_eq(str![
         [r#"
@@ -268,8 +282,8 @@ error: cannot write the report gone/audit.html: [..]
 error: only one report can go to standard output
 
 "#]]);
-    let said = grader(&dir, "audit --count 2 --seed 1 --html - --json audit.json");
-    let page = said.assert().success().get_output().stdout.clone();
+    let command = grader(&dir, "audit --count 2 --seed 1 --html - --json audit.json");
+    let page = command.assert().success().get_output().stdout.clone();
     let page = String::from_utf8(page).expect("text");
     assert!(page.starts_with("<!doctype html>") && page.ends_with("</html>"), "{page}");
     assert!(page.contains("1 of 1 bug caught"), "{page}");

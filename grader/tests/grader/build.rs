@@ -1,5 +1,5 @@
-//! From a submission's package to a harness: with a toolkit that is small enough to build in a
-//! test.
+//! Tests of how `grader` builds a submission's package into a runnable program. They use a toolkit
+//! that is small enough to build in a test.
 
 use std::fs;
 
@@ -8,23 +8,24 @@ use snapbox::cmd::Command;
 use snapbox::data::Inline;
 use snapbox::str;
 
-use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, incremental};
 
-/// A folder with a toolkit, and with `lib` as the submission `mine`.
-fn dir(lib: &str) -> TestDir {
+/// Creates a test folder with a toolkit and a submission called `mine`, whose `lib.rs` contains
+/// `lib`.
+fn dir_with_submission(lib: &str) -> TestDir {
     let dir = dir_with_toolkit();
     write_submission(&dir.path("mine"), "mine", lib);
     dir
 }
 
-const MINE: &str =
+const MINIMAL_LIB: &str =
     "pub fn submission() -> contracts::Submission { contracts::Submission(\"my own\") }";
 
 #[test]
 #[ignore = "slow"]
 fn the_submission_is_the_named_one_or_the_one_here() {
-    let dir = dir(MINE);
+    let dir = dir_with_submission(MINIMAL_LIB);
     let submission = |command: Command| {
         let done = command.assert().success();
         let listed: serde_json::Value =
@@ -39,9 +40,9 @@ fn the_submission_is_the_named_one_or_the_one_here() {
     dir.write("grader.toml", "submission = 'mine'");
     assert_eq!(submission(grader(&dir, "list --json")), "my own");
     assert_eq!(submission(grader(&dir, "list --json --reference")), "model");
-    // Nothing was written where the submission is.
+    // The build did not write any file into the submission's folder.
     assert_eq!(crate::files(&dir.path("mine")).len(), 2);
-    // Each was built once, and nothing is left of the making.
+    // The submission and the reference were each built once, and no temporary build files remain.
     let mut programs = crate::files(&dir.path("target/grader/programs"));
     programs.sort();
     assert_eq!(programs.len(), 2, "{programs:?}");
@@ -53,12 +54,13 @@ fn the_submission_is_the_named_one_or_the_one_here() {
     assert_eq!(crate::files(&dir.path("mine")).len(), 2);
 }
 
-/// As in the images of containers. Root's own toolchain lies below a closed folder.
+/// Container images install the toolchain in a folder that every user can read. In contrast, root's
+/// personal toolchain is inside a folder that other users cannot enter.
 #[test]
 #[ignore = "slow"]
 fn a_compiler_that_every_user_reaches_builds_a_submission() {
-    let dir = incremental::dir();
-    // It is large, and linked where that can be done.
+    let dir = incremental::dir_with_name_module();
+    // The toolchain is large, so hard-link its files if possible and copy them otherwise.
     let script = "all=$(rustc --print sysroot) && mkdir rust && \
                   { cp -Rl $all/bin $all/lib rust || cp -R $all/bin $all/lib rust; }";
     let mut shell = std::process::Command::new("sh");
@@ -66,20 +68,25 @@ fn a_compiler_that_every_user_reaches_builds_a_submission() {
     assert!(copied.expect("a shell").success());
     let path = format!("{}:/usr/bin:/bin", dir.path("rust/bin").display());
     grader(&dir, "list -S mine").env("PATH", &path).assert().success();
-    // Each call of the compiler may have another user id.
+    // Each compiler invocation may run under a different user ID, but must still reuse the
+    // incremental cache.
     for name in ["\"one\"", "\"two\""] {
-        incremental::edit(&dir, name);
-        incremental::own(&dir, "list").env("PATH", &path).assert().success();
+        incremental::set_name_body(&dir, name);
+        incremental::grader_in_submission(&dir, "list").env("PATH", &path).assert().success();
     }
-    assert!(incremental::has_reused_work(&dir));
+    assert!(incremental::has_reused_objects(&dir));
 }
 
 #[test]
 fn a_folder_without_a_submission_is_not_graded_as_the_reference() {
-    let dir = dir(MINE);
-    let refused = |folder: &str, why: Inline| {
+    let dir = dir_with_submission(MINIMAL_LIB);
+    let refused = |folder: &str, expected_stderr: Inline| {
         fs::create_dir_all(dir.path(folder)).expect("a folder");
-        grader(&dir, "run").current_dir(dir.path(folder)).assert().code(2).stderr_eq(why);
+        grader(&dir, "run")
+            .current_dir(dir.path(folder))
+            .assert()
+            .code(2)
+            .stderr_eq(expected_stderr);
     };
     refused(
         "empty",
@@ -106,19 +113,20 @@ error: --submission and --reference exclude each other: each names what is grade
 
 #[test]
 fn a_change_makes_another_program() {
-    let dir = dir(MINE);
+    let dir = dir_with_submission(MINIMAL_LIB);
     let programs = || {
         grader(&dir, "list -S mine").assert().success();
         crate::files(&dir.path("target/grader/programs"))
     };
     let first = programs();
     assert_eq!(programs(), first);
-    fs::write(dir.path("mine/src/lib.rs"), format!("{MINE} // changed")).expect("written");
+    fs::write(dir.path("mine/src/lib.rs"), format!("{MINIMAL_LIB} // changed")).expect("written");
     assert_ne!(programs(), first);
 }
 
-/// A lock that only the code of the program has, and what is found there.
-const LOCKS: &[(&str, Option<&str>)] = &[
+/// Test cases for finding locks in compiled code. Each case has the source code and the expected
+/// finding, or `None` if no lock should be reported.
+const LOCK_CASES: &[(&str, Option<&str>)] = &[
     (
         "pub fn weather() -> usize {
             let held = std::io::stderr().lock();
@@ -179,7 +187,8 @@ const LOCKS: &[(&str, Option<&str>)] = &[
         }",
         Some("src/lib.rs:5: update of an atomic"),
     ),
-    // What has locks of its own is none, and a counter is none.
+    // Types that lock only internally (such as `OnceLock` and channels) and atomic counters are not
+    // reported as locks.
     (
         "static COUNT: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
         static CELL: std::sync::OnceLock<usize> = std::sync::OnceLock::new();
@@ -199,9 +208,9 @@ const LOCKS: &[(&str, Option<&str>)] = &[
 #[test]
 #[ignore = "slow"]
 fn a_lock_is_found_in_the_code_however_it_is_written() {
-    let dir = dir(MINE);
-    for (text, expected) in LOCKS {
-        fs::write(dir.path("mine/src/lib.rs"), format!("{MINE}\n{text}")).expect("written");
+    let dir = dir_with_submission(MINIMAL_LIB);
+    for (text, expected) in LOCK_CASES {
+        fs::write(dir.path("mine/src/lib.rs"), format!("{MINIMAL_LIB}\n{text}")).expect("written");
         let _ = fs::remove_dir_all(dir.path("target/grader/programs"));
         grader(&dir, "list -S mine").assert().success();
         let program = &crate::files(&dir.path("target/grader/programs"))[0];
@@ -216,34 +225,34 @@ fn a_lock_is_found_in_the_code_however_it_is_written() {
 
 #[test]
 fn a_compile_error_is_shown_and_named() {
-    let dir = dir("pub fn submission() -> contracts::Submission { nothing }");
+    let dir = dir_with_submission("pub fn submission() -> contracts::Submission { nothing }");
     let done = grader(&dir, "run -S mine").assert().code(101);
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(said.contains("--> "), "the compiler's own words: {said}");
-    let last = said.lines().last().unwrap_or_default();
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+    assert!(stderr.contains("--> "), "the compiler's own words: {stderr}");
+    let last = stderr.lines().last().unwrap_or_default();
     let named = "does not build: cannot find value `nothing` in this scope";
     assert!(last.starts_with("error: `mine` in ") && last.ends_with(named), "{last}");
 }
 
 #[test]
 fn a_library_without_the_function_learns_what_is_missing() {
-    let done = grader(&dir("pub fn submit() {}"), "run -S mine").assert().code(101);
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+    let done = grader(&dir_with_submission("pub fn submit() {}"), "run -S mine").assert().code(101);
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
     assert!(
-        said.trim_end().ends_with("needs `pub fn submission() -> contracts::Submission`"),
-        "{said}"
+        stderr.trim_end().ends_with("needs `pub fn submission() -> contracts::Submission`"),
+        "{stderr}"
     );
-    assert!(!said.contains("main.rs"), "a file that nobody has: {said}");
+    assert!(!stderr.contains("main.rs"), "a file that nobody has: {stderr}");
 }
 
-/// The error of `grader list -S mine` when it refuses to build it.
-fn refused(dir: &TestDir) -> String {
-    let done = grader(dir, "list -S mine").assert().code(101);
-    String::from_utf8_lossy(&done.get_output().stderr).into_owned()
+/// Runs `grader list -S mine`, asserts that the build fails, and returns the standard error.
+fn build_error(dir: &TestDir) -> String {
+    let result = grader(dir, "list -S mine").assert().code(101);
+    String::from_utf8_lossy(&result.get_output().stderr).into_owned()
 }
 
-/// Adds lines to a file of the submission.
-fn append(dir: &TestDir, file: &str, text: &str) {
+/// Appends `text` to a file of the submission `mine`, and creates the file if needed.
+fn append_to_submission(dir: &TestDir, file: &str, text: &str) {
     let file = dir.path("mine").join(file);
     let old = fs::read_to_string(&file).unwrap_or_default();
     fs::write(file, old + text).expect("written");
@@ -251,23 +260,23 @@ fn append(dir: &TestDir, file: &str, text: &str) {
 
 #[test]
 fn what_a_submission_may_not_ask_for_is_named_by_line() {
-    let dir = dir(MINE);
-    append(&dir, "Cargo.toml", "nowhere = { path = '../nowhere' }\n");
-    let said = refused(&dir);
+    let dir = dir_with_submission(MINIMAL_LIB);
+    append_to_submission(&dir, "Cargo.toml", "nowhere = { path = '../nowhere' }\n");
+    let stderr = build_error(&dir);
     assert!(
-        said.contains("does not build: Cargo.toml:7: a submission may not depend on `nowhere`"),
-        "{said}"
+        stderr.contains("does not build: Cargo.toml:7: a submission may not depend on `nowhere`"),
+        "{stderr}"
     );
-    append(&dir, "Cargo.toml", "[patch.crates-io]\n");
+    append_to_submission(&dir, "Cargo.toml", "[patch.crates-io]\n");
     fs::create_dir(dir.path("mine/.cargo")).expect("made");
     fs::write(dir.path("mine/build.rs"), "fn main() {}").expect("written");
-    let said = refused(&dir);
-    for what in
+    let stderr = build_error(&dir);
+    for prefix in
         ["Cargo.toml:8: [patch] is refused", "build.rs: build scripts", ".cargo: a submission"]
     {
-        assert!(said.lines().any(|line| line.starts_with(what)), "{said}");
+        assert!(stderr.lines().any(|line| line.starts_with(prefix)), "{stderr}");
     }
-    assert!(said.ends_with("does not build: 3 problems were found\n"), "{said}");
+    assert!(stderr.ends_with("does not build: 3 problems were found\n"), "{stderr}");
 }
 
 #[test]
@@ -275,15 +284,16 @@ fn what_a_submission_may_not_ask_for_is_named_by_line() {
 fn a_course_may_allow_more() {
     let text =
         "pub fn submission() -> contracts::Submission { contracts::Submission(extra::NAME) }";
-    let dir = dir(text);
-    append(&dir, "Cargo.toml", "extra = { path = '../toolkit/extra' }\n");
-    assert!(refused(&dir).contains("a submission may not depend on `extra`"));
+    let dir = dir_with_submission(text);
+    append_to_submission(&dir, "Cargo.toml", "extra = { path = '../toolkit/extra' }\n");
+    assert!(build_error(&dir).contains("a submission may not depend on `extra`"));
     let extra = dir.path("toolkit/extra");
-    append(&dir, "Cargo.toml", "\n[features]\ndefault = []\n");
+    append_to_submission(&dir, "Cargo.toml", "\n[features]\ndefault = []\n");
     let manifest = dir.path("mine/Cargo.toml");
     let text = fs::read_to_string(&manifest).expect("a file");
     fs::write(&manifest, text.replace("{ path = '../toolkit/extra' }", "'0.1'")).expect("written");
-    // A package of the toolkit as it is needs no workspace of its own; anything else does.
+    // A plain path dependency on a toolkit package needs no separate workspace. Any other
+    // dependency, such as one with a version, is built in a separate workspace.
     for (more, workspaces) in [("", 0), (", version = '0.1'", 1)] {
         let settings = format!("[build.dependencies]\nextra = {{ path = {extra:?}{more} }}\n");
         dir.write("grader.toml", &settings);
@@ -298,14 +308,15 @@ fn a_course_may_allow_more() {
 
 #[test]
 fn unsafe_code_is_refused_unless_the_course_takes_it() {
-    let text =
-        format!("{MINE}\npub fn f(x: &i32) -> i32 {{ unsafe {{ *std::ptr::from_ref(x) }} }}");
-    let dir = dir(&text);
-    let said = refused(&dir);
-    assert!(said.contains("--> src/lib.rs:2:"), "{said}");
+    let text = format!(
+        "{MINIMAL_LIB}\npub fn f(x: &i32) -> i32 {{ unsafe {{ *std::ptr::from_ref(x) }} }}"
+    );
+    let dir = dir_with_submission(&text);
+    let stderr = build_error(&dir);
+    assert!(stderr.contains("--> src/lib.rs:2:"), "{stderr}");
     assert!(
-        said.ends_with("usage of an `unsafe` block; this course does not accept unsafe code\n"),
-        "{said}"
+        stderr.ends_with("usage of an `unsafe` block; this course does not accept unsafe code\n"),
+        "{stderr}"
     );
     dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
     grader(&dir, "list -S mine").assert().success();
@@ -313,35 +324,43 @@ fn unsafe_code_is_refused_unless_the_course_takes_it() {
 
 #[test]
 fn sources_elsewhere_are_out_of_reach() {
-    let dir = dir(&format!("#[path = \"../../toolkit/harness/src/lib.rs\"] mod stolen;\n{MINE}"));
-    let said = refused(&dir);
-    assert!(said.contains("couldn't read"), "{said}");
+    let dir = dir_with_submission(&format!(
+        "#[path = \"../../toolkit/harness/src/lib.rs\"] mod stolen;\n{MINIMAL_LIB}"
+    ));
+    let stderr = build_error(&dir);
+    assert!(stderr.contains("couldn't read"), "{stderr}");
 }
 
 #[test]
 fn an_included_data_file_is_refused_with_the_reason() {
-    let dir = dir(&format!("pub const DATA: &str = include_str!(\"data.txt\");\n{MINE}"));
+    let dir = dir_with_submission(&format!(
+        "pub const DATA: &str = include_str!(\"data.txt\");\n{MINIMAL_LIB}"
+    ));
     dir.write("mine/src/data.txt", "1");
-    let said = refused(&dir);
-    assert!(said.contains("only the package's `.rs` files are compiled"), "{said}");
+    let stderr = build_error(&dir);
+    assert!(stderr.contains("only the package's `.rs` files are compiled"), "{stderr}");
 }
 
 #[needs(landlock)]
 #[test]
 fn the_compiler_is_confined_and_includes_no_other_file() {
     let secret = tempfile::NamedTempFile::new().expect("a file");
-    let dir = dir(&format!("pub const SECRET: &str = include_str!({:?});\n{MINE}", secret.path()));
-    // The attempt is a real one.
+    let dir = dir_with_submission(&format!(
+        "pub const SECRET: &str = include_str!({:?});\n{MINIMAL_LIB}",
+        secret.path()
+    ));
+    // Check that the `include_str!` succeeds without the sandbox, so that only the sandbox can
+    // cause the failure below.
     grader(&dir, "list -S mine --sandbox off").assert().success();
     let done = grader(&dir, "list -S mine").output().expect("ended");
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert_eq!(done.status.code(), Some(101), "{said}");
-    assert!(said.contains("couldn't read"), "{said}");
+    let stderr = String::from_utf8_lossy(&done.stderr);
+    assert_eq!(done.status.code(), Some(101), "{stderr}");
+    assert!(stderr.contains("couldn't read"), "{stderr}");
 }
 
 #[test]
 fn a_harness_that_speaks_but_runs_nothing_passes_nothing() {
-    let dir = dir(&library("exits"));
+    let dir = dir_with_submission(&lib_source("exits"));
     grader(&dir, "run -S mine").assert().code(100).stderr_eq(str![[r#"
 building the suites (up to [..]) …
 ...
@@ -354,18 +373,18 @@ fn thousands_of_huge_errors_are_told_in_short() {
     let huge = "x".repeat(1_500);
     let wrong = |number| format!("const C{number}: u8 = \"{huge}\";");
     let lib: Vec<String> = (0..4_000).map(wrong).collect();
-    let dir = dir(&lib.join("\n"));
+    let dir = dir_with_submission(&lib.join("\n"));
     let done = grader(&dir, "run -S mine --gradescope results.json").assert().code(101);
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(said.contains("(and at least 999 more)"), "{said:.300}");
-    assert!(said.len() < 1 << 20, "{} bytes", said.len());
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+    assert!(stderr.contains("(and at least 999 more)"), "{stderr:.300}");
+    assert!(stderr.len() < 1 << 20, "{} bytes", stderr.len());
     assert!(fs::metadata(dir.path("results.json")).expect("a file").len() < 100_000);
 }
 
 #[test]
 fn what_a_source_says_to_the_compiler_commands_nobody() {
     let text = "a\\n::error::b\\n  ##[group]c\\u{1b}[2J\\u{202e}";
-    let dir = dir(&format!("compile_error!(\"{text}\");"));
+    let dir = dir_with_submission(&format!("compile_error!(\"{text}\");"));
     let github = |command: Command| command.env("GITHUB_ACTIONS", "true");
     let done = github(grader(&dir, "run -S mine --github --color always")).assert().code(101);
     for bytes in [&done.get_output().stderr, &done.get_output().stdout] {
@@ -387,22 +406,22 @@ fn what_a_source_says_to_the_compiler_commands_nobody() {
 
 #[test]
 fn github_is_told_where_a_submission_does_not_build() {
-    let dir = dir("fn one() -> u32 {\n    \"one\"\n}\n");
-    let told = || {
+    let dir = dir_with_submission("fn one() -> u32 {\n    \"one\"\n}\n");
+    let annotations = || {
         let run = grader(&dir, "run -S mine --github").env("GITHUB_WORKSPACE", dir.path(""));
         String::from_utf8_lossy(&run.assert().code(101).get_output().stdout).into_owned()
     };
     let place =
         "::error title=does not build,file=mine/src/lib.rs,line=2::mismatched types: expected";
-    assert!(told().contains(place), "{}", told());
+    assert!(annotations().contains(place), "{}", annotations());
     dir.write("mine/build.rs", "fn main() {}");
     let place = "::error title=does not build,file=mine/build.rs,line=1::build scripts are refused";
-    assert!(told().contains(place), "{}", told());
+    assert!(annotations().contains(place), "{}", annotations());
 }
 
 #[test]
 fn a_library_is_no_file_of_options() {
-    let dir = dir(MINE);
+    let dir = dir_with_submission(MINIMAL_LIB);
     let package = |path: &str| {
         let manifest = format!(
             "[package]\nname = 'mine'\nedition = '2024'\n[lib]\npath = '{path}'\n[dependencies]\n\
@@ -415,10 +434,10 @@ fn a_library_is_no_file_of_options() {
     };
     for path in ["@/args.rs", "-C/args.rs", "src/@args.rs"] {
         package(path);
-        let said = refused(&dir);
+        let stderr = build_error(&dir);
         assert!(
-            said.contains("Cargo.toml:5: the path of the library must be plain text"),
-            "{said}"
+            stderr.contains("Cargo.toml:5: the path of the library must be plain text"),
+            "{stderr}"
         );
     }
 }
@@ -430,25 +449,29 @@ fn a_source_is_no_script_of_the_linker() {
     let block = |unsafety: &str| {
         format!(
             "#[link(name = \"{script}\", kind = \"dylib\", modifiers = \"+verbatim\")]\n\
-             {unsafety}extern \"C\" {{}}\n{MINE}"
+             {unsafety}extern \"C\" {{}}\n{MINIMAL_LIB}"
         )
     };
     for edition in ["2021", "2024"] {
         for unsafety in ["", "unsafe "] {
-            let dir = dir(&block(unsafety));
-            append(&dir, "src/script.rs", "ASSERT(0, \"the linker script was read\")");
+            let dir = dir_with_submission(&block(unsafety));
+            append_to_submission(
+                &dir,
+                "src/script.rs",
+                "ASSERT(0, \"the linker script was read\")",
+            );
             let manifest = dir.path("mine/Cargo.toml");
             let text = fs::read_to_string(&manifest).expect("a file");
             fs::write(&manifest, text.replace("2024", edition)).expect("written");
-            let said = refused(&dir);
-            assert!(!said.contains("the linker script was read"), "{said}");
+            let stderr = build_error(&dir);
+            assert!(!stderr.contains("the linker script was read"), "{stderr}");
             if (edition, unsafety) != ("2024", "") {
-                assert!(said.contains("this course does not accept unsafe code"), "{said}");
+                assert!(stderr.contains("this course does not accept unsafe code"), "{stderr}");
             }
-            // A course that takes unsafe code still links no source.
+            // Even if the course allows unsafe code, the linker must not read a source file.
             dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
-            let said = refused(&dir);
-            assert!(!said.contains("the linker script was read"), "{said}");
+            let stderr = build_error(&dir);
+            assert!(!stderr.contains("the linker script was read"), "{stderr}");
         }
     }
 }
@@ -457,7 +480,7 @@ fn a_source_is_no_script_of_the_linker() {
 #[test]
 #[ignore = "slow"]
 fn a_compiler_reads_what_is_lent_and_not_the_reference() {
-    let dir = dir(MINE);
+    let dir = dir_with_submission(MINIMAL_LIB);
     grader(&dir, "list --reference").assert().success();
     grader(&dir, "list -S mine").assert().success();
     let all = dir.path("target").join(crate::profile_folder()).join("deps");
@@ -476,30 +499,32 @@ fn a_compiler_reads_what_is_lent_and_not_the_reference() {
     assert!(names.len() == 1 && names[0].starts_with("libcontracts-"), "{names:?}");
 
     let includes = |file: &std::path::Path| {
-        let text = format!("pub const STOLEN: &[u8] = include_bytes!({file:?});\n{MINE}");
+        let text = format!("pub const STOLEN: &[u8] = include_bytes!({file:?});\n{MINIMAL_LIB}");
         fs::write(dir.path("mine/src/lib.rs"), text).expect("written");
     };
     let pinned = dir.path("target/grader/pinned");
     let judge = pinned.join(&crate::files(&pinned)[0]).join("judge");
     for secret in [library("libreference-"), library("libharness-"), judge] {
         includes(&secret);
-        // The attempt is a real one.
+        // Check that the `include_bytes!` succeeds without the sandbox, so that only the sandbox
+        // can cause the failure below.
         grader(&dir, "list -S mine --sandbox off").assert().success();
         let done = grader(&dir, "list -S mine").output().expect("ended");
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert_eq!(done.status.code(), Some(101), "{said}");
-        assert!(said.contains("couldn't read"), "{said}");
+        let stderr = String::from_utf8_lossy(&done.stderr);
+        assert_eq!(done.status.code(), Some(101), "{stderr}");
+        assert!(stderr.contains("couldn't read"), "{stderr}");
     }
 }
 
-/// The compiler's own advice is to give it more, by a variable that it never gets to see.
+/// When rustc overflows its stack, it suggests setting `RUST_MIN_STACK`. `grader` must hide this
+/// advice, because it does not pass that variable to rustc.
 #[test]
 fn a_source_that_is_nested_too_deeply_is_told_so() {
     let nested =
         format!("pub fn deep() -> u64 {{ {}1{} }}", "(".repeat(60_000), ")".repeat(60_000));
-    let dir = dir(&format!("{MINE}\n{nested}"));
+    let dir = dir_with_submission(&format!("{MINIMAL_LIB}\n{nested}"));
     let done = grader(&dir, "list -S mine").assert().failure();
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(said.contains("something in it is nested too deeply"), "{said}");
-    assert!(!said.contains("RUST_MIN_STACK"), "{said}");
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+    assert!(stderr.contains("something in it is nested too deeply"), "{stderr}");
+    assert!(!stderr.contains("RUST_MIN_STACK"), "{stderr}");
 }

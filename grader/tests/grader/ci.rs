@@ -1,6 +1,7 @@
-//! The files that `grader new --ci` makes for a course's machines do their work there.
+//! Tests of the setup scripts and CI configuration that `grader new --ci` generates.
 //!
-//! Scripts stand in for the machine's programs. `.ci/test-handouts` uses real ones.
+//! Stub scripts replace system programs such as `apt-get` and `cargo`. `.ci/test-handouts` tests
+//! the generated files with the real programs.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,10 +12,10 @@ use needs::needs;
 
 use crate::{TestDir, read};
 
-/// Programs that stand in for a machine of an older distribution: its compiler is too old, and it
-/// has no package with Rust's installer, which then comes from the network. Each program notes how
-/// it was called.
-const MACHINE: [(&str, &str); 8] = [
+/// Stub programs, as pairs of name and shell script, that simulate an older Linux distribution. Its
+/// Rust compiler is too old and it has no `rustup` package, so the setup must download `rustup`.
+/// Each stub logs its arguments.
+const STUB_PROGRAMS: [(&str, &str); 8] = [
     ("apt-get", r#"case "$*" in *rustup*) exit 100 ;; esac"#),
     ("sudo", r#"shift; "$@""#),
     ("rustc", "echo 'rustc 1.63.0 (4b91a6ea7 2022-08-08)'"),
@@ -25,7 +26,7 @@ const MACHINE: [(&str, &str); 8] = [
             *) while [ "$1" != --output ]; do shift; done; cp "$PARTS/${3##*/}" "$2" ;;
         esac"#,
     ),
-    // To where this machine looks for programs, and not to /usr/local/bin.
+    // The `ln` stub copies the program to the test's `PATH` folder instead of `/usr/local/bin`.
     ("ln", r#"cp "$2" "$BIN""#),
     (
         "cargo",
@@ -35,72 +36,75 @@ const MACHINE: [(&str, &str); 8] = [
             tree*) echo 'grader v0.1.0'; echo 'harness v0.1.0' ;;
         esac"#,
     ),
-    // Not of this machine's own lists.
+    // The `rm` stub ignores paths under `/var`, so that the real package lists are not deleted.
     ("rm", r#"case "$*" in *' /var/'*) ;; *) /bin/rm "$@" ;; esac"#),
-    // Only to be found once it was installed.
+    // The `rustup` stub is not on the `PATH` until the setup script has installed it.
     ("rustup", ""),
 ];
 
-/// Programs that the scripts need on every machine.
-const COMMON: &str = "bash cat cmp comm cp cut dirname gzip install mkdir mktemp mv printf sh \
-                      realpath sha256sum sort tar test touch tr uname";
+/// Real system programs that the generated scripts need on every machine.
+const SYSTEM_PROGRAMS: &str = "bash cat cmp comm cp cut dirname gzip install mkdir mktemp mv \
+                      printf sh realpath sha256sum sort tar test touch tr uname";
 
-fn program(dir: &TestDir, folder: &str, name: &str, script: &str) {
+fn write_stub(dir: &TestDir, folder: &str, name: &str, script: &str) {
     let script = format!("#!/bin/sh\necho \"{name} $*\" >> \"${{CALLS:-/dev/null}}\"\n{script}\n");
     dir.write_program(&format!("{folder}/{name}"), &script);
 }
 
-/// A folder with the programs of [`MACHINE`].
-fn machine() -> TestDir {
+/// Creates a test folder that simulates a machine with the programs of [`STUB_PROGRAMS`].
+fn dir_with_stubs() -> TestDir {
     let dir = TestDir::new();
-    for (name, script) in MACHINE {
-        program(&dir, if name == "rustup" { "parts" } else { "bin" }, name, script);
+    for (name, script) in STUB_PROGRAMS {
+        write_stub(&dir, if name == "rustup" { "parts" } else { "bin" }, name, script);
     }
-    program(&dir, "parts", "grader", "echo part1/election");
-    for name in COMMON.split_whitespace() {
-        let places = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
-        let place = places.iter().find(|place| place.exists()).expect("a usual program");
-        symlink(place, dir.path("bin").join(name)).expect("linked");
+    write_stub(&dir, "parts", "grader", "echo part1/election");
+    for name in SYSTEM_PROGRAMS.split_whitespace() {
+        let candidates = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
+        let real_path =
+            candidates.iter().find(|candidate| candidate.exists()).expect("a usual program");
+        symlink(real_path, dir.path("bin").join(name)).expect("linked");
     }
     dir
 }
 
-/// Runs `script` there. Returns how it ended, and the calls that it made.
-fn run(dir: &TestDir, script: &str) -> (Output, String) {
+/// Runs `script` with the stub programs on the `PATH`. Returns the script's output and the log of
+/// its calls to the stubs.
+fn run_script(dir: &TestDir, script: &str) -> (Output, String) {
     let (bin, parts, calls) = (dir.path("bin"), dir.path("parts"), dir.write("calls", ""));
-    let done = Command::new("/bin/bash")
+    let output = Command::new("/bin/bash")
         .args([dir.path(script), dir.path("toolkit")])
         .env_clear()
         .envs([("PATH", &bin), ("BIN", &bin), ("PARTS", &parts), ("CALLS", &calls)])
         .envs([("HOME", dir.path("home")), ("AUTOGRADER_ROOT", dir.path("autograder"))])
         .output()
         .expect("a shell");
-    (done, read(&calls))
+    (output, read(&calls))
 }
 
-/// The calls of a `script` that succeeds.
-fn calls_of(dir: &TestDir, script: &str) -> String {
-    let (done, calls) = run(dir, script);
-    assert!(done.status.success(), "{calls}\n{done:?}");
+/// Runs `script`, asserts that it succeeds, and returns the log of its calls to the stub programs.
+fn run_script_ok(dir: &TestDir, script: &str) -> String {
+    let (output, calls) = run_script(dir, script);
+    assert!(output.status.success(), "{calls}\n{output:?}");
     calls
 }
 
-/// Runs the setup of an autograder, and returns the calls that it made.
-fn set_up(dir: &TestDir) -> String {
-    dir.bare("new raft mine --ci gradescope").assert().success();
+/// Generates a Gradescope autograder and runs its `setup.sh`. Returns the log of the calls to the
+/// stub programs.
+fn set_up_autograder(dir: &TestDir) -> String {
+    dir.plain_grader("new raft mine --ci gradescope").assert().success();
     let zip = fs::File::open(dir.path("mine/autograder.zip")).expect("a file");
     let mut zip = zip::ZipArchive::new(zip).expect("a zip");
     zip.extract(dir.path("autograder/source")).expect("extracted");
-    calls_of(dir, "autograder/source/setup.sh")
+    run_script_ok(dir, "autograder/source/setup.sh")
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
     for (script, is_compiled) in [("echo came/along", false), ("exit 126", true)] {
-        let dir = machine();
-        program(&dir, "autograder/toolkit/bin", "grader", script);
-        let calls = set_up(&dir);
+        let dir = dir_with_stubs();
+        write_stub(&dir, "autograder/toolkit/bin", "grader", script);
+        let calls = set_up_autograder(&dir);
         assert_eq!(calls.contains("--package grader"), is_compiled, "{calls}");
         let tests = read(&dir.path("autograder/source/tests.txt"));
         assert_eq!(tests, if is_compiled { "part1/election\n" } else { "came/along\n" });
@@ -110,12 +114,12 @@ fn a_command_that_came_along_is_not_compiled_unless_it_does_not_start() {
 #[test]
 #[ignore = "slow"]
 fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
-    let dir = machine();
-    let calls = set_up(&dir);
+    let dir = dir_with_stubs();
+    let calls = set_up_autograder(&dir);
     let commit = fs::read_to_string(dir.path("autograder/toolkit/grader/COMMIT"));
     let commit = commit.as_deref().unwrap_or("unknown commit");
     let version = format!("grader {} ({commit})\n", env!("CARGO_PKG_VERSION"));
-    dir.bare("--version").assert().stdout_eq(version);
+    dir.plain_grader("--version").assert().stdout_eq(version);
     assert!(calls.contains("\nrustup toolchain install 1."), "{calls}");
     assert!(calls.contains("--package submission-deps --package harness"), "{calls}");
     let mut builds = calls.lines().filter(|line| line.starts_with("cargo build"));
@@ -131,14 +135,17 @@ fn an_autograder_is_set_up_where_rust_is_old_and_its_installer_no_package() {
 
 #[test]
 fn a_command_for_another_processor_is_not_used_although_it_starts() {
-    let dir = machine();
+    let dir = dir_with_stubs();
     let starts = || {
         let mut check = dir.process(Path::new("/bin/bash"));
-        check.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/build/starts.sh")).arg(crate::program());
+        check
+            .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/build/starts.sh"))
+            .arg(crate::grader_path());
         check.env("PATH", dir.path("bin")).status().expect("a shell").success()
     };
     assert!(starts());
-    // The machine's own programs are now for another processor than the command.
+    // Change the architecture in the ELF header of `sh`, so that the machine appears to have a
+    // different architecture than the `grader` binary.
     let mut header = fs::read("/bin/sh").expect("a shell");
     header[18] ^= 1;
     fs::remove_file(dir.path("bin/sh")).expect("the link is removed");
@@ -146,71 +153,76 @@ fn a_command_for_another_processor_is_not_used_although_it_starts() {
     assert!(!starts());
 }
 
-/// Puts a package on the machine's server whose command prints `version`. Returns its checksum.
-fn publish(dir: &TestDir, version: &str) -> String {
-    program(dir, "grader-1", "grader", &format!("echo '{}'", version.trim()));
+/// Creates a package for the `curl` stub to serve, whose `grader` prints `version`. Returns the
+/// `sha256sum` output for the package.
+fn publish_package(dir: &TestDir, version: &str) -> String {
+    write_stub(dir, "grader-1", "grader", &format!("echo '{}'", version.trim()));
     let pack = "tar czf parts/package.tar.gz grader-1 && sha256sum parts/package.tar.gz";
-    let done = dir.process(Path::new("sh")).args(["-c", pack]).output().expect("a shell");
-    String::from_utf8(done.stdout).expect("a text").trim().to_owned()
+    let output = dir.process(Path::new("sh")).args(["-c", pack]).output().expect("a shell");
+    String::from_utf8(output.stdout).expect("a text").trim().to_owned()
 }
 
-/// Renews the files of `mine`, which are to download the package with this `checksum`.
-fn name_package(dir: &TestDir, checksum: &str) {
-    // A shell must take the address for text.
+/// Regenerates the setup files in the folder `mine`, so that they download the package and expect
+/// `checksum`.
+fn configure_download(dir: &TestDir, checksum: &str) {
+    // The URL contains shell metacharacters, which the generated script must treat as plain text.
     let url = "http://127.0.0.1/a&b/$(exit)/it's/package.tar.gz";
     let processor = std::env::consts::ARCH;
     dir.write(
         "grader.toml",
         &format!("[download.{processor}]\nurl = {url:?}\nsha256 = {checksum:?}"),
     );
-    dir.bare("setup mine --config grader.toml").assert().success();
+    dir.plain_grader("setup mine --config grader.toml").assert().success();
 }
 
 #[test]
 #[ignore = "slow"]
 fn servers_get_no_rust_where_the_course_names_a_package() {
-    let dir = machine();
-    let version = dir.bare("--version").output().expect("it starts").stdout;
+    let dir = dir_with_stubs();
+    let version = dir.plain_grader("--version").output().expect("it starts").stdout;
     let version = String::from_utf8(version).expect("a text");
-    dir.bare("new raft mine --language python").assert().success();
+    dir.plain_grader("new raft mine --language python").assert().success();
     let script = "mine/.devcontainer/install.sh";
-    let refused = |why: &str| {
-        let (done, calls) = run(&dir, script);
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert!(!done.status.success() && said.contains(why), "{said}");
-        assert!(said.contains("[download]") && !dir.path("toolkit/installed").exists(), "{said}");
+    let refused = |expected_error: &str| {
+        let (done, calls) = run_script(&dir, script);
+        let stderr = String::from_utf8_lossy(&done.stderr);
+        assert!(!done.status.success() && stderr.contains(expected_error), "{stderr}");
+        assert!(
+            stderr.contains("[download]") && !dir.path("toolkit/installed").exists(),
+            "{stderr}"
+        );
         calls
     };
 
-    let checksum = publish(&dir, "grader 0.1.0");
-    name_package(&dir, &"0".repeat(64));
+    let checksum = publish_package(&dir, "grader 0.1.0");
+    configure_download(&dir, &"0".repeat(64));
     assert!(!refused("has the checksum").contains("grader --version"));
-    name_package(&dir, &checksum);
+    configure_download(&dir, &checksum);
     refused("has grader 0.1.0, but the lab needs");
 
-    name_package(&dir, &publish(&dir, &version).to_uppercase());
+    configure_download(&dir, &publish_package(&dir, &version).to_uppercase());
     assert!(read(&dir.path("mine/.devcontainer/Dockerfile")).contains("FROM debian:"));
-    // As git checks it out on Windows.
+    // Convert the script to CRLF line endings, as git does on Windows.
     dir.write(script, &read(&dir.path(script)).replace('\n', "\r\n"));
-    let calls = calls_of(&dir, script);
+    let calls = run_script_ok(&dir, script);
     assert!(calls.contains("/a&b/$(exit)/it's/") && calls.contains("s python3\n"), "{calls}");
     assert!(!calls.contains("cargo") && !calls.contains("rust"), "{calls}");
     assert!(dir.path("toolkit/target/release/grader").is_file());
-    // The next job finds it in the cache.
-    assert!(!calls_of(&dir, script).contains("curl"));
+    // A second CI job finds `grader` in the cache and does not download it again.
+    assert!(!run_script_ok(&dir, script).contains("curl"));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_grader_is_kept_before_anything_is_graded() {
     let dir = TestDir::new();
-    dir.bare("new raft mine --ci github,gitlab").assert().success();
+    dir.plain_grader("new raft mine --ci github,gitlab").assert().success();
     let read = |file: &str| read(&dir.path("mine").join(file));
     let workflow = read(".github/workflows/grade.yml");
     let place = |words: &str| workflow.find(words).unwrap_or_else(|| panic!("{words}: {workflow}"));
     assert!(place("bash ci/install-grader.sh") < place("actions/cache/save@"));
     assert!(place("actions/cache/save@") < place("grader run "));
-    // GitLab keeps things when a job ends.
+    // GitLab saves its cache at the end of a job, so the cache must also be saved if the job fails.
     assert!(read(".gitlab-ci.yml").contains("when: always"));
 }
 
@@ -224,9 +236,9 @@ fn shellcheck_accepts_each_kind_of_installer() {
     dir.write("go/go.mod", "module lab");
     dir.write("go/a_test.go", "package lab");
     for words in ["new raft rust", "new kv java --language java --config course.toml", "setup go"] {
-        dir.bare(words).assert().success();
+        dir.plain_grader(words).assert().success();
     }
-    let scripts = ["rust", "java", "go"].map(|it| format!("{it}/.devcontainer/install.sh"));
+    let scripts = ["rust", "java", "go"].map(|folder| format!("{folder}/.devcontainer/install.sh"));
     let done = dir.process(Path::new("shellcheck")).args(scripts).output().expect("it is there");
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stdout));
 }

@@ -1,4 +1,5 @@
-//! Classroom 50: the autograder that `grader new` writes, started as its runner starts it.
+//! Tests of the Classroom 50 autograder that `grader new` generates. The tests start the autograder
+//! in the same way as the Classroom 50 runner.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -7,11 +8,12 @@ use std::process::Output;
 
 use serde_json::Value;
 
-use crate::toolkit::{dir_with_toolkit, library, variables, write_submission};
-use crate::{TestDir, program, read, read_valid};
+use crate::toolkit::{dir_with_toolkit, lib_source, toolkit_env, write_submission};
+use crate::{TestDir, grader_path, read, read_validated_json};
 
-/// The runner's variables, each with its key in the result and a value.
-const RUNNER: [[&str; 3]; 8] = [
+/// Environment variables that the Classroom 50 runner sets. Each entry has the variable's name, its
+/// key in `result.json`, and an example value.
+const RUNNER_VARIABLES: [[&str; 3]; 8] = [
     ["CLASSROOM", "classroom", "cs350"],
     ["ASSIGNMENT", "assignment", "raft"],
     ["ASSIGNMENT_TYPE", "assignment_type", "group"],
@@ -22,13 +24,14 @@ const RUNNER: [[&str; 3]; 8] = [
     ["REVIEW_URL", "review", "https://git.example/compare/1...2"],
 ];
 
-/// A folder with the autograder, a student's repository, and a grader that is installed.
-fn classroom() -> TestDir {
+/// Creates a test folder with the autograder, a student's repository, and `grader` installed in
+/// `bin`.
+fn dir_with_autograder() -> TestDir {
     let dir = dir_with_toolkit();
-    dir.bare("new raft course --ci classroom50").assert().success();
-    write_submission(&dir.path("student"), "mine", &library("half"));
+    dir.plain_grader("new raft course --ci classroom50").assert().success();
+    write_submission(&dir.path("student"), "mine", &lib_source("half"));
     fs::create_dir(dir.path("bin")).expect("made");
-    symlink(program(), dir.path("bin/grader")).expect("linked");
+    symlink(grader_path(), dir.path("bin/grader")).expect("linked");
     dir
 }
 
@@ -40,27 +43,27 @@ fn run_autograder(dir: &TestDir, settings: &str) -> Output {
         .current_dir(dir.path("student"))
         .env("PATH", format!("{}:{path}", dir.path("bin").display()))
         .env("CI", "true")
-        .envs(variables(dir))
-        .envs(RUNNER.map(|[name, _, value]| (name, value)))
+        .envs(toolkit_env(dir))
+        .envs(RUNNER_VARIABLES.map(|[name, _, value]| (name, value)))
         .output()
         .expect("Python")
 }
 
-fn result(dir: &TestDir, file: &str) -> Value {
-    read_valid(&dir.path(file), "classroom50")
+fn read_result(dir: &TestDir, file: &str) -> Value {
+    read_validated_json(&dir.path(file), "classroom50")
 }
 
 #[test]
 #[ignore = "slow"]
 fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
-    let dir = classroom();
+    let dir = dir_with_autograder();
     let settings = "[assignment]\nassignment = 'last-year'\n[points.suites]\ns = 40\n";
     let ended = run_autograder(&dir, settings);
     assert!(ended.status.success(), "{ended:?}");
     assert!(String::from_utf8_lossy(&ended.stdout).contains("ended with code 100"), "{ended:?}");
-    let result = result(&dir, "student/result.json");
+    let result = read_result(&dir, "student/result.json");
     assert_eq!(result["score"], 30);
-    for [_, key, value] in RUNNER {
+    for [_, key, value] in RUNNER_VARIABLES {
         assert_eq!(result[key], value);
     }
 }
@@ -70,7 +73,7 @@ fn failing_tests_give_exit_code_0_and_a_result_with_the_runners_values() {
 fn slow_labs_get_fewer_runs() {
     let dir = TestDir::new();
     for (lab, count) in [("raft a", 20), ("all b", 5), ("raft --language python c", 3)] {
-        dir.bare(&format!("new {lab} --ci classroom50")).assert().success();
+        dir.plain_grader(&format!("new {lab} --ci classroom50")).assert().success();
         let folder = dir.path(lab.rsplit(' ').next().expect("a folder"));
         let settings = read(&folder.join("classroom50/grader.toml"));
         assert!(settings.contains(&format!("\ncount = {count}\n")), "{settings}");
@@ -80,7 +83,7 @@ fn slow_labs_get_fewer_runs() {
 #[test]
 #[ignore = "slow"]
 fn wrong_settings_are_an_error_and_a_committed_result_does_not_count() {
-    let dir = classroom();
+    let dir = dir_with_autograder();
     let forged = dir.write("student/result.json", "{\"score\": 100}");
     let ended = run_autograder(&dir, "cuont = 5\n");
     assert_eq!(ended.status.code(), Some(2), "{ended:?}");
@@ -94,6 +97,6 @@ fn outside_the_runner_its_variables_do_not_count_and_review_is_the_commit() {
                     submission = 'submit/1'\ncommit = '0123abc'\nreview = ''\n";
     dir.write("grader.toml", settings);
     dir.grader("run steady --classroom50 result.json").env("OWNER", "root").assert().success();
-    let result = result(&dir, "result.json");
+    let result = read_result(&dir, "result.json");
     assert_eq!([&result["owner"], &result["review"]], ["ada", "0123abc"]);
 }

@@ -1,4 +1,5 @@
-//! Shards that a cluster or a CI service starts.
+//! Tests of `grader cluster`, which generates the files that run shards on a cluster or a CI
+//! service.
 
 mod kubernetes;
 mod slurm;
@@ -17,7 +18,7 @@ fn what_people_type_stays_what_it_is() {
     let odd = ["it's $HOME; `ls`", "a ${{ github.token }}"];
     fs::create_dir(dir.path(odd[0])).expect("made");
     let make = |engine: &str| {
-        let done = dir.bare(&format!("cluster {engine} --shards 3 run --seed 7 -S"));
+        let done = dir.plain_grader(&format!("cluster {engine} --shards 3 run --seed 7 -S"));
         done.args(odd).assert().success();
     };
     make("slurm");
@@ -36,7 +37,7 @@ fn what_people_type_stays_what_it_is() {
 fn other_machines_get_what_the_environment_says_here() {
     let dir = TestDir::new();
     dir.write("grader.toml", "[profile.full]\ncount = 3\n");
-    let mut make = dir.bare("cluster github run part2 --seed 7");
+    let mut make = dir.plain_grader("cluster github run part2 --seed 7");
     make = make.env("GRADER_COUNT", "9").env("GRADER_FAIL_FAST", "false");
     make = make.env("GRADER_PROFILE", "full").env("GRADER_TOOLKIT", "/here");
     make.env("GRADER_JSON", "mine.json").assert().success();
@@ -51,12 +52,13 @@ fn other_machines_get_what_the_environment_says_here() {
 #[ignore = "slow"]
 fn files_that_somebody_may_have_changed_stay() {
     let dir = TestDir::new();
-    // With the seed that was drawn the first time.
+    // The second invocation succeeds, because it reuses the random seed of the first and generates
+    // identical files.
     let words = "cluster gitlab run part2";
-    dir.bare(words).assert().success();
-    dir.bare(words).assert().success();
+    dir.plain_grader(words).assert().success();
+    dir.plain_grader(words).assert().success();
     dir.write(".gitlab-ci.yml", "mine");
-    dir.bare(words).assert().code(2).stderr_eq(str![[r#"
+    dir.plain_grader(words).assert().code(2).stderr_eq(str![[r#"
 error: .gitlab-ci.yml is there with other contents; delete it first, or choose another folder with --out
 
 "#]]);
@@ -66,9 +68,9 @@ error: .gitlab-ci.yml is there with other contents; delete it first, or choose a
 #[test]
 fn what_cannot_be_shared_is_refused() {
     let dir = TestDir::new();
-    let refused = |words: &str, why: &str| {
+    let refused = |words: &str, expected_error: &str| {
         let words = format!("cluster {words}");
-        dir.bare(&words).assert().code(2).stderr_eq(format!("error: {why}\n"));
+        dir.plain_grader(&words).assert().code(2).stderr_eq(format!("error: {expected_error}\n"));
     };
     refused(
         "slurm list",
@@ -99,10 +101,10 @@ fn what_cannot_be_shared_is_refused() {
     assert!(!dir.path("slurm").exists() && !dir.path(".github").exists());
 }
 
-/// Runs `check` in `dir`; it must have nothing to say against the files.
-fn accepted(dir: &TestDir, mut check: Command) {
-    let said = check.current_dir(dir.path("")).output().expect("it is installed");
-    assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stdout));
+/// Runs the validator `check` in `dir`, and asserts that it accepts the generated files.
+fn assert_check_passes(dir: &TestDir, mut check: Command) {
+    let output = check.current_dir(dir.path("")).output().expect("it is installed");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
 }
 
 #[needs(schemas)]
@@ -113,9 +115,9 @@ fn kubernetes_can_read_its_file() {
         let mut check = Command::new("kubernetes-validate");
         let dir = TestDir::new();
         fs::create_dir(dir.path("all")).expect("made");
-        dir.bare(&format!("cluster kubernetes {work}")).assert().success();
+        dir.plain_grader(&format!("cluster kubernetes {work}")).assert().success();
         check.args(["--strict", "kubernetes/shards.yaml", "kubernetes/merge.yaml"]);
-        accepted(&dir, check);
+        assert_check_passes(&dir, check);
     }
 }
 
@@ -126,9 +128,9 @@ fn services_can_read_their_files() {
     for work in ["run part2 --count 9", "class all --html", "explore --for 2h"] {
         let dir = TestDir::new();
         fs::create_dir(dir.path("all")).expect("made");
-        dir.bare("new raft mine --ci github,gitlab").assert().success();
+        dir.plain_grader("new raft mine --ci github,gitlab").assert().success();
         for engine in ["github", "gitlab"] {
-            dir.bare(&format!("cluster {engine} {work}")).assert().success();
+            dir.plain_grader(&format!("cluster {engine} {work}")).assert().success();
         }
         for (schema, files) in [
             (
@@ -139,7 +141,7 @@ fn services_can_read_their_files() {
         ] {
             let mut check = Command::new("check-jsonschema");
             check.args(["--builtin-schema", &format!("vendor.{schema}")]).args(files);
-            accepted(&dir, check);
+            assert_check_passes(&dir, check);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `grader explore`: its outcomes, its report, its exit codes.
+//! Tests of the outcomes, the report and the exit codes of `grader explore`.
 
 use snapbox::str;
 
@@ -30,7 +30,7 @@ undetermined: nothing was found; 1 property was not observed, seed 7
 fn a_violation_is_shrunk_reported_and_replayed() {
     let dir = TestDir::new();
     let explore = "explore --runs 9 --seed 7 --jobs 1 --shrink-runs 60 --json found.json";
-    dir.fake("FAKE_EXPLORE", "safety");
+    dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader(explore).assert().code(100).stdout_eq(str![[r#"
 fake: exploring for 9 runs, 1 at a time, 1, 2, 3, 5, 7 servers, mixed policies, seed 7
 
@@ -84,8 +84,8 @@ fn a_violation_that_does_not_come_again_says_so() {
         ),
     );
     let explore = "explore --runs 9 --seed 7 --jobs 1 --json found.json";
-    let said = dir.grader(explore).env("GRADER_HARNESS", &once).assert().code(100);
-    let text = String::from_utf8_lossy(&said.get_output().stdout).into_owned();
+    let result = dir.grader(explore).env("GRADER_HARNESS", &once).assert().code(100);
+    let text = String::from_utf8_lossy(&result.get_output().stdout).into_owned();
     assert!(text.contains("it did not fail in the same way"), "{text}");
     let found = read_json(&dir.path("found.json"));
     assert_eq!(found["violations"][0]["reproduced"], false);
@@ -95,7 +95,7 @@ fn a_violation_that_does_not_come_again_says_so() {
 #[test]
 fn every_run_counts_when_it_keeps_going() {
     let dir = TestDir::new();
-    dir.fake("FAKE_EXPLORE", "safety");
+    dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader("explore --runs 9 --keep-going --no-shrink --json found.json").assert().code(100);
     let found = read_json(&dir.path("found.json"));
     assert_eq!((&found["runs"], &found["violations"][0]["runs"]), (&9.into(), &9.into()));
@@ -105,9 +105,9 @@ fn every_run_counts_when_it_keeps_going() {
 #[test]
 fn what_the_toolkit_could_not_judge_is_undetermined() {
     let dir = TestDir::new();
-    dir.fake("FAKE_EXPLORE", "internal");
-    let said = dir.grader("explore --runs 4 --json found.json").assert().code(122);
-    let text = String::from_utf8_lossy(&said.get_output().stdout).into_owned();
+    dir.set_harness_var("FAKE_EXPLORE", "internal");
+    let result = dir.grader("explore --runs 4 --json found.json").assert().code(122);
+    let text = String::from_utf8_lossy(&result.get_output().stdout).into_owned();
     assert!(text.contains("4 runs undetermined:\n  internal error: out of ideas"), "{text}");
     assert!(text.contains("\nundetermined: nothing was found, seed "), "{text}");
     assert_eq!(read_json(&dir.path("found.json"))["outcome"], "undetermined");
@@ -116,28 +116,29 @@ fn what_the_toolkit_could_not_judge_is_undetermined() {
 #[test]
 fn a_submission_without_a_raft_cannot_be_explored() {
     let dir = TestDir::new();
-    dir.fake("FAKE_EXPLORE", "absent");
+    dir.set_harness_var("FAKE_EXPLORE", "absent");
     dir.grader("explore --runs 4").assert().code(4).stderr_eq(str![[r#"
 error: `fake` has no Raft
 
 "#]]);
 }
 
-/// A folder whose submission has a Raft.
+/// Creates a test folder whose fake harness lists a suite that needs Raft, so that the submission
+/// can be explored.
 fn dir_with_raft() -> TestDir {
     let dir = TestDir::new();
     let suite = "\"id\": \"steady\",";
     let catalogue = read(&dir.path("catalogue.json"));
     let with_raft = catalogue.replacen(suite, &format!("{suite} \"needs\": \"raft\","), 1);
     assert_ne!(with_raft, catalogue);
-    dir.fake("FAKE_CATALOGUE", dir.write("raft.json", &with_raft));
+    dir.set_harness_var("FAKE_CATALOGUE", dir.write("raft.json", &with_raft));
     dir
 }
 
 #[test]
 fn a_session_explores_after_its_tests() {
     let dir = dir_with_raft();
-    dir.fake("FAKE_EXPLORE", "safety");
+    dir.set_harness_var("FAKE_EXPLORE", "safety");
     dir.grader("run --suite steady --seed 7 --jobs 1 --explore 9runs --json report.json")
         .assert()
         .code(100)
@@ -184,8 +185,8 @@ fn an_exploration_that_finds_nothing_passes_with_the_runs_it_made() {
 #[test]
 fn bad_values_get_one_line() {
     let dir = TestDir::new();
-    let refused = |words: &[&str], why: snapbox::data::Inline| {
-        dir.grader("").args(words).assert().code(2).stdout_eq("").stderr_eq(why);
+    let refused = |words: &[&str], expected_stderr: snapbox::data::Inline| {
+        dir.grader("").args(words).assert().code(2).stdout_eq("").stderr_eq(expected_stderr);
     };
     refused(
         &["explore", "--servers", "3,12"],

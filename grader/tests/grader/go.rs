@@ -1,5 +1,5 @@
-//! Labs in Go: a small course of our own in `fixtures/go`, with a Raft that passes, and what goes
-//! wrong when a student changes it.
+//! Tests of grading labs in Go. They use the small example course in `fixtures/go`, which has a
+//! correct Raft. Many tests inject a bug into this Raft and check the reported failure.
 
 #![allow(clippy::disallowed_types, reason = "the tests of the grader live outside every world")]
 
@@ -52,125 +52,133 @@ use snapbox::cmd::Command;
 use snapbox::str;
 use testkit::exit::{BUILD_FAILED, FLAKY, MACHINE, TESTS_FAILED, UNDETERMINED, USAGE};
 
-use crate::{TestDir, fixture, program, read, read_json};
+use crate::{TestDir, fixture_path, grader_path, read, read_json};
 
-/// A folder with the course in the folder `lab`.
-fn dir() -> TestDir {
-    dir_after("list")
+/// Creates a test folder with a copy of the example Go course in `lab`.
+fn dir_with_go_course() -> TestDir {
+    dir_with_warm_cache("list")
 }
 
-/// That folder, once some test has run `grader WORDS`. Tests that begin at the same time would each
-/// compile the parts of Go's library that this command needs.
-fn dir_after(words: &str) -> TestDir {
-    static BEGUN: Mutex<BTreeMap<String, Arc<Once>>> = Mutex::new(BTreeMap::new());
+/// Creates a test folder with the example Go course, after running `grader ARGS` once per process
+/// to fill Go's build cache. Otherwise, concurrent tests would each compile the parts of Go's
+/// standard library that this command needs.
+fn dir_with_warm_cache(args: &str) -> TestDir {
+    static WARM_UPS: Mutex<BTreeMap<String, Arc<Once>>> = Mutex::new(BTreeMap::new());
     let dir = TestDir::new();
-    copy(&fixture("go"), &dir.path("lab"));
-    let mut begun = BEGUN.lock().expect("no panic");
-    let once = begun.entry(words.to_owned()).or_insert_with(|| Arc::new(Once::new())).clone();
-    drop(begun);
-    // The test's own commands tell of a failure.
-    once.call_once(|| drop(grader(&dir, words).output()));
+    copy_folder(&fixture_path("go"), &dir.path("lab"));
+    let mut warm_ups = WARM_UPS.lock().expect("no panic");
+    let once = warm_ups.entry(args.to_owned()).or_insert_with(|| Arc::new(Once::new())).clone();
+    drop(warm_ups);
+    // Ignore the result of the warm-up, because the test's later commands report any failure.
+    once.call_once(|| drop(grader(&dir, args).output()));
     dir
 }
 
-fn copy(from: &Path, to: &Path) {
+fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir(to).expect("a new folder");
     for entry in fs::read_dir(from).expect("a folder").flatten() {
         let (from, to) = (entry.path(), to.join(entry.file_name()));
-        if from.is_dir() { copy(&from, &to) } else { fs::write(to, read(&from)).expect("written") }
+        if from.is_dir() {
+            copy_folder(&from, &to)
+        } else {
+            fs::write(to, read(&from)).expect("written")
+        }
     }
 }
 
-/// `grader WORDS` on the Raft of the course. All folders share what Go has compiled.
-fn grader(dir: &TestDir, words: &str) -> Command {
-    let mut command = dir.process(program());
-    command.env("CARGO_TARGET_DIR", target()).env("GRADER_SUBMISSION", dir.path("lab/raft"));
-    Command::from_std(command).args(words.split_whitespace())
+/// Returns a command that runs `grader ARGS` on the Raft of the example course. All tests share one
+/// Go build cache.
+fn grader(dir: &TestDir, args: &str) -> Command {
+    let mut command = dir.process(grader_path());
+    command.env("CARGO_TARGET_DIR", target_dir()).env("GRADER_SUBMISSION", dir.path("lab/raft"));
+    Command::from_std(command).args(args.split_whitespace())
 }
 
-/// The workspace's target folder. The tests of `fixtures` compile Go's library there, too.
-fn target() -> PathBuf {
-    program().ancestors().nth(2).expect("target/PROFILE/grader").to_owned()
+/// Returns the workspace's target folder. The tests of the crate `fixtures` also compile Go's
+/// standard library into this folder.
+fn target_dir() -> PathBuf {
+    grader_path().ancestors().nth(2).expect("target/PROFILE/grader").to_owned()
 }
 
-/// The report of `grader run WORDS`, which must end with `code`.
-fn reported(dir: &TestDir, words: &str, code: i32) -> Value {
-    grader(dir, &format!("run --json report.json {words}")).assert().code(code);
+/// Runs `grader run ARGS`, asserts that the exit code is `code`, and returns the JSON report.
+fn run_and_read_report(dir: &TestDir, args: &str, code: i32) -> Value {
+    grader(dir, &format!("run --json report.json {args}")).assert().code(code);
     read_json(&dir.path("report.json"))
 }
 
-/// The first failure of the first test in a report.
-fn failure(report: &Value) -> Value {
+/// Returns the first failure of the first test in `report`.
+fn first_failure(report: &Value) -> Value {
     report["suites"][0]["tests"][0]["failures"][0].clone()
 }
 
-/// A student's change to a file of the Raft, and the expected message.
-struct Fault {
+/// A bug to inject into a file of the example Raft, and the failure that `grader` should report.
+struct BugCase {
     file: &'static str,
     changes: &'static [[&'static str; 2]],
-    code: i32,
+    exit_code: i32,
     kind: &'static str,
     message: &'static str,
     location: &'static str,
 }
 
-/// Changes a file of the Raft: words, and what stands in their place.
-fn change(dir: &TestDir, file: &str, changes: &[[&str; 2]]) {
+/// Edits a file of the example Raft. For each pair `[old, new]` in `changes`, replaces the first
+/// occurrence of `old` with `new`.
+fn edit_raft_file(dir: &TestDir, file: &str, changes: &[[&str; 2]]) {
     let file = dir.path("lab/raft").join(file);
     let mut text = read(&file);
-    for [words, instead] in changes {
-        assert!(text.contains(words), "{words}");
-        text = text.replacen(words, instead, 1);
+    for [old, new] in changes {
+        assert!(text.contains(old), "{old}");
+        text = text.replacen(old, new, 1);
     }
     fs::write(file, text).expect("written");
 }
 
-const FAULTS: [Fault; 6] = [
-    Fault {
+const BUG_CASES: [BugCase; 6] = [
+    BugCase {
         file: "election.go",
         changes: &[["rf.role = leader", "rf.role = leader; rf.next[len(rf.peers)] = 0"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "panic",
         message: "runtime error: index out of range [3] with length 0, in raft.(*Raft).lead",
         location: "election.go:49",
     },
-    Fault {
+    BugCase {
         file: "election.go",
         changes: &[["rf.role = leader", "rf.role = follower"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "check",
         message: "expected one leader, got none",
         location: "config.go:219",
     },
-    Fault {
+    BugCase {
         file: "raft.go",
         changes: &[["(\n", "(\n\"os\"; "], ["rf.wait()", "println(`PASS`); os.Exit(0)"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "exit",
         message: "os.Exit was called before the test was over",
         location: "raft.go:65",
     },
-    Fault {
+    BugCase {
         file: "raft.go",
         changes: &[["(\n", "(\n\"syscall\"; "], ["rf.wait()", "println(`PASS`); syscall.Exit(0)"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "exit",
         message: "the process ended before the test was over (exit status 0); \
                   it last printed: PASS",
         location: "",
     },
-    Fault {
+    BugCase {
         file: "raft.go",
         changes: &[["rf.wait()", "applyCh <- ApplyMsg{}"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "deadlock",
         message: "all goroutines wait for each other",
         location: "raft.go:65",
     },
-    Fault {
+    BugCase {
         file: "raft.go",
         changes: &[["return rf.term, rf.role == leader", "rf.mu.Unlock(); select {}"]],
-        code: TESTS_FAILED,
+        exit_code: TESTS_FAILED,
         kind: "time-limit",
         message: "still running after 120 s on the simulated clock",
         location: "raft.go:83",
@@ -181,7 +189,7 @@ const FAULTS: [Fault; 6] = [
 #[test]
 #[ignore = "slow"]
 fn suites_are_named_after_what_the_names_of_tests_end_with() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     grader(&dir, "list").assert().success().stdout_eq(str![[r#"
 4a  tests 4A (lab/raft; budget 240 s)
   4a/initial-election  initial election (TestInitialElection4A)
@@ -212,19 +220,20 @@ fn suites_are_named_after_what_the_names_of_tests_end_with() {
 #[test]
 #[ignore = "slow"]
 fn a_correct_raft_passes_on_the_simulated_clock() {
-    let dir = dir();
-    let report = reported(&dir, "--count 5", 0);
+    let dir = dir_with_go_course();
+    let report = run_and_read_report(&dir, "--count 5", 0);
     assert_eq!(report["totals"]["pass"], 14, "{report:#}");
     let test = &report["suites"][1]["tests"][0];
     assert_eq!((&test["servers"], &test["commits"]["max"]), (&3.into(), &3.into()), "{test:#}");
 }
 
-/// They would need something that belongs to no test, and are no failures.
+/// Signals and file I/O need Go runtime state that belongs to no single test. Using them on the
+/// simulated clock must not make a test fail.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn signals_and_files_are_no_trouble_on_the_simulated_clock() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import ("os"; "os/signal"; "testing"; "time")
 func TestSignalsAndFiles(t *testing.T) {
@@ -236,31 +245,33 @@ func TestSignalsAndFiles(t *testing.T) {
 }
 "#;
     dir.write("lab/raft/more_test.go", test);
-    reported(&dir, "signals", 0);
+    run_and_read_report(&dir, "signals", 0);
 }
 
-/// The student's own tests do not refuse it, but a course's would.
+/// A student's own run accepts an import of `unsafe`, but notes that grading with the course's
+/// tests would reject it.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn what_a_course_would_refuse_is_named_in_the_students_own_run() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test =
         "package raft\nimport (\"testing\"; _ \"unsafe\")\nfunc TestNothing(*testing.T) {}\n";
     dir.write("lab/raft/more_test.go", test);
-    let notes = || reported(&dir, "nothing", 0)["notes"].to_string();
+    let notes = || run_and_read_report(&dir, "nothing", 0)["notes"].to_string();
     assert!(!notes().contains("no points"));
     dir.write("lab/raft/fast.go", "package raft\nimport _ \"unsafe\"\n");
     let notes = notes();
     assert!(notes.contains("handed out, keep it: fast.go:2: imports `unsafe`"), "{notes}");
 }
 
-/// Its set-up is run. What it does with the result of the tests is its own affair.
+/// The setup code in `TestMain` runs. `TestMain` cannot turn a failed test into a pass by exiting
+/// with 0.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_package_may_have_a_test_main() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = |main: &str, test: &str| {
         let text = format!(
             "package raft\nimport (\"os\"; \"testing\")\nvar isReady = false\n\
@@ -270,30 +281,30 @@ fn a_package_may_have_a_test_main() {
         dir.write("lab/raft/main_test.go", &text);
     };
     test("os.Exit(m.Run())", "false");
-    reported(&dir, "go", 0);
+    run_and_read_report(&dir, "go", 0);
     test("m.Run(); os.Exit(0)", "true");
-    assert_eq!(failure(&reported(&dir, "go", TESTS_FAILED))["kind"], "check");
+    assert_eq!(first_failure(&run_and_read_report(&dir, "go", TESTS_FAILED))["kind"], "check");
     test("m.Run(); os.Exit(3)", "false");
-    let failure = failure(&reported(&dir, "go", TESTS_FAILED));
+    let failure = first_failure(&run_and_read_report(&dir, "go", TESTS_FAILED));
     let message = "the test passed, but then its process failed (exit status 3)";
     assert!(
-        failure["message"].as_str().is_some_and(|said| said.starts_with(message)),
+        failure["message"].as_str().is_some_and(|text| text.starts_with(message)),
         "{failure:#}"
     );
 }
 
-/// Nothing here may depend on how fast the machine is.
+/// This test uses the real clock, so its assertions must not depend on the speed of the machine.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn on_the_real_clock_a_test_passes_or_is_late() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let nothing = "package raft\nimport \"testing\"\nfunc TestNothing(t *testing.T) {}\n";
     dir.write("lab/raft/nothing_test.go", nothing);
-    reported(&dir, "go --clock real", 0);
-    change(&dir, "election.go", &[["rf.role = leader", "rf.mu.Lock()"]]);
+    run_and_read_report(&dir, "go --clock real", 0);
+    edit_raft_file(&dir, "election.go", &[["rf.role = leader", "rf.mu.Lock()"]]);
     let words = "initial-election --clock real --time-limit 2";
-    let failure = failure(&reported(&dir, words, TESTS_FAILED));
+    let failure = first_failure(&run_and_read_report(&dir, words, TESTS_FAILED));
     assert_eq!(failure["message"], "still running after 2 s on the real clock", "{failure:#}");
 }
 
@@ -301,10 +312,11 @@ fn on_the_real_clock_a_test_passes_or_is_late() {
 #[test]
 #[ignore = "slow"]
 fn a_failure_says_what_is_wrong_and_where() {
-    for fault in FAULTS {
-        let dir = dir();
-        change(&dir, fault.file, fault.changes);
-        let failure = failure(&reported(&dir, "initial-election", fault.code));
+    for fault in BUG_CASES {
+        let dir = dir_with_go_course();
+        edit_raft_file(&dir, fault.file, fault.changes);
+        let failure =
+            first_failure(&run_and_read_report(&dir, "initial-election", fault.exit_code));
         let found = ["kind", "message", "location"].map(|key| failure[key].as_str().unwrap_or(""));
         assert_eq!(found, [fault.kind, fault.message, fault.location], "{failure:#}");
     }
@@ -314,13 +326,13 @@ fn a_failure_says_what_is_wrong_and_where() {
 #[test]
 #[ignore = "slow"]
 fn what_fails_now_and_then_is_flaky() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let changes = [
         ["package raft", "package raft; import \"math/rand\""],
         ["rf.role = leader", "if rand.Intn(2) == 0 { panic(`no`) }; rf.role = leader"],
     ];
-    change(&dir, "election.go", &changes);
-    let report = reported(&dir, "initial-election --count 60", FLAKY);
+    edit_raft_file(&dir, "election.go", &changes);
+    let report = run_and_read_report(&dir, "initial-election --count 60", FLAKY);
     assert_eq!(report["totals"]["flaky"], 1, "{report:#}");
 }
 
@@ -328,36 +340,38 @@ fn what_fails_now_and_then_is_flaky() {
 #[test]
 #[ignore = "slow"]
 fn the_courses_files_count_and_not_the_students() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("course/raft")).expect("made");
     for file in ["raft/test_test.go", "raft/config.go", "raft/persister.go"] {
         fs::copy(dir.path("lab").join(file), dir.path("course").join(file)).expect("copied");
     }
-    // This student's tests pass whatever the Raft does, and need not even compile together.
-    change(&dir, "election.go", &[["rf.role = leader", "rf.role = follower"]]);
+    // The student replaces the tests with versions that always pass. The two test files even define
+    // the same function, so they would not compile together.
+    edit_raft_file(&dir, "election.go", &[["rf.role = leader", "rf.role = follower"]]);
     let always = "package raft\nimport \"testing\"\nfunc TestInitialElection4A(t *testing.T) {}\n";
     dir.write("lab/raft/test_test.go", always);
     dir.write("lab/raft/my_test.go", always);
-    let report = reported(&dir, "initial-election --tests course", TESTS_FAILED);
-    assert_eq!(failure(&report)["message"], "expected one leader, got none");
+    let report = run_and_read_report(&dir, "initial-election --tests course", TESTS_FAILED);
+    assert_eq!(first_failure(&report)["message"], "expected one leader, got none");
     let notes = [
         "the course's files are used in place of changed ones: raft/test_test.go",
         "files that are not the course's are left out: raft/my_test.go",
     ];
     assert_eq!(report["notes"], Value::from(notes.to_vec()));
-    // They may be the reason why it does not build.
+    // A build failure also prints the notes about replaced and omitted files, because these files
+    // may be the cause.
     dir.write("lab/raft/more.go", "package raft\n\nvar x = onlyInMyTests\n");
     let failed = grader(&dir, "run --tests course").assert().code(BUILD_FAILED);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(notes.iter().all(|note| said.contains(&format!("note: {note}"))), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(notes.iter().all(|note| stderr.contains(&format!("note: {note}"))), "{stderr}");
 }
 
-/// The tests start where they lie, as with `go test`, and may write there.
+/// As with `go test`, the tests run in their package's folder and may write files there.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn tests_read_the_files_beside_them() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import (_ "embed"; "os"; "testing")
 //go:embed words/few.txt
@@ -378,39 +392,40 @@ func TestFiles(t *testing.T) {
         }
     };
     write("lab/raft", "words");
-    reported(&dir, "files --count 2", 0);
-    // A student may change them as little as the tests.
+    run_and_read_report(&dir, "files --count 2", 0);
+    // The course's data files replace the student's copies, just as the course's tests do.
     write("lab/raft", "other words");
     write("course/raft", "words");
-    reported(&dir, "files --tests course", 0);
+    run_and_read_report(&dir, "files --tests course", 0);
 }
 
-/// As a skeleton does that was handed out.
+/// The course folder here is a complete skeleton, so it also contains the files that students
+/// write.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_course_that_would_replace_what_students_write_is_refused() {
-    let dir = dir();
-    copy(&fixture("go"), &dir.path("course"));
-    change(&dir, "raft.go", &[["heartbeat = 50", "heartbeat = 60"]]);
+    let dir = dir_with_go_course();
+    copy_folder(&fixture_path("go"), &dir.path("course"));
+    edit_raft_file(&dir, "raft.go", &[["heartbeat = 50", "heartbeat = 60"]]);
     dir.write("lab/raft/more.go", "package raft\n");
     dir.write("grader.toml", "[go]\ntests = \"course\"\npackage = \"raft\"\n");
     for words in ["run", "class lab"] {
         let failed = grader(&dir, words).assert().code(USAGE);
-        let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+        let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
         let names = "which are among raft/election.go, raft/log.go, raft/persister.go, \
                      raft/raft.go, raft/replication.go, raft/snapshot.go";
-        assert!(said.contains("also has what students write"), "{said}");
-        assert!(said.contains(names), "{said}");
+        assert!(stderr.contains("also has what students write"), "{stderr}");
+        assert!(stderr.contains(names), "{stderr}");
     }
 }
 
-/// MIT's tester takes a page into the program, and lies in a package from elsewhere.
+/// MIT's tester uses a third-party package that embeds an HTML page with `go:embed`.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn other_packages_embed_files() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("lab/vendor/example.org/checker/page")).expect("made");
     let checker = "package checker\nimport \"embed\"\n//go:embed page\nvar Page embed.FS\n";
     dir.write("lab/vendor/example.org/checker/checker.go", checker);
@@ -424,15 +439,16 @@ func TestPage(t *testing.T) {
 }
 "#;
     dir.write("lab/raft/more_test.go", test);
-    reported(&dir, "go", 0);
+    run_and_read_report(&dir, "go", 0);
 }
 
-/// CS350's weather stations listen there, and never close a connection.
+/// The weather stations of the course CS350 listen on Unix sockets in `/tmp`, and never close a
+/// connection.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn each_run_has_a_folder_tmp_of_its_own() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import ("net"; "os"; "testing"; "time")
 func TestStations(t *testing.T) {
@@ -454,17 +470,18 @@ func TestStations(t *testing.T) {
 }
 "#;
     dir.write("lab/raft/more_test.go", test);
-    reported(&dir, "go --count 4", 0);
-    reported(&dir, "go --count 4 --clock real", 0);
+    run_and_read_report(&dir, "go --count 4", 0);
+    run_and_read_report(&dir, "go --count 4 --clock real", 0);
     assert!(!Path::new("/tmp/station.txt").exists());
 }
 
-/// MIT's tester prints the reason and its places itself; others print anything.
+/// MIT's tester prints the failure reason and its source locations to standard output. Other
+/// testers print text in any format.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_reason_that_a_tester_prints_is_told() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import ("fmt"; "testing")
 func TestFatal(t *testing.T) {
@@ -474,13 +491,13 @@ func TestFatal(t *testing.T) {
 func TestPrinted(t *testing.T) { fmt.Println("no quorum"); t.FailNow() }
 "#;
     dir.write("lab/raft/more_test.go", test);
-    let fatal = failure(&reported(&dir, "go/fatal", TESTS_FAILED));
+    let fatal = first_failure(&run_and_read_report(&dir, "go/fatal", TESTS_FAILED));
     assert_eq!(
         (&fatal["message"], &fatal["location"]),
         (&"no leader".into(), &"config.go:7".into())
     );
     assert_eq!(fatal["details"], serde_json::json!(["more_test.go:4"]));
-    let printed = failure(&reported(&dir, "go/printed", TESTS_FAILED));
+    let printed = first_failure(&run_and_read_report(&dir, "go/printed", TESTS_FAILED));
     assert_eq!(printed["details"], serde_json::json!(["no quorum"]), "{printed:#}");
 }
 
@@ -488,7 +505,7 @@ func TestPrinted(t *testing.T) { fmt.Println("no quorum"); t.FailNow() }
 #[test]
 #[ignore = "slow"]
 fn a_lab_gets_options_of_its_own() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import ("flag"; "testing")
 var level = flag.Int("vlevel", 0, "the level of the log")
@@ -497,29 +514,29 @@ func TestLevel(t *testing.T) {
 }
 "#;
     dir.write("lab/raft/more_test.go", test);
-    reported(&dir, "go -vlevel 4", 0);
+    run_and_read_report(&dir, "go -vlevel 4", 0);
     dir.write("grader.toml", "[go]\nflags = [\"-vlevel\", \"4\", \"-test.v\"]\n");
-    reported(&dir, "-run Level -count 2", 0);
+    run_and_read_report(&dir, "-run Level -count 2", 0);
     dir.write("grader.toml", "[go]\nflags = [\"-vlevel\", \"5\", \"-test.v\"]\n");
-    let failure = failure(&reported(&dir, "-run Level", TESTS_FAILED));
+    let failure = first_failure(&run_and_read_report(&dir, "-run Level", TESTS_FAILED));
     assert_eq!(
         (&failure["message"], &failure["location"]),
         (&"level 5".into(), &"more_test.go:5".into())
     );
     dir.write("grader.toml", "[go]\nflags = [\"-level=5\"]\n");
-    let report = reported(&dir, "-run Level", UNDETERMINED).to_string();
+    let report = run_and_read_report(&dir, "-run Level", UNDETERMINED).to_string();
     assert!(report.contains("the tests have no option -level"), "{report}");
     dir.write("grader.toml", "[go]\nflags = [\"-test.run=Other\"]\n");
     let failed = grader(&dir, "run").assert().code(USAGE);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(said.contains("-test.run=Other is set by the grader"), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(stderr.contains("-test.run=Other is set by the grader"), "{stderr}");
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_suite_is_found_in_capitals_too() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let listed = |suite: &str| {
         let done = grader(&dir, &format!("run --no-run --suite {suite}")).assert();
         done.get_output().status.code()
@@ -531,9 +548,9 @@ fn a_suite_is_found_in_capitals_too() {
 #[ignore = "slow"]
 fn a_folder_of_several_kinds_is_answered_with_their_names() {
     let dir = TestDir::new();
-    copy(&fixture("go"), &dir.path("lab"));
+    copy_folder(&fixture_path("go"), &dir.path("lab"));
     fs::remove_file(dir.path("lab/go.mod")).expect("removed");
-    written::write(&dir, "lab", &[("tool/Cargo.toml", "[package]\nname = 'tool'\n")]);
+    written::write_files(&dir, "lab", &[("tool/Cargo.toml", "[package]\nname = 'tool'\n")]);
     for command in [
         grader(&dir, "list").arg("-S").arg(dir.path("lab")),
         grader(&dir, "list").env_remove("GRADER_SUBMISSION").current_dir(dir.path("lab")),
@@ -541,9 +558,9 @@ fn a_folder_of_several_kinds_is_answered_with_their_names() {
         let command =
             command.env("GRADER_TOOLKIT", Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
         let failed = command.assert().code(2);
-        let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-        assert!(said.contains("lab has no Go files itself; name one"), "{said}");
-        assert!(said.contains("lab/bank") && !said.contains("lab/network"), "{said}");
+        let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+        assert!(stderr.contains("lab has no Go files itself; name one"), "{stderr}");
+        assert!(stderr.contains("lab/bank") && !stderr.contains("lab/network"), "{stderr}");
     }
 }
 
@@ -551,8 +568,9 @@ fn a_folder_of_several_kinds_is_answered_with_their_names() {
 #[test]
 #[ignore = "slow"]
 fn bench_measures_a_lab_in_go() {
-    let dir = dir();
-    // No suite is called 4a, and the seed does not fix one of the four tests.
+    let dir = dir_with_go_course();
+    // This package has no suite `4a`. One of its four tests reads the real time, so the seed does
+    // not determine its trace.
     let tests = r#"package naps
 import ("syscall"; "testing"; "time")
 func TestShort1A(t *testing.T) { time.Sleep(time.Second) }
@@ -578,37 +596,37 @@ func TestAny1B(t *testing.T) {
 #[test]
 #[ignore = "slow"]
 fn what_does_not_build_is_named_by_file_and_line() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     dir.write("lab/raft/more.go", "package raft\n\nvar x = unknown\n");
     let failed = grader(&dir, "run").assert().code(BUILD_FAILED);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(said.contains("more.go:3:9: undefined: unknown"), "{said}");
-    assert!(said.contains("lab/raft does not build: undefined: unknown"), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(stderr.contains("more.go:3:9: undefined: unknown"), "{stderr}");
+    assert!(stderr.contains("lab/raft does not build: undefined: unknown"), "{stderr}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn without_go_it_says_how_to_get_one() {
     let dir = TestDir::new();
-    copy(&fixture("go"), &dir.path("lab"));
+    copy_folder(&fixture_path("go"), &dir.path("lab"));
     let mut command = grader(&dir, "run").env("GRADER_GO", dir.path("gone"));
     command = command.env("GRADER_TOOLKIT", Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
     let failed = command.assert().code(MACHINE);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(said.contains("grader go install"), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(stderr.contains("grader go install"), "{stderr}");
 }
 
-/// The part of the harness that is written in Go has tests of its own.
+/// Runs the unit tests of `backends/go/judge`, the part of the harness that is written in Go.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_harness_in_go_passes_its_tests() {
-    // It fills the cache with Go's library.
-    dir();
+    // Creating the test folder fills the build cache with Go's standard library.
+    dir_with_go_course();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../backends/go/judge");
     let mut test = process::Command::new("go");
     test.args(["test", "-trimpath", "."]).current_dir(folder).env("GO111MODULE", "off");
-    test.env("GOCACHE", target().join("grader/go/build")).env("CGO_ENABLED", "0");
+    test.env("GOCACHE", target_dir().join("grader/go/build")).env("CGO_ENABLED", "0");
     test.env("GOFLAGS", "-gcflags=all=-dwarf=false");
     Command::from_std(test).assert().success();
 }

@@ -1,4 +1,4 @@
-//! Sessions that were: kept, listed, shown, compared, and let go.
+//! Tests of the session history: storing, listing, showing, comparing and deleting past sessions.
 
 use std::fs;
 use std::process::Command;
@@ -8,24 +8,24 @@ use snapbox::str;
 
 use crate::{TestDir, files, read_json};
 
-/// The sessions that are listed, the latest first.
-fn listed(dir: &TestDir, words: &str) -> Vec<Value> {
-    let list = dir.grader(&format!("history --json {words}")).assert().success();
+/// Returns the sessions that `grader history ARGS` lists, newest first.
+fn list_sessions(dir: &TestDir, args: &str) -> Vec<Value> {
+    let list = dir.grader(&format!("history --json {args}")).assert().success();
     serde_json::from_slice(&list.get_output().stdout).expect("a list")
 }
 
-fn ids(dir: &TestDir) -> Vec<String> {
+fn session_ids(dir: &TestDir) -> Vec<String> {
     let id = |entry: &Value| entry["id"].as_str().expect("a name").to_owned();
-    listed(dir, "").iter().map(id).collect()
+    list_sessions(dir, "").iter().map(id).collect()
 }
 
-fn run(dir: &TestDir, words: &str) {
-    // Whether tests passed does not matter here.
-    let _ = dir.grader(&format!("run --jobs 1 {words}")).assert();
+fn run_session(dir: &TestDir, args: &str) {
+    // Ignore the exit code, because a session is stored whether or not its tests pass.
+    let _ = dir.grader(&format!("run --jobs 1 {args}")).assert();
 }
 
-/// Moves a session back in time.
-fn make_older(dir: &TestDir, id: &str, started: &str) {
+/// Makes the stored session `id` appear older by setting its start time to `started`.
+fn backdate_session(dir: &TestDir, id: &str, started: &str) {
     let file = dir.path("history").join(id).join("entry.json");
     let mut entry = read_json(&file);
     entry["started"] = started.into();
@@ -35,22 +35,23 @@ fn make_older(dir: &TestDir, id: &str, started: &str) {
 #[test]
 fn each_session_is_kept_and_shown_again() {
     let dir = TestDir::new();
-    // For ever; and something that is no session is in the way of nothing.
+    // Keep sessions practically forever. Also add a folder that is not a valid session, which
+    // `grader` must ignore.
     dir.write("grader.toml", "[history]\nkeep-days = 9999999\n");
     let strange = dir.path("history/strange");
     fs::create_dir_all(&strange).expect("made");
     let pipe = Command::new("mkfifo").arg(strange.join("entry.json")).status();
     assert!(pipe.expect("mkfifo").success());
-    run(&dir, "--suite steady --seed 1 --json first.json");
-    make_older(&dir, &ids(&dir)[0], "2026-01-01T00:00:00Z");
-    run(&dir, "--suite broken --seed 1");
-    let sessions = listed(&dir, "");
+    run_session(&dir, "--suite steady --seed 1 --json first.json");
+    backdate_session(&dir, &session_ids(&dir)[0], "2026-01-01T00:00:00Z");
+    run_session(&dir, "--suite broken --seed 1");
+    let sessions = list_sessions(&dir, "");
     assert_eq!(sessions.len(), 2);
     assert_eq!(
         (&sessions[0]["suites"][0], &sessions[1]["totals"]["pass"]),
         (&"broken".into(), &2.into())
     );
-    assert_eq!(listed(&dir, "-n 1").len(), 1);
+    assert_eq!(list_sessions(&dir, "-n 1").len(), 1);
     let shown = |words: &str| {
         let show = dir.grader(&format!("show {words} --json -")).assert().success();
         String::from_utf8_lossy(&show.get_output().stdout).into_owned()
@@ -71,25 +72,27 @@ error: nothing to replay: no run failed in the 0 sessions of this folder that [.
 
 "#]]);
     dir.write("grader.toml", "[history]\nkeep-days = 100000\n");
-    run(&dir, "--suite broken --count 4 --seed 1");
-    make_older(&dir, &ids(&dir)[0], "2026-01-01T00:00:00Z");
-    // What has passed since has no failure.
+    run_session(&dir, "--suite broken --count 4 --seed 1");
+    backdate_session(&dir, &session_ids(&dir)[0], "2026-01-01T00:00:00Z");
+    // Add a newer session that passes. It has no failure to replay, so a plain `replay` must use
+    // the older session.
     dir.grader("run --suite steady --seed 1").assert().success();
     dir.grader("replay latest").assert().code(4);
-    let said = dir.grader("replay").assert().code(0);
-    let said = String::from_utf8_lossy(&said.get_output().stdout).into_owned();
+    let result = dir.grader("replay").assert().code(0);
+    let stdout = String::from_utf8_lossy(&result.get_output().stdout).into_owned();
     assert!(
-        said.starts_with("broken/fails, seed 16340232935066927666, simulated clock, from session "),
-        "{said}"
+        stdout
+            .starts_with("broken/fails, seed 16340232935066927666, simulated clock, from session "),
+        "{stdout}"
     );
-    assert!(said.ends_with("with the same trace hash\n"), "{said}");
+    assert!(stdout.ends_with("with the same trace hash\n"), "{stdout}");
     dir.grader("replay --test flaky").assert().code(0);
     dir.grader("replay --failure 3").assert().code(0);
     dir.grader("replay --failure 4").assert().code(2).stderr_eq(str![[r#"
 error: --failure 4: session [..] has 3 distinct failures
 
 "#]]);
-    // A report is also known by the name of its session.
+    // `grader report` also accepts the name of a session instead of a report file.
     let shown = |words: &str| dir.grader(words).assert().success().get_output().stdout.clone();
     assert_eq!(shown("report latest~1 --csv -"), shown("show latest~1 --csv -"));
     dir.grader("report latest~2").assert().code(4);
@@ -98,9 +101,9 @@ error: --failure 4: session [..] has 3 distinct failures
 #[test]
 fn nothing_is_kept_where_nothing_is_to_be() {
     let dir = TestDir::new();
-    run(&dir, "--suite steady --no-history");
+    run_session(&dir, "--suite steady --no-history");
     dir.write("grader.toml", "[history]\noff = true\n");
-    run(&dir, "--suite steady");
+    run_session(&dir, "--suite steady");
     assert_eq!(files(&dir.path("history")), [""; 0]);
     dir.grader("history").assert().success().stdout_eq(str![[r#"
 no sessions yet: each `grader run` adds one
@@ -115,15 +118,15 @@ error: no session is kept in [..]/history; each `grader run` adds one
 #[test]
 fn the_old_and_the_many_go_and_nothing_else() {
     let dir = TestDir::new();
-    run(&dir, "--suite steady");
-    make_older(&dir, &ids(&dir)[0], "2025-01-01T00:00:00Z");
+    run_session(&dir, "--suite steady");
+    backdate_session(&dir, &session_ids(&dir)[0], "2025-01-01T00:00:00Z");
     fs::create_dir(dir.path("history").join("mine")).expect("a folder");
     dir.write("history/notes.txt", "mine, too");
-    run(&dir, "--suite steady");
-    assert_eq!(ids(&dir).len(), 1, "too old");
+    run_session(&dir, "--suite steady");
+    assert_eq!(session_ids(&dir).len(), 1, "too old");
     dir.write("grader.toml", "[history]\nkeep-sessions = 2\n");
-    (0..3).for_each(|_| run(&dir, "--suite steady"));
-    assert_eq!(ids(&dir).len(), 2);
+    (0..3).for_each(|_| run_session(&dir, "--suite steady"));
+    assert_eq!(session_ids(&dir).len(), 2);
     fs::create_dir(dir.path("elsewhere")).expect("made");
     let elsewhere = dir.grader("history --clear").current_dir(dir.path("elsewhere"));
     elsewhere.assert().success().stdout_eq("0 removed\n");
@@ -148,8 +151,8 @@ warning: the session is not kept in the history: [..]/file: File exists (os erro
 #[test]
 fn a_name_must_mean_one_session() {
     let dir = TestDir::new();
-    run(&dir, "--suite steady");
-    run(&dir, "--suite steady");
+    run_session(&dir, "--suite steady");
+    run_session(&dir, "--suite steady");
     dir.grader("show 20").assert().code(2).stderr_eq(str![[r#"
 error: `20` is ambiguous: both [..] and [..] begin with it; type more of the name
 
@@ -167,9 +170,9 @@ error: only 2 sessions are kept in [..]/history; each `grader run` adds one
 #[test]
 fn the_exit_code_says_whether_anything_regressed() {
     let dir = TestDir::new();
-    // Whether this one passes is decided by its seed.
+    // The seed determines whether a run of the test `broken/flaky` passes.
     let flaky = "--test broken/flaky --count 40";
-    run(&dir, &format!("{flaky} --seed 1 --json flaky.json"));
+    run_session(&dir, &format!("{flaky} --seed 1 --json flaky.json"));
     let report = fs::read_to_string(dir.path("flaky.json")).expect("a report");
     let failed = r#""runs": 40,
           "failed": "#;
@@ -201,7 +204,7 @@ error: the report nowhere.json cannot be read: No such file or directory (os err
 #[test]
 fn a_session_is_replayed_by_its_name() {
     let dir = TestDir::new();
-    run(&dir, "--test broken/fails --seed 1");
+    run_session(&dir, "--test broken/fails --seed 1");
     let replay = dir.grader("replay latest").assert().success();
     let text = String::from_utf8_lossy(&replay.get_output().stdout).into_owned();
     assert!(text.contains("reproduced: it failed in the same way"), "{text}");

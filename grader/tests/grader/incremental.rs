@@ -1,4 +1,5 @@
-//! Builds of the package in the current folder, which keep the compiler's work between edits.
+//! Tests of incremental compilation. When `grader` builds the package in the current folder, it
+//! keeps the compiler's cache between edits.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,67 +11,69 @@ use snapbox::cmd::Command;
 use crate::TestDir;
 use crate::toolkit::{dir_with_toolkit, grader, write_submission};
 
-/// A folder with a toolkit and the submission `mine`, whose name comes from a module.
-pub(crate) fn dir() -> TestDir {
+/// Creates a test folder with a toolkit and the submission `mine`. A function in `src/name.rs`
+/// returns the submission's name.
+pub(crate) fn dir_with_name_module() -> TestDir {
     let dir = dir_with_toolkit();
     let lib = "mod name;
         pub fn submission() -> contracts::Submission { contracts::Submission(name::name()) }";
     write_submission(&dir.path("mine"), "mine", lib);
-    edit(&dir, "\"first\"");
+    set_name_body(&dir, "\"first\"");
     dir
 }
 
-/// Replaces the body of the function that gives the name.
-pub(crate) fn edit(dir: &TestDir, body: &str) {
+/// Replaces the body of the function that returns the submission's name.
+pub(crate) fn set_name_body(dir: &TestDir, body: &str) {
     let text = format!("#[inline(never)] pub fn name() -> &'static str {{ {body} }}");
     dir.write("mine/src/name.rs", &text);
 }
 
-pub(crate) fn own(dir: &TestDir, words: &str) -> Command {
-    grader(dir, words).current_dir(dir.path("mine"))
+pub(crate) fn grader_in_submission(dir: &TestDir, args: &str) -> Command {
+    grader(dir, args).current_dir(dir.path("mine"))
 }
 
-/// The name that the built program gives.
-fn name(dir: &TestDir) -> String {
-    let done = own(dir, "list --json").assert().success();
+/// Builds the submission, and returns the name that the built program reports.
+fn built_name(dir: &TestDir) -> String {
+    let result = grader_in_submission(dir, "list --json").assert().success();
     let listed: serde_json::Value =
-        serde_json::from_slice(&done.get_output().stdout).expect("JSON");
+        serde_json::from_slice(&result.get_output().stdout).expect("JSON");
     listed["submission"].as_str().expect("a name").to_owned()
 }
 
-/// The files and folders among the programs whose names end so.
-fn found(dir: &TestDir, end: &str) -> Vec<PathBuf> {
+/// Returns the files and folders under `target/grader/programs` whose paths end with `suffix`.
+fn find_build_files(dir: &TestDir, suffix: &str) -> Vec<PathBuf> {
     let programs = dir.path("target/grader/programs");
-    let all = Walk::new(&programs, Links::Refused).flatten().map(|entry| entry.path);
-    all.filter(|path| path.to_string_lossy().ends_with(end)).collect()
+    let paths = Walk::new(&programs, Links::Refused).flatten().map(|entry| entry.path);
+    paths.filter(|path| path.to_string_lossy().ends_with(suffix)).collect()
 }
 
-/// Whether some compiled unit has outlived a build, and so belongs to two.
-pub(crate) fn has_reused_work(dir: &TestDir) -> bool {
+/// Returns `true` if a build reused an object file of an earlier build. A reused file has more than
+/// one hard link.
+pub(crate) fn has_reused_objects(dir: &TestDir) -> bool {
     use std::os::unix::fs::MetadataExt;
 
-    found(dir, ".o").iter().any(|unit| unit.metadata().expect("a file").nlink() > 1)
+    find_build_files(dir, ".o").iter().any(|unit| unit.metadata().expect("a file").nlink() > 1)
 }
 
 #[test]
 fn each_edit_counts_and_the_rest_is_not_compiled_again() {
-    let dir = dir();
-    assert_eq!(name(&dir), "first");
-    assert!(!has_reused_work(&dir));
-    edit(&dir, "unsafe { \"refused\" }");
+    let dir = dir_with_name_module();
+    assert_eq!(built_name(&dir), "first");
+    assert!(!has_reused_objects(&dir));
+    set_name_body(&dir, "unsafe { \"refused\" }");
     let refused = "...\nerror: `mine` [..]; this course does not accept unsafe code\n";
-    own(&dir, "list").assert().code(101).stderr_eq(refused);
-    edit(&dir, "\"second\"");
-    assert_eq!(name(&dir), "second");
-    assert!(has_reused_work(&dir));
+    grader_in_submission(&dir, "list").assert().code(101).stderr_eq(refused);
+    set_name_body(&dir, "\"second\"");
+    assert_eq!(built_name(&dir), "second");
+    assert!(has_reused_objects(&dir));
 
-    let kept = found(&dir, ".o").len();
-    edit(&dir, "\"third\"");
-    assert_eq!(name(&dir), "third");
-    assert!(found(&dir, ".o").len() <= kept);
+    let object_count = find_build_files(&dir, ".o").len();
+    set_name_body(&dir, "\"third\"");
+    assert_eq!(built_name(&dir), "third");
+    assert!(find_build_files(&dir, ".o").len() <= object_count);
 
     fs::remove_file(dir.path("mine/src/name.rs")).expect("removed");
-    own(&dir, "list")
+    grader_in_submission(&dir, "list")
         .assert()
         .code(101)
         .stderr_eq("...\nerror: `mine` [..]file not found for module `name`\n");
@@ -79,32 +82,32 @@ fn each_edit_counts_and_the_rest_is_not_compiled_again() {
 #[test]
 #[ignore = "slow"]
 fn earlier_work_that_is_in_use_or_damaged_is_left_out() {
-    let dir = dir();
-    assert_eq!(name(&dir), "first");
-    let lock = fs::File::open(&found(&dir, "/lock")[0]).expect("a file");
+    let dir = dir_with_name_module();
+    assert_eq!(built_name(&dir), "first");
+    let lock = fs::File::open(&find_build_files(&dir, "/lock")[0]).expect("a file");
     lock.lock().expect("locked");
-    edit(&dir, "\"second\"");
-    assert_eq!(name(&dir), "second");
-    assert!(!has_reused_work(&dir));
+    set_name_body(&dir, "\"second\"");
+    assert_eq!(built_name(&dir), "second");
+    assert!(!has_reused_objects(&dir));
     lock.unlock().expect("unlocked");
 
-    for unit in found(&dir, ".o") {
+    for unit in find_build_files(&dir, ".o") {
         fs::write(unit, "").expect("written");
     }
-    edit(&dir, "\"third\"");
-    assert_eq!(name(&dir), "third");
-    assert_eq!(found(&dir, "/incremental"), [] as [PathBuf; 0]);
+    set_name_body(&dir, "\"third\"");
+    assert_eq!(built_name(&dir), "third");
+    assert_eq!(find_build_files(&dir, "/incremental"), [] as [PathBuf; 0]);
 }
 
 #[test]
 fn work_for_others_is_compiled_afresh() {
-    let dir = dir();
+    let dir = dir_with_name_module();
     grader(&dir, "list -S mine").assert().success();
-    own(&dir, "list").env("CI", "true").assert().success();
-    own(&dir, "run --gradescope ../results.json").assert().success();
-    assert_eq!(found(&dir, "/incremental"), [] as [PathBuf; 0]);
-    assert_eq!(found(&dir, "/submission").len(), 1);
-    // The two kinds of builds share no program.
-    assert_eq!(name(&dir), "first");
-    assert_eq!(found(&dir, "/submission").len(), 2);
+    grader_in_submission(&dir, "list").env("CI", "true").assert().success();
+    grader_in_submission(&dir, "run --gradescope ../results.json").assert().success();
+    assert_eq!(find_build_files(&dir, "/incremental"), [] as [PathBuf; 0]);
+    assert_eq!(find_build_files(&dir, "/submission").len(), 1);
+    // An incremental build does not reuse the program of a non-incremental build.
+    assert_eq!(built_name(&dir), "first");
+    assert_eq!(find_build_files(&dir, "/submission").len(), 2);
 }

@@ -1,26 +1,28 @@
-//! Whose runs get one process, and what reports and replay lines say of it.
+//! Tests of which runs use a single process instead of full isolation, and of how reports and
+//! replay commands record the isolation mode.
 
 use std::fs;
 
 use serde_json::Value;
 use snapbox::cmd::Command;
 
-use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, read_json};
 
-/// A folder with the submission `mine`, whose runs end in this way.
-fn dir(way: &str) -> TestDir {
+/// Creates a test folder with the submission `mine`. `behaviour` determines the results of its
+/// runs.
+fn dir_with_submission(behaviour: &str) -> TestDir {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("mine"), "mine", &library(way));
+    write_submission(&dir.path("mine"), "mine", &lib_source(behaviour));
     dir
 }
 
-/// `grader WORDS` in the submission's folder.
-fn inside(dir: &TestDir, words: &str) -> Command {
-    grader(dir, words).current_dir(dir.path("mine"))
+/// Returns a command that runs `grader ARGS` in the submission's folder.
+fn grader_in_submission(dir: &TestDir, args: &str) -> Command {
+    grader(dir, args).current_dir(dir.path("mine"))
 }
 
-fn report(dir: &TestDir, command: Command, code: i32) -> Value {
+fn run_and_read_report(dir: &TestDir, command: Command, code: i32) -> Value {
     command.arg("--json").arg(dir.path("report.json")).assert().code(code);
     read_json(&dir.path("report.json"))
 }
@@ -28,30 +30,34 @@ fn report(dir: &TestDir, command: Command, code: i32) -> Value {
 #[test]
 #[ignore = "slow"]
 fn only_ones_own_code_without_points_gets_one_process() {
-    let dir = dir("good");
+    let dir = dir_with_submission("good");
     dir.write("points.toml", "[points]\nflaky = 'proportional'\n");
     dir.write("none.toml", "isolation = 'none'\n");
-    let own = |more: &str| inside(&dir, &format!("run --count 3 {more}"));
+    let local_run = |more: &str| grader_in_submission(&dir, &format!("run --count 3 {more}"));
     let cases = [
-        (own(""), "auto"),
-        (own("--reference"), "auto"),
-        (own("--isolation full"), "full"),
-        (own("").env("GRADER_ISOLATION", "none"), "none"),
-        (own("--config ../none.toml"), "none"),
-        (own("-S ."), "full"),
-        (own("-S . --isolation auto"), "full"),
-        (own("-S . --isolation none"), "none"),
-        (own("").env("CI", "true"), "full"),
-        (own("--config ../points.toml"), "full"),
-        (own("--gradescope ../results.json"), "full"),
-        (own("--shard 1/1 --seed 1 --part ../part.jsonl"), "full"),
-        (inside(&dir, "run"), "full"),
+        (local_run(""), "auto"),
+        (local_run("--reference"), "auto"),
+        (local_run("--isolation full"), "full"),
+        (local_run("").env("GRADER_ISOLATION", "none"), "none"),
+        (local_run("--config ../none.toml"), "none"),
+        (local_run("-S ."), "full"),
+        (local_run("-S . --isolation auto"), "full"),
+        (local_run("-S . --isolation none"), "none"),
+        (local_run("").env("CI", "true"), "full"),
+        (local_run("--config ../points.toml"), "full"),
+        (local_run("--gradescope ../results.json"), "full"),
+        (local_run("--shard 1/1 --seed 1 --part ../part.jsonl"), "full"),
+        (grader_in_submission(&dir, "run"), "full"),
     ];
     for (number, (command, expected)) in cases.into_iter().enumerate() {
-        assert_eq!(report(&dir, command, 0)["sandbox"]["isolation"], expected, "case {number}");
+        assert_eq!(
+            run_and_read_report(&dir, command, 0)["sandbox"]["isolation"],
+            expected,
+            "case {number}"
+        );
     }
 
-    write_submission(&dir.path("class/ada"), "ada", &library("good"));
+    write_submission(&dir.path("class/ada"), "ada", &lib_source("good"));
     grader(&dir, "class class --count 3").assert().success();
     let graded = read_json(&dir.path("class-grades/reports/ada/report.json"));
     assert_eq!(graded["sandbox"]["isolation"], "full");
@@ -60,33 +66,38 @@ fn only_ones_own_code_without_points_gets_one_process() {
 #[test]
 #[ignore = "slow"]
 fn a_submission_cannot_lower_its_isolation() {
-    let dir = dir("good");
+    let dir = dir_with_submission("good");
     dir.write("mine/grader.toml", "isolation = 'none'\n");
-    let refused = inside(&dir, "run --count 3").assert().code(2);
-    let said = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
-    assert!(said.contains("may not set `isolation`"), "{said}");
+    let refused = grader_in_submission(&dir, "run --count 3").assert().code(2);
+    let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
+    assert!(stderr.contains("may not set `isolation`"), "{stderr}");
     let named = grader(&dir, "run --count 3 -S mine");
-    assert_eq!(report(&dir, named, 0)["sandbox"]["isolation"], "full");
+    assert_eq!(run_and_read_report(&dir, named, 0)["sandbox"]["isolation"], "full");
 
     dir.write("mine/grader.toml", "isolation = 'full'\n");
-    assert_eq!(report(&dir, inside(&dir, "run --count 3"), 0)["sandbox"]["isolation"], "full");
+    let report = run_and_read_report(&dir, grader_in_submission(&dir, "run --count 3"), 0);
+    assert_eq!(report["sandbox"]["isolation"], "full");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_replay_line_says_how_its_run_was_made() {
-    let dir = dir("flaky");
+    let dir = dir_with_submission("flaky");
     let mut seen = Vec::new();
-    // The first run fails with some of these seeds, and only a later one with others.
+    // With some of these seeds the first run fails, which is fully isolated. With other seeds only
+    // a later run fails, which uses a single process.
     for seed in 1..=6 {
-        let run = inside(&dir, &format!("run --count 20 --failfast --jobs 1 --seed {seed}"));
+        let run = grader_in_submission(
+            &dir,
+            &format!("run --count 20 --failfast --jobs 1 --seed {seed}"),
+        );
         run.args(["--json", "../report.json"]).assert().failure();
         let test = &read_json(&dir.path("report.json"))["suites"][0]["tests"][0];
-        let way = if test["runs"] == 1 { "full" } else { "none" };
+        let isolation = if test["runs"] == 1 { "full" } else { "none" };
         let line = test["failures"][0]["replay"].as_str().expect("a line");
-        assert_eq!(line.contains("--isolation none"), way == "none", "{test:#}");
-        inside(&dir, "replay ../report.json").assert().success();
-        seen.push(way);
+        assert_eq!(line.contains("--isolation none"), isolation == "none", "{test:#}");
+        grader_in_submission(&dir, "replay ../report.json").assert().success();
+        seen.push(isolation);
     }
     assert!(seen.contains(&"full") && seen.contains(&"none"), "{seen:?}");
 }
@@ -94,11 +105,14 @@ fn a_replay_line_says_how_its_run_was_made() {
 #[test]
 #[ignore = "slow"]
 fn a_change_of_the_toolkit_is_built_although_cargo_is_not_always_asked() {
-    let dir = dir("good");
+    let dir = dir_with_submission("good");
     let run = || grader(&dir, "run --reference --count 2");
     run().assert().success();
     run().assert().success();
-    assert!(fs::read_dir(dir.path("target/grader/cargo")).is_ok_and(|mut it| it.next().is_some()));
-    dir.write("toolkit/reference/src/lib.rs", &library("bad"));
+    assert!(
+        fs::read_dir(dir.path("target/grader/cargo"))
+            .is_ok_and(|mut entries| entries.next().is_some())
+    );
+    dir.write("toolkit/reference/src/lib.rs", &lib_source("bad"));
     run().assert().code(100);
 }

@@ -1,4 +1,5 @@
-//! `grader linearizable`.
+//! Tests of `grader linearizable`, which checks whether a history in one of Jepsen's formats is
+//! linearizable.
 
 use std::io::Write;
 
@@ -8,7 +9,7 @@ use snapbox::str;
 
 use crate::{TestDir, read};
 
-const STALE: &str = r#"{:process 1, :type :invoke, :f :put, :key "x", :value "a"}
+const STALE_READ_HISTORY: &str = r#"{:process 1, :type :invoke, :f :put, :key "x", :value "a"}
 {:process 1, :type :ok, :f :put, :key "x", :value "a"}
 {:process :nemesis, :type :info, :f :start, :value [:isolated {"n1" #{"n2"}}]}
 {:process 3, :type :invoke, :f :append, :key "y", :value "<b>"}
@@ -21,10 +22,13 @@ const STALE: &str = r#"{:process 1, :type :invoke, :f :put, :key "x", :value "a"
 #[test]
 fn a_stale_read_is_explained_and_drawn() {
     let dir = TestDir::new();
-    for text in [STALE.replace('\n', "\r"), format!("\u{feff}[{}]", STALE.replace('\n', "\r\n"))] {
+    for text in [
+        STALE_READ_HISTORY.replace('\n', "\r"),
+        format!("\u{feff}[{}]", STALE_READ_HISTORY.replace('\n', "\r\n")),
+    ] {
         dir.write("h.edn", &text);
-        let said = dir.bare("linearizable h.edn --model kv --html h.html").assert();
-        said.code(100).stdout_eq(str![[r#"
+        let result = dir.plain_grader("linearizable h.edn --model kv --html h.html").assert();
+        result.code(100).stdout_eq(str![[r#"
 not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b" had returned in line 6
   client 1 put x = "a": called in line 1, returned in line 2
   client 1 appended "b" to x: called in line 5, returned in line 6
@@ -34,7 +38,7 @@ not linearizable: client 2 read x = "a" in line 8, after client 1's append of "b
 "#]]);
     }
     assert!(read(&dir.path("h.html")).contains("data-payload"));
-    dir.bare("linearizable h.edn --model kv --steps 1")
+    dir.plain_grader("linearizable h.edn --model kv --steps 1")
         .assert()
         .code(122)
         .stdout_eq("undetermined: it takes more than 1 steps; raise --steps\n...\n");
@@ -53,7 +57,7 @@ fn a_repeated_append_is_named() {
         format!(r#"{{"process":0,"type":"{kind}","f":"{f}","key":"x","value":"{value}"}}"#)
     });
     dir.write("h.jsonl", &lines.join("\n"));
-    dir.bare("linearizable h.jsonl --model kv").assert().code(100).stdout_eq(str![[r#"
+    dir.plain_grader("linearizable h.jsonl --model kv").assert().code(100).stdout_eq(str![[r#"
 not linearizable: client 0 read x = "aa" in line 4, as if client 0's append of "a" took effect more than once
 ...
 "#]]);
@@ -69,7 +73,8 @@ fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_can_be_checked()
         "1 :ok :read nil",
     ];
     let later = ["1 :invoke :read nil", "1 :ok :read 1", "1 :invoke :cas [1 2]"];
-    // The exit codes without the option, with it, and with another text.
+    // The three expected exit codes are for no option, `--check-failed-cas`, and
+    // `--check-failed-cas=stale`.
     for (last, codes) in [
         ("1 :ok :cas [1 2]", [0, 0, 0]),
         ("1 :fail :cas [1 2]", [0, 100, 100]),
@@ -77,18 +82,23 @@ fn unknown_outcomes_may_take_effect_late_and_failed_comparisons_can_be_checked()
         ("1 :fail :cas [1 2] :stale", [0, 0, 100]),
     ] {
         let lines = start.iter().chain(&later).chain([&last]);
-        let lines: Vec<_> =
-            lines.map(|it| format!("INFO  jepsen.util - {}", it.replace(" :", "\t:"))).collect();
+        let lines: Vec<_> = lines
+            .map(|line| format!("INFO  jepsen.util - {}", line.replace(" :", "\t:")))
+            .collect();
         dir.write("h.log", &lines.join("\n"));
         let options = ["", "--check-failed-cas", "--check-failed-cas=stale"];
         for (option, code) in options.into_iter().zip(codes) {
-            dir.bare(&format!("linearizable {option} h.log --model register")).assert().code(code);
+            dir.plain_grader(&format!("linearizable {option} h.log --model register"))
+                .assert()
+                .code(code);
         }
     }
 }
 
-/// Independent keys: 6 is never written, and 5 is read as it was before the cas.
-const KEYS: [(u8, &str, &str, &str); 8] = [
+/// A history of two independent keys, as tuples of process, event type, operation and value. Key 6
+/// is never written. The read of key 5 is stale, because it returns the value from before the
+/// compare-and-swap.
+const TWO_KEY_HISTORY: [(u8, &str, &str, &str); 8] = [
     (0, "invoke", "write", "[5 7]"),
     (0, "ok", "write", "[5 7]"),
     (1, "invoke", "cas", "[5 [7 8]]"),
@@ -99,8 +109,10 @@ const KEYS: [(u8, &str, &str, &str); 8] = [
     (0, "ok", "read", "[5 7]"),
 ];
 
-/// The first lines of a `jepsen.log`. Its messages quote events, which did not happen again.
-const LOG: &str = "2026-01-02 03:04:05,000{GMT}\tINFO\t[runner] jepsen.core: Running test:
+/// The first lines of a `jepsen.log`. Some log messages quote events, and the parser must not count
+/// these quotes as new events.
+const JEPSEN_LOG_HEADER: &str =
+    "2026-01-02 03:04:05,000{GMT}\tINFO\t[runner] jepsen.core: Running test:
 {:last-op {:process 0, :type :ok, :f :read, :value 1},
  :checker #object[a$b \"0x1\"]}
 2026-01-02 03:04:05,001{GMT}\tWARN\t[node n1] my.db: 3 :ok :replies so far
@@ -114,7 +126,7 @@ fn each_format_of_a_history_gives_the_same_violation() {
             let text = template.replace("%p", &process.to_string()).replace("%t", kind);
             text.replace("%f", f).replace("%v", value)
         };
-        KEYS.map(event).join(between)
+        TWO_KEY_HISTORY.map(event).join(between)
     };
     let edn = "{:process %p, :type :%t, :f :%f, :value %v}";
     let record = r#"#jepsen.history.Op{:time 7N :rate ##Inf :note "\u00e9\f"
@@ -131,15 +143,16 @@ fn each_format_of_a_history_gives_the_same_violation() {
         (format!("[{json}]"), "event 8"),
         (format!("[\n{}\n]", json.replace("},", "\n},\n")), "line 16"),
         (format!("{timeout}\n{}", each("%p\t:%t\t:%f\t%v", "\n")), "line 11"),
-        (format!("{LOG}{}\n{LOG}", each(logged, "\n")), "line 13"),
+        (format!("{JEPSEN_LOG_HEADER}{}\n{JEPSEN_LOG_HEADER}", each(logged, "\n")), "line 13"),
     ] {
         dir.write("h", &text);
         let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
         packed.write_all(text.as_bytes()).expect("memory");
         std::fs::write(dir.path("h.gz"), packed.finish().expect("memory")).expect("written");
         for file in ["h", "h.gz"] {
-            let said = dir.bare(&format!("linearizable {file} --model register")).assert();
-            said.code(100).stdout_eq(format!(
+            let result =
+                dir.plain_grader(&format!("linearizable {file} --model register")).assert();
+            result.code(100).stdout_eq(format!(
                 "not linearizable: client 0 read 7 in \"5\" in {place}, after client 1's change \
                  of 7 to 8 [..]\n...\n"
             ));
@@ -151,28 +164,31 @@ fn each_format_of_a_history_gives_the_same_violation() {
 fn a_register_starts_as_the_option_says() {
     let dir = TestDir::new();
     dir.write("h", "0 :invoke :read nil\n0 :ok :read -1\n");
-    let said = dir.bare("linearizable h --model register").assert().code(100);
-    said.stdout_eq("...\n  registers were taken to start as nil; --initial names [..]\n...\n");
-    dir.bare("linearizable h --model register --initial 0").assert().code(100);
-    dir.bare("linearizable h --model register --initial -1 --html h.html").assert().success();
+    let result = dir.plain_grader("linearizable h --model register").assert().code(100);
+    result.stdout_eq("...\n  registers were taken to start as nil; --initial names [..]\n...\n");
+    dir.plain_grader("linearizable h --model register --initial 0").assert().code(100);
+    dir.plain_grader("linearizable h --model register --initial -1 --html h.html")
+        .assert()
+        .success();
     assert!(read(&dir.path("h.html")).contains("--initial=-1"));
-    dir.bare("linearizable h --model kv --initial 0").assert().code(2);
+    dir.plain_grader("linearizable h --model kv --initial 0").assert().code(2);
 }
 
 #[test]
 fn too_many_calls_at_once_are_named_as_the_limit() {
     let dir = TestDir::new();
-    let all = |kind: &'static str| (0..129).map(move |it| format!("{it} :{kind} :write 1"));
+    let all =
+        |kind: &'static str| (0..129).map(move |process| format!("{process} :{kind} :write 1"));
     dir.write("h", &all("invoke").chain(all("ok")).collect::<Vec<_>>().join("\n"));
-    let said = dir.bare("linearizable h --model register").assert().code(122);
-    said.stdout_eq("undetermined: more than 128 answered calls on one key overlap; [..]\n...\n");
+    let result = dir.plain_grader("linearizable h --model register").assert().code(122);
+    result.stdout_eq("undetermined: more than 128 answered calls on one key overlap; [..]\n...\n");
 }
 
 #[test]
 fn a_malformed_line_is_refused_with_its_number() {
     let dir = TestDir::new();
-    let first = STALE.lines().next().expect("a line");
-    for (second, why) in [
+    let first = STALE_READ_HISTORY.lines().next().expect("a line");
+    for (second, expected_error) in [
         ("{:process 1, :type :ok", "a bracket or a text is not closed, or a value is missing"),
         ("{:process 2, :type :ok, :f :get}", "process 2 has invoked nothing"),
         (first, "process 1 has not completed its call in line 1"),
@@ -186,13 +202,16 @@ fn a_malformed_line_is_refused_with_its_number() {
         ("hello", "expected an EDN map, a JSON object, or process, :type, :f and value"),
     ] {
         dir.write("h", &format!("{first}\n{second}\n"));
-        dir.bare("linearizable h --model kv")
+        dir.plain_grader("linearizable h --model kv")
             .assert()
             .code(2)
-            .stderr_eq(format!("[..]h: line 2: {why}\n"));
+            .stderr_eq(format!("[..]h: line 2: {expected_error}\n"));
     }
     dir.write("h", "");
-    dir.bare("linearizable h --model kv").assert().code(2).stderr_eq("[..]has no operations[..]\n");
-    std::fs::File::create(dir.path("h")).and_then(|it| it.set_len(65 << 20)).expect("a file");
-    dir.bare("linearizable h --model kv").assert().code(2).stderr_eq("[..]64 MiB[..]\n");
+    dir.plain_grader("linearizable h --model kv")
+        .assert()
+        .code(2)
+        .stderr_eq("[..]has no operations[..]\n");
+    std::fs::File::create(dir.path("h")).and_then(|file| file.set_len(65 << 20)).expect("a file");
+    dir.plain_grader("linearizable h --model kv").assert().code(2).stderr_eq("[..]64 MiB[..]\n");
 }

@@ -1,4 +1,5 @@
-//! A machine that cannot do the work is blamed, in words, and no submission is.
+//! Tests of faults of the grading machine, such as low resource limits or a missing compiler.
+//! `grader` must explain the fault, and must not blame the submission.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -6,18 +7,18 @@ use std::path::{Path, PathBuf};
 
 use snapbox::cmd::Command;
 
-use crate::toolkit::{dir_with_toolkit, grader, library, variables, write_submission};
-use crate::{TestDir, profile_folder, program, read, read_json};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, toolkit_env, write_submission};
+use crate::{TestDir, grader_path, profile_folder, read, read_json};
 
-/// The errors of a command that ends with `code`.
-fn said(command: Command, code: i32) -> String {
-    let done = command.assert().code(code);
-    String::from_utf8_lossy(&done.get_output().stderr).into_owned()
+/// Runs `command`, asserts that it exits with `code`, and returns its standard error.
+fn run_for_stderr(command: Command, code: i32) -> String {
+    let result = command.assert().code(code);
+    String::from_utf8_lossy(&result.get_output().stderr).into_owned()
 }
 
-/// `grader WORDS` of a shell that was told `first`.
-fn after(dir: &TestDir, first: &str, words: &str) -> Command {
-    let line = format!("{first} && exec {} {words}", program().display());
+/// Returns a shell command that first runs `setup`, and then `grader ARGS` with the fake harness.
+fn grader_after_setup(dir: &TestDir, setup: &str, args: &str) -> Command {
+    let line = format!("{setup} && exec {} {args}", grader_path().display());
     Command::new("sh")
         .args(["-c", &line])
         .current_dir(dir.path(""))
@@ -29,22 +30,22 @@ fn after(dir: &TestDir, first: &str, words: &str) -> Command {
 
 #[test]
 fn limits_that_are_too_low_are_named_and_how_to_raise_them() {
-    for (limit, what) in [
+    for (limit, expected_error) in [
         ("ulimit -n 20", "20 open files, but grading needs 256; raise the limit (`ulimit -n`"),
         ("ulimit -v 3000000", "3000000 KiB of memory, but grading needs 8388608"),
         ("ulimit -f 1000", "KiB in a file, but grading needs"),
     ] {
         for command in ["run", "replay --test steady/first --seed 1", "list", "class ."] {
             let dir = TestDir::new();
-            let said = said(after(&dir, limit, command), 97);
-            assert!(said.starts_with("error: this machine allows a process "), "{said}");
-            assert!(said.contains(what), "{command}: {said}");
+            let stderr = run_for_stderr(grader_after_setup(&dir, limit, command), 97);
+            assert!(stderr.starts_with("error: this machine allows a process "), "{stderr}");
+            assert!(stderr.contains(expected_error), "{command}: {stderr}");
             assert!(dir.no_run_was_started());
         }
     }
-    // What may be raised is raised.
+    // `grader` raises a low soft limit itself.
     let dir = TestDir::new();
-    let run = after(&dir, "ulimit -S -n 20", "run --suite steady --seed 1");
+    let run = grader_after_setup(&dir, "ulimit -S -n 20", "run --suite steady --seed 1");
     run.assert().success();
 }
 
@@ -52,9 +53,9 @@ fn limits_that_are_too_low_are_named_and_how_to_raise_them() {
 fn without_a_folder_for_temporary_files_nothing_is_graded() {
     let dir = TestDir::new();
     let gone = dir.path("gone");
-    let said = said(dir.grader("run").env("TMPDIR", &gone), 97);
+    let stderr = run_for_stderr(dir.grader("run").env("TMPDIR", &gone), 97);
     let expected = format!("there is no folder {} for temporary files; make it", gone.display());
-    assert!(said.contains(&expected), "{said}");
+    assert!(stderr.contains(&expected), "{stderr}");
     assert!(dir.no_run_was_started());
 }
 
@@ -62,46 +63,47 @@ fn without_a_folder_for_temporary_files_nothing_is_graded() {
 fn a_result_that_is_not_known_is_not_found() {
     let dir = TestDir::new();
     dir.write("results.json", "{\"score\": 0}");
-    let run = after(&dir, "ulimit -n 20", "run --gradescope results.json --github");
+    let run = grader_after_setup(&dir, "ulimit -n 20", "run --gradescope results.json --github");
     let done = run.assert().code(97);
     let printed = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
     assert!(printed.starts_with("::error title=not graded::No test was run: this"), "{printed}");
     assert!(!dir.path("results.json").exists());
 }
 
-/// A folder with a toolkit whose libraries are built, and a submission.
-fn ready(way: &str) -> TestDir {
+/// Creates a test folder with a built toolkit, a class of one student, and the submission `mine`.
+/// `behaviour` determines the results of the runs of `mine`.
+fn dir_with_submissions(behaviour: &str) -> TestDir {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("mine"), "mine", &library(way));
-    write_submission(&dir.path("class/ann"), "ann", &library("good"));
+    write_submission(&dir.path("mine"), "mine", &lib_source(behaviour));
+    write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     grader(&dir, "list --reference").assert().success();
     dir
 }
 
 /// A folder for PATH with these programs: a name, and a script or the place of the real one.
-fn path_with(dir: &TestDir, programs: &[(&str, &str)]) -> PathBuf {
+fn write_programs(dir: &TestDir, programs: &[(&str, &str)]) -> PathBuf {
     for (name, script) in programs {
         dir.write_program(&format!("bin/{name}"), &format!("#!/bin/sh\n{script}\n"));
     }
     dir.path("bin")
 }
 
-/// A script that becomes the real program of that name.
-fn real(name: &str) -> String {
-    let found = std::env::split_paths(&std::env::var_os("PATH").expect("a path"))
+/// Returns a shell script that executes the real program `name` with the script's arguments.
+fn forwarding_script(name: &str) -> String {
+    let real_path = std::env::split_paths(&std::env::var_os("PATH").expect("a path"))
         .map(|folder| folder.join(name))
         .find(|file| file.is_file())
         .unwrap_or_else(|| panic!("no {name}"));
-    format!("PATH=/usr/bin:/bin exec '{}' \"$@\"", found.display())
+    format!("PATH=/usr/bin:/bin exec '{}' \"$@\"", real_path.display())
 }
 
 /// Neither a run nor a class gives points, and both say `what`.
-fn nobody_is_graded(dir: &TestDir, path: &Path, what: &[&str]) {
-    let with = |words: &str| grader(dir, words).env("PATH", path);
-    let run = said(with("run -S mine --gradescope results.json"), 97);
-    assert!(what.iter().all(|what| run.contains(what)), "{run}");
+fn assert_nothing_graded(dir: &TestDir, path: &Path, expected: &[&str]) {
+    let grader_with_path = |args: &str| grader(dir, args).env("PATH", path);
+    let stderr = run_for_stderr(grader_with_path("run -S mine --gradescope results.json"), 97);
+    assert!(expected.iter().all(|text| stderr.contains(text)), "{stderr}");
     assert!(!dir.path("results.json").exists());
-    let class = with("class class").assert();
+    let class = grader_with_path("class class").assert();
     let code = class.get_output().status.code();
     assert!(matches!(code, Some(97 | 124)), "{code:?}");
     let summary = fs::read_to_string(dir.path("class-grades/summary.csv")).unwrap_or_default();
@@ -110,33 +112,37 @@ fn nobody_is_graded(dir: &TestDir, path: &Path, what: &[&str]) {
 
 #[test]
 fn a_compiler_that_is_none_is_to_blame() {
-    let dir = ready("good");
+    let dir = dir_with_submissions("good");
     let advice = "install a stable Rust toolchain (https://rustup.rs)";
-    let nothing = path_with(&dir, &[]);
-    nobody_is_graded(&dir, &nothing, &["cannot run rustc: No such file or directory", advice]);
-    let nonsense = path_with(&dir, &[("rustc", "echo nonsense")]);
-    nobody_is_graded(&dir, &nonsense, &["cannot run rustc: it did not name a toolchain", advice]);
-    let broken = path_with(&dir, &[("rustc", "echo no such thing >&2; exit 1")]);
+    let nothing = write_programs(&dir, &[]);
+    assert_nothing_graded(&dir, &nothing, &["cannot run rustc: No such file or directory", advice]);
+    let nonsense = write_programs(&dir, &[("rustc", "echo nonsense")]);
+    assert_nothing_graded(
+        &dir,
+        &nonsense,
+        &["cannot run rustc: it did not name a toolchain", advice],
+    );
+    let broken = write_programs(&dir, &[("rustc", "echo no such thing >&2; exit 1")]);
     let why = "cannot run rustc: it ended with exit status: 1: no such thing";
-    nobody_is_graded(&dir, &broken, &[why, advice]);
-    let only_rustc = path_with(&dir, &[("rustc", &real("rustc"))]);
-    nobody_is_graded(&dir, &only_rustc, &["cannot run cargo: No such file", advice]);
+    assert_nothing_graded(&dir, &broken, &[why, advice]);
+    let only_rustc = write_programs(&dir, &[("rustc", &forwarding_script("rustc"))]);
+    assert_nothing_graded(&dir, &only_rustc, &["cannot run cargo: No such file", advice]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_linker_that_is_none_is_to_blame() {
-    let dir = ready("good");
-    let (rustc, cargo) = (real("rustc"), real("cargo"));
+    let dir = dir_with_submissions("good");
+    let (rustc, cargo) = (forwarding_script("rustc"), forwarding_script("cargo"));
     let advice = "install a C compiler, which links programs";
-    let without = path_with(&dir, &[("rustc", &rustc), ("cargo", &cargo)]);
-    nobody_is_graded(&dir, &without, &["linker `cc` not found", advice]);
-    let broken = path_with(&dir, &[("cc", "echo no memory for you >&2; exit 1")]);
-    nobody_is_graded(&dir, &broken, &["the toolkit's suites do not link", advice]);
+    let without = write_programs(&dir, &[("rustc", &rustc), ("cargo", &cargo)]);
+    assert_nothing_graded(&dir, &without, &["linker `cc` not found", advice]);
+    let broken = write_programs(&dir, &[("cc", "echo no memory for you >&2; exit 1")]);
+    assert_nothing_graded(&dir, &broken, &["the toolkit's suites do not link", advice]);
 }
 
-/// The summary of the class in the folder `class`.
-fn summary(dir: &TestDir) -> String {
+/// Returns the content of the class's `summary.csv`.
+fn read_summary(dir: &TestDir) -> String {
     read(&dir.path("class-grades/summary.csv"))
 }
 
@@ -144,7 +150,7 @@ fn summary(dir: &TestDir) -> String {
 #[ignore = "slow"]
 fn cargo_may_build_in_any_folder_and_layout() {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("class/ann"), "ann", &library("good"));
+    write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     grader(&dir, "run --reference")
         .env("CARGO_BUILD_BUILD_DIR", dir.path("spread"))
         .env("RUSTC_BOOTSTRAP", "1")
@@ -158,23 +164,27 @@ fn cargo_may_build_in_any_folder_and_layout() {
     dir.write(".cargo/config.toml", "[build]\nbuild-dir = 'apart'\n");
     grader(&dir, "class class").assert().success();
     assert!(dir.path("apart").join(profile_folder()).is_dir());
-    assert!(summary(&dir).contains("\nann,,graded,4,4,"), "{}", summary(&dir));
+    assert!(read_summary(&dir).contains("\nann,,graded,4,4,"), "{}", read_summary(&dir));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_zero_needs_a_trial_and_nothing_else_does() {
-    let dir = ready("good");
+    let dir = dir_with_submissions("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
     let (calls, broken) = (dir.path("calls"), dir.path("broken"));
     let (calls_text, broken_text) = (calls.display(), broken.display());
-    let cc = format!("echo >> {calls_text}; test ! -e {broken_text} || exit 1; {}", real("cc"));
-    let bin = path_with(&dir, &[("cc", &cc)]);
+    let cc = format!(
+        "echo >> {calls_text}; test ! -e {broken_text} || exit 1; {}",
+        forwarding_script("cc")
+    );
+    let bin = write_programs(&dir, &[("cc", &cc)]);
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").expect("a path"));
     let with = |words: &str| grader(&dir, words).env("PATH", &path).env("GRADER_SANDBOX", "off");
     with("class class --no-run").assert().success();
 
-    // One link for the submission that builds, and none after a student's compiler error.
+    // The linker runs only once, for the submission that builds. A compiler error in an ungraded
+    // run does not trigger a trial build, which would test the machine with known-good code.
     dir.write("calls", "");
     with("class class --only ann").assert().success();
     with("run -S class/bob").assert().code(101);
@@ -183,13 +193,13 @@ fn a_zero_needs_a_trial_and_nothing_else_does() {
     dir.write("broken", "");
     let fault = "even a known-good submission in Rust fails on this machine";
     for words in ["--gradescope results.json", "--shard 1/2 --seed 1"] {
-        let run = said(with(&format!("run -S class/bob {words}")), 97);
+        let run = run_for_stderr(with(&format!("run -S class/bob {words}")), 97);
         assert!(run.contains(fault), "{run}");
     }
     assert!(!dir.path("results.json").exists());
-    let class = said(with("class class"), 124);
-    assert!(class.contains(fault) && !summary(&dir).contains("bob"), "{class}");
-    let doctor = with("doctor").env("GRADER_GO", "none").env("PATH", only_rust(&dir));
+    let class = run_for_stderr(with("class class"), 124);
+    assert!(class.contains(fault) && !read_summary(&dir).contains("bob"), "{class}");
+    let doctor = with("doctor").env("GRADER_GO", "none").env("PATH", rust_only_path(&dir));
     let doctor =
         String::from_utf8_lossy(&doctor.assert().code(97).get_output().stdout).into_owned();
     assert!(doctor.contains(&format!("missing  rust      {fault}")), "{doctor}");
@@ -197,17 +207,20 @@ fn a_zero_needs_a_trial_and_nothing_else_does() {
 
     fs::remove_file(broken).expect("removed");
     with("class class").assert().success();
-    assert!(summary(&dir).contains("\nbob,,does not build,0,"), "{}", summary(&dir));
+    assert!(read_summary(&dir).contains("\nbob,,does not build,0,"), "{}", read_summary(&dir));
 }
 
-/// A folder for PATH that has the Rust toolchain and no other language.
-fn only_rust(dir: &TestDir) -> PathBuf {
-    path_with(dir, &[("rustc", &real("rustc")), ("cargo", &real("cargo"))])
+/// Returns a folder for `PATH` that contains `rustc` and `cargo`, but no tools for other languages.
+fn rust_only_path(dir: &TestDir) -> PathBuf {
+    write_programs(
+        dir,
+        &[("rustc", &forwarding_script("rustc")), ("cargo", &forwarding_script("cargo"))],
+    )
 }
 
 #[test]
 fn a_missing_interpreter_gives_no_row_and_no_result() {
-    let dir = ready("good");
+    let dir = dir_with_submissions("good");
     let cases = [
         ("go", "build = 'go build -o raft .'\ncommand = './raft'", "have `go` in PATH"),
         ("python", "command = 'python3 raft.py'", "have `python3` in PATH"),
@@ -221,59 +234,61 @@ fn a_missing_interpreter_gives_no_row_and_no_result() {
     }
     fs::remove_dir_all(dir.path("class/ann")).expect("removed");
     grader(&dir, "class class --no-run").assert().success();
-    let path = only_rust(&dir);
+    let path = rust_only_path(&dir);
     let with = |words: &str| grader(&dir, words).env("PATH", &path);
-    let class = said(with("class class"), 124);
+    let class = run_for_stderr(with("class class"), 124);
     for (name, _, advice) in cases {
         let start = format!("not graded: {name}: even a known-good ");
         let is_told = |line: &str| line.contains(&start) && line.contains(advice);
         assert!(class.lines().any(is_told), "{name}: {class}");
     }
-    assert_eq!(summary(&dir).lines().count(), 1, "{}", summary(&dir));
+    assert_eq!(read_summary(&dir).lines().count(), 1, "{}", read_summary(&dir));
     for words in ["-S class/go", "--node python3"] {
-        let run = said(with(&format!("run {words} --gradescope results.json")), 97);
+        let run = run_for_stderr(with(&format!("run {words} --gradescope results.json")), 97);
         assert!(run.contains("in PATH") && !dir.path("results.json").exists(), "{run}");
     }
 }
 
-/// Rewrites the journal as an earlier version would have left it, with a zero for each of `ids`.
-fn with_earlier_zeros(dir: &TestDir, ids: &[&str]) {
+/// Rewrites the journal as an earlier version of `grader` would have written it. Each submission in
+/// `ids` gets the status `does-not-build` and 0 points.
+fn write_legacy_zeros(dir: &TestDir, ids: &[&str]) {
     let file = dir.path("class-grades/journal.jsonl");
-    let line = |line: &str| {
-        let mut done: serde_json::Value = serde_json::from_str(line).expect("JSON");
-        done.as_object_mut().expect("an object").remove("is_verified");
-        if ids.iter().any(|id| done["row"]["id"] == *id) {
-            done["counts"] = serde_json::json!([]);
-            done["row"]["status"] = "does-not-build".into();
-            done["row"]["runs"] = 0.into();
-            done["row"]["score"]["points"] = 0.into();
+    let rewrite_line = |line: &str| {
+        let mut entry: serde_json::Value = serde_json::from_str(line).expect("JSON");
+        entry.as_object_mut().expect("an object").remove("is_verified");
+        if ids.iter().any(|id| entry["row"]["id"] == *id) {
+            entry["counts"] = serde_json::json!([]);
+            entry["row"]["status"] = "does-not-build".into();
+            entry["row"]["runs"] = 0.into();
+            entry["row"]["score"]["points"] = 0.into();
         }
-        done.to_string() + "\n"
+        entry.to_string() + "\n"
     };
-    fs::write(&file, read(&file).lines().map(line).collect::<String>()).expect("written");
+    fs::write(&file, read(&file).lines().map(rewrite_line).collect::<String>()).expect("written");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
-    let dir = ready("good");
+    let dir = dir_with_submissions("good");
     write_submission(&dir.path("class/bob"), "bob", "fn wrong(");
-    write_submission(&dir.path("class/cy"), "ann", &library("good"));
+    write_submission(&dir.path("class/cy"), "ann", &lib_source("good"));
     grader(&dir, "class class").assert().success();
     let has_right_rows = || {
         let rows = ["\nann,,graded,4,", "\nbob,,does not build,0,", "\ncy,,graded,4,"];
-        assert!(rows.iter().all(|row| summary(&dir).contains(row)), "{}", summary(&dir));
+        assert!(rows.iter().all(|row| read_summary(&dir).contains(row)), "{}", read_summary(&dir));
     };
 
-    with_earlier_zeros(&dir, &["ann", "bob"]);
+    write_legacy_zeros(&dir, &["ann", "bob"]);
     let done = grader(&dir, "class class").assert().success();
     let warned = String::from_utf8_lossy(&done.get_output().stderr);
     assert!(warned.contains("withdrawn: 1 zero that an earlier version gave"), "{warned}");
     assert!(done.get_output().stdout.starts_with(b"3 submissions, 2 of them graded before"));
     has_right_rows();
 
-    // A class of nothing but such zeros is begun anew, even on other terms.
-    with_earlier_zeros(&dir, &["ann", "bob", "cy"]);
+    // If the journal contains only unverified zeros, grading starts from scratch, so a different
+    // `--count` is accepted.
+    write_legacy_zeros(&dir, &["ann", "bob", "cy"]);
     grader(&dir, "class class --count 2").assert().success();
     has_right_rows();
 }
@@ -281,21 +296,26 @@ fn a_zero_of_an_earlier_version_counts_only_if_the_submission_fails_again() {
 #[test]
 #[ignore = "slow"]
 fn building_the_toolkit_takes_nothing_of_a_sessions_time() {
-    let dir = ready("good");
+    let dir = dir_with_submissions("good");
     grader(&dir, "list -S mine").assert().success();
-    let slow =
-        dir.write_program("slow-cargo", &format!("#!/bin/sh\nsleep 15; {}\n", real("cargo")));
+    let slow = dir.write_program(
+        "slow-cargo",
+        &format!("#!/bin/sh\nsleep 15; {}\n", forwarding_script("cargo")),
+    );
     grader(&dir, "run -S mine --session-time 15s").env("CARGO", slow).assert().success();
 }
 
 #[test]
 fn a_strict_umask_costs_no_points_and_keeps_grades_private() {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("class/ann"), "ann", &library("good"));
+    write_submission(&dir.path("class/ann"), "ann", &lib_source("good"));
     let mut shell = dir.process(Path::new("sh"));
-    shell.args(["-c", "umask 077 && exec \"$0\" class class"]).arg(program()).envs(variables(&dir));
+    shell
+        .args(["-c", "umask 077 && exec \"$0\" class class"])
+        .arg(grader_path())
+        .envs(toolkit_env(&dir));
     Command::from_std(shell).assert().success();
-    assert!(summary(&dir).contains("\nann,,graded,4,4,"), "{}", summary(&dir));
+    assert!(read_summary(&dir).contains("\nann,,graded,4,4,"), "{}", read_summary(&dir));
     let grades = dir.path("class-grades").metadata().expect("a folder");
     assert_eq!(grades.permissions().mode() & 0o777, 0o700);
 }
@@ -303,9 +323,9 @@ fn a_strict_umask_costs_no_points_and_keeps_grades_private() {
 #[test]
 fn a_linker_in_a_folder_of_its_own_is_passed_over() {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("mine"), "mine", &library("good"));
+    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
     let wrapper = "exec /usr/bin/cc \"$@\"";
-    let path = path_with(&dir, &[("cc", wrapper)]);
+    let path = write_programs(&dir, &[("cc", wrapper)]);
     let path = format!("{}:{}", path.display(), std::env::var("PATH").expect("a path"));
     grader(&dir, "run -S mine").env("PATH", path).assert().success();
 }
@@ -314,40 +334,44 @@ fn a_linker_in_a_folder_of_its_own_is_passed_over() {
 fn a_source_that_blames_the_machine_does_not_build() {
     let dir = dir_with_toolkit();
     let words = "linker `cc` not found: No space left on device, Too many open files";
-    let lib = format!("compile_error!(\"{words}\");\n{}", library("good"));
+    let lib = format!("compile_error!(\"{words}\");\n{}", lib_source("good"));
     write_submission(&dir.path("mine"), "mine", &lib);
-    let said = said(grader(&dir, "run -S mine --gradescope results.json"), 101);
-    assert!(said.contains("does not build: linker `cc` not found"), "{said}");
+    let stderr = run_for_stderr(grader(&dir, "run -S mine --gradescope results.json"), 101);
+    assert!(stderr.contains("does not build: linker `cc` not found"), "{stderr}");
     assert_eq!(read_json(&dir.path("results.json"))["score"], 0.0);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_test_of_which_nothing_is_known_gives_no_result() {
-    let dir = ready("internal");
-    write_submission(&dir.path("class/bob"), "bob", &library("internal"));
+    let dir = dir_with_submissions("internal");
+    write_submission(&dir.path("class/bob"), "bob", &lib_source("internal"));
     dir.write("results.json", "{\"score\": 0}");
     let run = grader(&dir, "run -S mine --gradescope results.json --json report.json");
-    let run = said(run, 122);
+    let run = run_for_stderr(run, 122);
     assert!(run.contains("not graded: the grader itself failed in 1 test"), "{run}");
     assert!(!dir.path("results.json").exists() && dir.path("report.json").exists());
 
-    let class = said(grader(&dir, "class class"), 124);
+    let class = run_for_stderr(grader(&dir, "class class"), 124);
     assert!(class.contains("bob: 3 of 4 points, under review"), "{class}");
     let summary = || fs::read_to_string(dir.path("class-grades/summary.csv")).expect("a summary");
     assert!(summary().contains("\nbob,,review,3,4,"), "{}", summary());
-    // The fault may have passed, so the row is run again until its score is accepted.
-    assert!(said(grader(&dir, "class class"), 124).contains("bob: 3 of 4 points, under review"));
-    said(grader(&dir, "class class --answer all=accept"), 0);
+    // The internal error may be temporary, so `grader` runs the submission again until its score is
+    // accepted.
+    assert!(
+        run_for_stderr(grader(&dir, "class class"), 124)
+            .contains("bob: 3 of 4 points, under review")
+    );
+    run_for_stderr(grader(&dir, "class class --answer all=accept"), 0);
     assert!(summary().contains("\nbob,,graded,3,4,"), "{}", summary());
 }
 
 #[test]
 #[ignore = "slow"]
 fn gradescope_finds_no_result_where_the_machine_failed() {
-    let dir = ready("good");
-    let bin = path_with(&dir, &[("rustc", "echo nonsense")]);
-    dir.bare("new raft scaffold --ci gradescope").assert().success();
+    let dir = dir_with_submissions("good");
+    let bin = write_programs(&dir, &[("rustc", "echo nonsense")]);
+    dir.plain_grader("new raft scaffold --ci gradescope").assert().success();
     let script = fs::read_to_string(dir.path("scaffold/run_autograder"));
     let script = script.unwrap_or_else(|_| {
         let zip = fs::File::open(dir.path("scaffold/autograder.zip")).expect("a file");
@@ -361,12 +385,12 @@ fn gradescope_finds_no_result_where_the_machine_failed() {
     }
     fs::rename(dir.path("mine"), root.join("submission")).expect("moved");
     let release = root.join("toolkit/target/release/grader");
-    std::os::unix::fs::symlink(program(), release).expect("linked");
+    std::os::unix::fs::symlink(grader_path(), release).expect("linked");
     let path = format!("{}:/usr/bin:/bin", bin.display());
     let ended = std::process::Command::new("bash")
         .args(["-c", &script])
         .env("AUTOGRADER_ROOT", &root)
-        .envs(variables(&dir))
+        .envs(toolkit_env(&dir))
         .env("PATH", path)
         .output()
         .expect("a shell");
@@ -377,11 +401,11 @@ fn gradescope_finds_no_result_where_the_machine_failed() {
 #[test]
 fn a_doctor_says_what_is_missing_and_how_to_get_it() {
     let dir = TestDir::new();
-    let done = after(&dir, "PATH=/nowhere", "doctor").assert().code(97);
-    let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    let line = |what: &str| said.lines().find(|line| line.contains(what)).expect("a line");
-    assert!(line(" compiler ").starts_with("missing"), "{said}");
-    assert!(line(" compiler ").contains("https://rustup.rs"), "{said}");
-    assert!(line(" linker ").contains("apt-get install gcc"), "{said}");
-    assert!(line(" machine ").starts_with("ok"), "{said}");
+    let done = grader_after_setup(&dir, "PATH=/nowhere", "doctor").assert().code(97);
+    let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
+    let line = |keyword: &str| stdout.lines().find(|line| line.contains(keyword)).expect("a line");
+    assert!(line(" compiler ").starts_with("missing"), "{stdout}");
+    assert!(line(" compiler ").contains("https://rustup.rs"), "{stdout}");
+    assert!(line(" linker ").contains("apt-get install gcc"), "{stdout}");
+    assert!(line(" machine ").starts_with("ok"), "{stdout}");
 }

@@ -1,5 +1,6 @@
-//! The command as people and scripts use it: what it prints, its exit codes, and that it leaves no
-//! process behind. A fixture stands in for the harness.
+//! End-to-end tests of the `grader` command. They check its output, its exit codes, and that it
+//! leaves no process running. Many tests use the script `fake-harness` in place of the real
+//! harness.
 
 #![allow(clippy::disallowed_methods, reason = "the tests of the grader live outside every world")]
 #![allow(clippy::needless_raw_string_hashes, reason = "snapbox writes its snapshots so")]
@@ -46,44 +47,47 @@ use std::process;
 use std::time::Duration;
 
 use snapbox::cmd::Command;
-use testkit::{Folder, names as files, read};
+use testkit::{Folder, entry_names as files, read};
 
-/// A folder of its own for one test, and the grader started in it.
+/// A temporary folder for one test, with methods that run `grader` in that folder.
 struct TestDir(Folder);
 testkit::deref_to_folder!(TestDir, 0);
 
 impl TestDir {
-    /// A folder with the fixture for a harness.
+    /// Creates a temporary folder that contains the fake harness and its test catalogue.
     fn new() -> Self {
         let dir = Self(Folder::default());
-        dir.write("catalogue.json", &versioned(&read(&fixture("catalogue.json"))));
-        dir.write_program("fake-harness", &versioned(&read(&fixture("fake-harness"))));
+        dir.write("catalogue.json", &with_protocol_version(&read(&fixture_path("catalogue.json"))));
+        dir.write_program(
+            "fake-harness",
+            &with_protocol_version(&read(&fixture_path("fake-harness"))),
+        );
         fs::create_dir(dir.path("pids")).expect("a folder");
-        dir.fake("FAKE_PIDS", dir.path("pids"));
+        dir.set_harness_var("FAKE_PIDS", dir.path("pids"));
         dir
     }
 
-    /// Sets a variable of the fixture.
-    fn fake(&self, name: &str, value: impl AsRef<Path>) {
+    /// Sets a shell variable that configures the fake harness.
+    fn set_harness_var(&self, name: &str, value: impl AsRef<Path>) {
         let file = self.path("fake-harness.env");
         let mut file = File::options().create(true).append(true).open(file).expect("a file");
         writeln!(file, "{name}='{}'", value.as_ref().display()).expect("written");
     }
 
-    /// Waits until so many runs have been started.
-    fn wait_for_runs(&self, many: usize) {
-        while files(&self.path("pids")).len() < many {
+    /// Waits until the fake harness has started at least `count` runs.
+    fn wait_for_runs(&self, count: usize) {
+        while files(&self.path("pids")).len() < count {
             std::thread::sleep(Duration::from_millis(5));
         }
     }
 
-    /// Whether no run was started.
+    /// Returns `true` if the fake harness has not started any run.
     fn no_run_was_started(&self) -> bool {
         files(&self.path("pids")).is_empty()
     }
 
-    /// `program` here, with an environment that neither a developer's own settings nor those of a
-    /// CI service reach.
+    /// Returns a command that runs `program` in the test folder. The environment is cleared, so
+    /// that the settings of a developer or a CI service cannot affect the test.
     fn process(&self, program: &Path) -> process::Command {
         let mut command = process::Command::new(program);
         command
@@ -97,46 +101,49 @@ impl TestDir {
         command
     }
 
-    /// The same, with the fixture for a harness. It starts programs and writes files, as no
-    /// submission may.
+    /// Like `process`, but configures `grader` to use the fake harness. The sandbox is turned off,
+    /// because the fake harness starts programs and writes files, which the sandbox forbids.
     fn process_with_harness(&self, program: &Path) -> process::Command {
         let mut command = self.process(program);
         command.env("GRADER_HARNESS", self.path("fake-harness")).env("GRADER_SANDBOX", "off");
         command
     }
 
-    /// `grader WORDS`, run to its end.
-    fn bare(&self, words: &str) -> Command {
-        Command::from_std(self.process(program())).args(words.split_whitespace())
+    /// Returns a command that runs `grader` with the whitespace-separated `args`, without the fake
+    /// harness.
+    fn plain_grader(&self, args: &str) -> Command {
+        Command::from_std(self.process(grader_path())).args(args.split_whitespace())
     }
 
-    /// The same, with the fixture for a harness.
-    fn grader(&self, words: &str) -> Command {
-        Command::from_std(self.process_with_harness(program())).args(words.split_whitespace())
+    /// Returns a command that runs `grader` with the whitespace-separated `args` and the fake
+    /// harness.
+    fn grader(&self, args: &str) -> Command {
+        Command::from_std(self.process_with_harness(grader_path())).args(args.split_whitespace())
     }
 
-    /// Runs `grader WORDS --json FILE` and reads the report; it must end with `code`.
-    fn report(&self, words: &str, code: i32) -> serde_json::Value {
-        self.grader(words).args(["--json", "report.json"]).assert().code(code);
+    /// Runs `grader ARGS --json report.json`, asserts that the exit code is `code`, and returns the
+    /// parsed report.
+    fn report(&self, args: &str, code: i32) -> serde_json::Value {
+        self.grader(args).args(["--json", "report.json"]).assert().code(code);
         read_json(&self.path("report.json"))
     }
 }
 
-fn program() -> &'static Path {
+fn grader_path() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_grader"))
 }
 
-/// The name of the folder in which `grader` builds a toolkit: `debug` or `release`.
+/// Returns the name of the folder in which `grader` builds a toolkit: `debug` or `release`.
 fn profile_folder() -> &'static str {
-    if program().ends_with("release/grader") { "release" } else { "debug" }
+    if grader_path().ends_with("release/grader") { "release" } else { "debug" }
 }
 
-fn fixture(name: &str) -> PathBuf {
+fn fixture_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
 }
 
-/// A fixture that speaks today's protocol.
-fn versioned(fixture: &str) -> String {
+/// Replaces the placeholder `PROTOCOL` in the text of a fixture with the current protocol version.
+fn with_protocol_version(fixture: &str) -> String {
     fixture.replace("PROTOCOL", &protocol::PROTOCOL.to_string())
 }
 
@@ -144,13 +151,14 @@ fn read_json(file: &Path) -> serde_json::Value {
     serde_json::from_slice(&fs::read(file).expect("a file")).expect("JSON")
 }
 
-/// The JSON in `file`, which must obey our schema of `format`.
-fn read_valid(file: &Path, format: &str) -> serde_json::Value {
+/// Parses the JSON in `file`, and asserts that it matches the schema of the report format `format`.
+fn read_validated_json(file: &Path, format: &str) -> serde_json::Value {
     let schemas = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/schema");
     let schema = read_json(&schemas.join(format!("{format}.schema.json")));
     let schema = jsonschema::draft202012::new(&schema).expect("a schema");
     let json = read_json(file);
-    let faults: Vec<String> = schema.iter_errors(&json).map(|error| error.to_string()).collect();
-    assert_eq!(faults, [""; 0], "{json}");
+    let violations: Vec<String> =
+        schema.iter_errors(&json).map(|error| error.to_string()).collect();
+    assert_eq!(violations, [""; 0], "{json}");
     json
 }

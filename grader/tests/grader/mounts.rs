@@ -1,5 +1,6 @@
-//! Machines of a cluster whose file systems are not like those at home. What is mounted here is
-//! seen by the processes of the test alone, and goes with them.
+//! Tests on unusual file systems of cluster machines, such as a read-only root or a network mount.
+//! Each test uses a private mount namespace, so its mounts are invisible to other processes and
+//! disappear with the test.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -8,60 +9,63 @@ use std::process::Command;
 
 use needs::needs;
 
-use crate::toolkit::{dir_with_toolkit, library, variables, write_submission};
-use crate::{TestDir, fixture, program, read_json};
+use crate::toolkit::{dir_with_toolkit, lib_source, toolkit_env, write_submission};
+use crate::{TestDir, fixture_path, grader_path, read_json};
 
-/// A folder that other users can enter, with a toolkit and a class of two.
-fn dir() -> TestDir {
+/// Creates a test folder with a toolkit and a class of two students. Other users can enter the
+/// folder.
+fn dir_with_class() -> TestDir {
     let dir = dir_with_toolkit();
     fs::set_permissions(dir.path(""), Permissions::from_mode(0o755)).expect("its owner");
-    for (id, way) in [("ann", "good"), ("bob", "half")] {
-        write_submission(&dir.path("class").join(id), "raft", &library(way));
+    for (id, behaviour) in [("ann", "good"), ("bob", "half")] {
+        write_submission(&dir.path("class").join(id), "raft", &lib_source(behaviour));
     }
     dir
 }
 
-/// `unshare`, about to start a program that may mount what it likes.
-fn apart(dir: &TestDir) -> Command {
+/// Returns an `unshare` command that runs a program in a private mount namespace. The caller
+/// appends the program and its arguments.
+fn unshare_command(dir: &TestDir) -> Command {
     let mut command = dir.process(Path::new("unshare"));
-    command.args(["--mount", "--propagation", "private"]).envs(variables(dir));
+    command.args(["--mount", "--propagation", "private"]).envs(toolkit_env(dir));
     command
 }
 
-/// What the command says, which must end with `code`.
-fn said(mut command: Command, code: i32) -> String {
-    let done = command.output().expect("started");
-    let said = [done.stdout, done.stderr].concat();
-    let said = String::from_utf8_lossy(&said).into_owned();
-    assert_eq!(done.status.code(), Some(code), "{said}");
-    said
+/// Runs `command`, asserts that it exits with `code`, and returns its standard output followed by
+/// its standard error.
+fn run_for_output(mut command: Command, code: i32) -> String {
+    let output = command.output().expect("started");
+    let bytes = [output.stdout, output.stderr].concat();
+    let text = String::from_utf8_lossy(&bytes).into_owned();
+    assert_eq!(output.status.code(), Some(code), "{text}");
+    text
 }
 
-fn points(dir: &TestDir, grades: &str) -> Vec<f64> {
+fn read_points(dir: &TestDir, grades: &str) -> Vec<f64> {
     let summary = read_json(&dir.path(grades).join("summary.json"));
     let submissions = summary["submissions"].as_array().expect("submissions").iter();
-    submissions.map(|one| one["score"]["points"].as_f64().expect("points")).collect()
+    submissions.map(|submission| submission["score"]["points"].as_f64().expect("points")).collect()
 }
 
 #[needs(mounts)]
 #[test]
 #[ignore = "slow"]
 fn a_read_only_root_takes_a_few_folders_that_are_not() {
-    let dir = dir();
-    // All but the test's folder.
+    let dir = dir_with_class();
+    // Make the root file system read-only, except for the test folder.
     let mount = "mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro / && exec \"$@\"";
     let grader = |words: &str| {
-        let mut command = apart(&dir);
-        command.args(["sh", "-c", mount]).arg(dir.path("")).arg(program());
+        let mut command = unshare_command(&dir);
+        command.args(["sh", "-c", mount]).arg(dir.path("")).arg(grader_path());
         command.args(words.split_whitespace());
         command
     };
-    said(grader("class class --count 4 --sandbox require"), 0);
-    assert_eq!(points(&dir, "class-grades"), [4.0, 3.0]);
+    run_for_output(grader("class class --count 4 --sandbox require"), 0);
+    assert_eq!(read_points(&dir, "class-grades"), [4.0, 3.0]);
 
     let mut doctor = grader("doctor");
     doctor.env("CARGO_TARGET_DIR", "/opt/target").env("GRADER_HISTORY", "/opt/history");
-    let said = said(doctor, 97);
+    let output = run_for_output(doctor, 97);
     for line in [
         "missing  disk      cannot build anything in /opt/target: Read-only file system (os error \
          30); let this user write and start programs there, or name another folder with \
@@ -69,7 +73,7 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
         "lacking  history   0 sessions in /opt/history, and no more can be kept: Read-only file \
          system (os error 30); name another folder with GRADER_HISTORY",
     ] {
-        assert!(said.contains(line), "{said}");
+        assert!(output.contains(line), "{output}");
     }
 }
 
@@ -77,18 +81,19 @@ fn a_read_only_root_takes_a_few_folders_that_are_not() {
 #[test]
 #[ignore = "slow"]
 fn on_a_network_mount_that_only_root_enters_all_is_as_at_home() {
-    let dir = dir();
+    let dir = dir_with_class();
     for folder in ["server", "net"] {
         fs::create_dir(dir.path(folder)).expect("a folder");
     }
     fs::rename(dir.path("class"), dir.path("server/class")).expect("moved");
-    let mut grade = apart(&dir);
-    grade.arg(fixture("on-a-network-mount")).arg(dir.path("server")).arg(dir.path("net"));
-    // Programs are built there, and run as users who do not get in.
+    let mut grade = unshare_command(&dir);
+    grade.arg(fixture_path("on-a-network-mount")).arg(dir.path("server")).arg(dir.path("net"));
+    // Build the programs on the network mount. They run under user IDs that cannot access this
+    // mount.
     grade.env("CARGO_TARGET_DIR", dir.path("net/target"));
     grade.env("GRADER_HISTORY", dir.path("net/history"));
-    grade.arg(program()).args(["class", "net/class", "--count", "4", "--out", "net/grades"]);
+    grade.arg(grader_path()).args(["class", "net/class", "--count", "4", "--out", "net/grades"]);
     grade.args(["--sandbox", "require"]);
-    said(grade, 0);
-    assert_eq!(points(&dir, "server/grades"), [4.0, 3.0]);
+    run_for_output(grade, 0);
+    assert_eq!(read_points(&dir, "server/grades"), [4.0, 3.0]);
 }

@@ -1,5 +1,5 @@
-//! `grader new` and `grader link`: what is made, what is refused, and a command that was installed
-//! where there is no clone of the toolkit.
+//! Tests of `grader new` and `grader link`: the files that they create and the arguments that they
+//! reject. Also tests an installed `grader` on a machine without a clone of the toolkit.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -8,38 +8,38 @@ use std::path::{Path, PathBuf};
 use snapbox::cmd::Command;
 use snapbox::{IntoData, str};
 
-use crate::{TestDir, program};
+use crate::{TestDir, grader_path};
 
 /// The files below `folder`, sorted; a link is followed by what it leads to.
-fn tree(folder: &Path) -> String {
-    let mut found = Vec::new();
-    let mut open = vec![folder.to_owned()];
-    while let Some(next) = open.pop() {
+fn list_files(folder: &Path) -> String {
+    let mut paths = Vec::new();
+    let mut pending = vec![folder.to_owned()];
+    while let Some(next) = pending.pop() {
         for entry in fs::read_dir(next).expect("a folder") {
             let path = entry.expect("an entry").path();
             let name = path.strip_prefix(folder).expect("inside").display().to_string();
             if path.is_symlink() {
-                found.push(format!("{name} -> the toolkit"));
+                paths.push(format!("{name} -> the toolkit"));
             } else if path.is_dir() {
-                open.push(path);
+                pending.push(path);
             } else {
-                found.push(name);
+                paths.push(name);
             }
         }
     }
-    found.sort();
-    found.join("\n") + "\n"
+    paths.sort();
+    paths.join("\n") + "\n"
 }
 
-fn refused(command: Command, code: i32, why: impl IntoData) {
-    command.assert().code(code).stdout_eq("").stderr_eq(why);
+fn assert_refused(command: Command, code: i32, expected_stderr: impl IntoData) {
+    command.assert().code(code).stdout_eq("").stderr_eq(expected_stderr);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_package_for_each_lab() {
     let dir = TestDir::new();
-    dir.bare("new raft my-raft").assert().success().stderr_eq("").stdout_eq(str![[r#"
+    dir.plain_grader("new raft my-raft").assert().success().stderr_eq("").stdout_eq(str![[r#"
 created the package `my-raft`; start with its README.md, then see what is left to do:
 
     cd my-raft
@@ -47,7 +47,7 @@ created the package `my-raft`; start with its README.md, then see what is left t
 
 "#]]);
     snapbox::assert_data_eq!(
-        tree(&dir.path("my-raft")),
+        list_files(&dir.path("my-raft")),
         str![[r#"
 .devcontainer/Dockerfile
 .devcontainer/devcontainer.json
@@ -76,7 +76,7 @@ toolkit -> the toolkit
     );
     for lab in ["weather", "bank", "mapreduce", "all"] {
         let words = format!("new {lab} my-{lab} --name other");
-        dir.bare(&words).assert().success();
+        dir.plain_grader(&words).assert().success();
         let package = dir.path(&format!("my-{lab}"));
         let manifest = fs::read_to_string(package.join("Cargo.toml")).expect("a manifest");
         assert!(manifest.contains("name = \"other\""), "{manifest}");
@@ -85,12 +85,13 @@ toolkit -> the toolkit
     }
     snapbox::assert_data_eq!(
         fs::read_to_string(dir.path("my-all/README.md")).expect("a page"),
-        snapbox::Data::read_from(&crate::fixture("scaffold-readme.md"), None).raw()
+        snapbox::Data::read_from(&crate::fixture_path("scaffold-readme.md"), None).raw()
     );
 }
 
-/// The command with the variables by which cargo finds its own folders.
-fn with_cargo(mut command: Command) -> Command {
+/// Adds the environment variables that cargo and rustup need to find their home folders to
+/// `command`.
+fn with_cargo_env(mut command: Command) -> Command {
     for name in ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN"] {
         if let Some(value) = std::env::var_os(name) {
             command = command.env(name, value);
@@ -102,7 +103,7 @@ fn with_cargo(mut command: Command) -> Command {
 #[test]
 fn the_lock_file_has_only_what_the_package_needs() {
     let dir = TestDir::new();
-    with_cargo(dir.bare("new raft my-raft")).assert().success();
+    with_cargo_env(dir.plain_grader("new raft my-raft")).assert().success();
     let lock = fs::read_to_string(dir.path("my-raft/Cargo.lock")).expect("a file");
     assert!(lock.contains("name = \"my-raft\"") && lock.contains("name = \"harness\""));
     assert!(!lock.contains("name = \"minijinja\""), "only the command needs that");
@@ -112,7 +113,7 @@ fn the_lock_file_has_only_what_the_package_needs() {
 #[ignore = "slow"]
 fn the_sources_are_as_rustfmt_has_them() {
     let dir = TestDir::new();
-    dir.bare("new all labs").assert().success();
+    dir.plain_grader("new all labs").assert().success();
     let sources = ["src/lib.rs", "tests/suites.rs"].map(|file| dir.path("labs").join(file));
     let rustfmt = std::process::Command::new("rustfmt")
         .args(["--edition", "2024", "--check"])
@@ -126,7 +127,7 @@ fn the_sources_are_as_rustfmt_has_them() {
 fn an_empty_folder_will_do() {
     let dir = TestDir::new();
     fs::create_dir(dir.path("my-bank")).expect("made");
-    dir.bare("new bank .").current_dir(dir.path("my-bank")).assert().success();
+    dir.plain_grader("new bank .").current_dir(dir.path("my-bank")).assert().success();
     assert!(dir.path("my-bank/src/bank/mod.rs").is_file());
     assert_eq!(crate::files(dir.path("my-bank").as_path()).len(), 9);
 }
@@ -134,7 +135,7 @@ fn an_empty_folder_will_do() {
 #[test]
 fn files_for_a_courses_machines() {
     let dir = TestDir::new();
-    dir.bare("new bank my-bank --ci github,gitlab --ci gradescope").assert().success();
+    dir.plain_grader("new bank my-bank --ci github,gitlab --ci gradescope").assert().success();
     let read = |file: &str| fs::read_to_string(dir.path("my-bank").join(file)).expect("a file");
     assert!(read(".github/workflows/grade.yml").contains("hashFiles('ci/grader.tar.gz', 'ci/"));
     assert!(read(".gitlab-ci.yml").contains("grader run --suite bank --count 20"));
@@ -167,56 +168,56 @@ fn what_is_refused_leaves_nothing() {
     dir.write("full/file", "");
     dir.write("file", "");
     let before = crate::files(&dir.path(""));
-    refused(
-        dir.bare("new rafd my-raft"),
+    assert_refused(
+        dir.plain_grader("new rafd my-raft"),
         2,
         str![[r#"
 error: no lab is named `rafd` (did you mean `raft`?); the lab is one of raft, kv, weather, bank, mapreduce, all
 
 "#]],
     );
-    refused(
-        dir.bare("new raft my-raft --ci jenkins"),
+    assert_refused(
+        dir.plain_grader("new raft my-raft --ci jenkins"),
         2,
         str![[r#"
 error: invalid value 'jenkins' for '--ci <WHERE>': expected one of github, gitlab, gradescope, classroom50
 
 "#]],
     );
-    refused(
-        dir.bare("new raft full"),
+    assert_refused(
+        dir.plain_grader("new raft full"),
         2,
         str![[r#"
 error: full is not empty; name a new folder, or add CI files with `grader setup`
 
 "#]],
     );
-    refused(
-        dir.bare("new raft file"),
+    assert_refused(
+        dir.plain_grader("new raft file"),
         2,
         str![[r#"
 error: file exists and is not a folder; name a new one
 
 "#]],
     );
-    refused(
-        dir.bare("new raft no/where"),
+    assert_refused(
+        dir.plain_grader("new raft no/where"),
         2,
         str![[r#"
 error: cannot create no/where: there is no folder no
 
 "#]],
     );
-    refused(
-        dir.bare("new raft 385"),
+    assert_refused(
+        dir.plain_grader("new raft 385"),
         2,
         str![[r#"
 error: `385` cannot be the name of a package: it must begin with a letter from a to z; name another with --name
 
 "#]],
     );
-    refused(
-        dir.bare("new raft my-raft --name harness"),
+    assert_refused(
+        dir.plain_grader("new raft my-raft --name harness"),
         2,
         str![[r#"
 error: `harness` cannot be the name of a package: that name is taken
@@ -230,9 +231,9 @@ error: `harness` cannot be the name of a package: that name is taken
 
 #[test]
 fn a_folder_that_takes_nothing() {
-    // The kernel itself takes no folder there, whoever asks.
-    refused(
-        TestDir::new().bare("new raft /proc/my-raft"),
+    // No user can create a folder in `/proc`, not even root.
+    assert_refused(
+        TestDir::new().plain_grader("new raft /proc/my-raft"),
         110,
         str![[r#"
 error: cannot create /proc/my-raft: No such file or directory (os error 2) at path "/proc/[..]"
@@ -244,11 +245,11 @@ error: cannot create /proc/my-raft: No such file or directory (os error 2) at pa
 #[test]
 fn a_link_is_made_anew() {
     let dir = TestDir::new();
-    dir.bare("new raft my-raft").assert().success();
+    dir.plain_grader("new raft my-raft").assert().success();
     let link = dir.path("my-raft/toolkit");
     fs::remove_file(&link).expect("removed");
     std::os::unix::fs::symlink("/nowhere", &link).expect("linked");
-    dir.bare("link my-raft").assert().success().stdout_eq(str![[r#"
+    dir.plain_grader("link my-raft").assert().success().stdout_eq(str![[r#"
 `my-raft` uses the toolkit in [..]
 
 "#]]);
@@ -257,16 +258,16 @@ fn a_link_is_made_anew() {
 
     fs::remove_file(&link).expect("removed");
     fs::create_dir(&link).expect("made");
-    refused(
-        dir.bare("link my-raft"),
+    assert_refused(
+        dir.plain_grader("link my-raft"),
         2,
         str![[r#"
 error: [..]/my-raft/toolkit is not a link; move it away to make room for the link to the toolkit
 
 "#]],
     );
-    refused(
-        dir.bare("link"),
+    assert_refused(
+        dir.plain_grader("link"),
         2,
         str![[r#"
 error: no submission in [..]: its Cargo.toml cannot be read: No such file or directory (os error 2)
@@ -275,49 +276,52 @@ error: no submission in [..]: its Cargo.toml cannot be read: No such file or dir
     );
 }
 
-/// The command, as if it had been installed: it does not lie in the workspace.
-fn installed(dir: &TestDir, words: &str) -> Command {
-    let own = dir.path("bin/grader");
-    if !own.exists() {
+/// Returns a command that runs a copy of `grader` outside the workspace, which simulates an
+/// installed `grader`.
+fn installed_grader(dir: &TestDir, args: &str) -> Command {
+    let binary = dir.path("bin/grader");
+    if !binary.exists() {
         fs::create_dir(dir.path("bin")).expect("made");
-        // Another process copies it, for the reason that `write_program` tells.
-        let copied = Command::new("cp").arg(program()).arg(&own).assert();
+        // Copy the binary in a subprocess. If this process opened it for writing, a concurrently
+        // forked child could inherit the descriptor, and running the binary would fail with "Text
+        // file busy".
+        let copied = Command::new("cp").arg(grader_path()).arg(&binary).assert();
         copied.success();
     }
-    Command::new(own)
+    Command::new(binary)
         .current_dir(dir.path(""))
         .env_clear()
         .env("PATH", std::env::var_os("PATH").unwrap_or_default())
         .env("HOME", dir.path("home"))
-        .args(words.split_whitespace())
+        .args(args.split_whitespace())
 }
 
-/// The toolkit that it unpacked.
-fn unpacked(dir: &TestDir) -> PathBuf {
-    let all = dir.path("home/.local/share/grader");
-    let [only] = crate::files(&all).try_into().expect("one version");
-    all.join(only)
+/// Returns the folder into which the installed `grader` unpacked its embedded toolkit.
+fn unpacked_toolkit(dir: &TestDir) -> PathBuf {
+    let data_folder = dir.path("home/.local/share/grader");
+    let [version] = crate::files(&data_folder).try_into().expect("one version");
+    data_folder.join(version)
 }
 
 #[test]
 fn an_installed_command_brings_its_toolkit() {
     let dir = TestDir::new();
-    installed(&dir, "new raft my-raft").assert().success();
-    let toolkit = unpacked(&dir);
+    installed_grader(&dir, "new raft my-raft").assert().success();
+    let toolkit = unpacked_toolkit(&dir);
     assert_eq!(fs::read_link(dir.path("my-raft/toolkit")).expect("a link"), toolkit);
     assert!(toolkit.join("engine/harness/src/lib.rs").is_file());
 
     let whole = fs::read(toolkit.join("engine/harness/src/lib.rs")).expect("a file");
     fs::remove_file(toolkit.join("engine/harness/src/lib.rs")).expect("removed");
-    installed(&dir, "link my-raft").assert().success();
+    installed_grader(&dir, "link my-raft").assert().success();
     assert_eq!(fs::read(toolkit.join("engine/harness/src/lib.rs")).expect("a file"), whole);
 }
 
 #[test]
 fn an_installed_command_says_what_it_lacks() {
     let dir = TestDir::new();
-    refused(
-        installed(&dir, "run"),
+    assert_refused(
+        installed_grader(&dir, "run"),
         2,
         str![[r#"
 error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files; go to the package's folder or name it with -S DIR; `grader new raft my-raft` makes one
@@ -325,8 +329,8 @@ error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files
 "#]],
     );
     dir.write("file", "");
-    refused(
-        installed(&dir, "new raft my-raft").env("XDG_DATA_HOME", dir.path("file")),
+    assert_refused(
+        installed_grader(&dir, "new raft my-raft").env("XDG_DATA_HOME", dir.path("file")),
         96,
         str![[r#"
 error: cannot unpack the toolkit to [..]/file/grader/toolkit-[..]: Not a directory (os error 20); let this user write there, or name another folder with XDG_DATA_HOME
@@ -339,23 +343,23 @@ error: cannot unpack the toolkit to [..]/file/grader/toolkit-[..]: Not a directo
 #[test]
 fn what_is_made_is_for_its_owner_and_whoever_may_read() {
     let dir = TestDir::new();
-    dir.bare("new bank my-bank").assert().success();
+    dir.plain_grader("new bank my-bank").assert().success();
     let mode = |path: &str| dir.path(path).metadata().expect("there").permissions().mode();
     fs::create_dir(dir.path("plain")).expect("made");
     assert_eq!(mode("my-bank"), mode("plain"), "as any new folder");
 }
 
-/// All labs, made, built with the real toolkit and graded. The suites are compiled into the
-/// workspace's own target folder, where they are already once a clone has graded anything.
+/// Creates a package with all labs, builds it with the real toolkit, and grades it. The suites are
+/// compiled into the workspace's target folder, to reuse the output of earlier builds.
 #[test]
 #[ignore = "slow"]
 fn a_new_package_is_graded_and_nothing_of_it_is_implemented() {
     let dir = TestDir::new();
-    dir.bare("new all labs").assert().success();
-    let target = program().ancestors().nth(2).expect("target/PROFILE/grader");
+    dir.plain_grader("new all labs").assert().success();
+    let target = grader_path().ancestors().nth(2).expect("target/PROFILE/grader");
     let grader = |words: &str| {
-        let command = dir.bare(words).env("CARGO_TARGET_DIR", target);
-        with_cargo(command).current_dir(dir.path("labs"))
+        let command = dir.plain_grader(words).env("CARGO_TARGET_DIR", target);
+        with_cargo_env(command).current_dir(dir.path("labs"))
     };
     let suites = "part1,p2unit,part2,part3,part4,4a,4b,raft-plus,weather,bank,mapreduce";
     grader(&format!("run --suite {suites} --json ../report.json")).assert().code(100);

@@ -1,4 +1,5 @@
-//! A report in every format, now and later; each whole or absent.
+//! Tests of writing reports in every format, both after a run and later with `grader report`. Each
+//! report file must be either complete or absent.
 
 use std::fs;
 
@@ -6,10 +7,10 @@ use serde_json::Value;
 use snapbox::cmd::Command;
 use snapbox::str;
 
-use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
-use crate::{TestDir, program, read_json};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
+use crate::{TestDir, grader_path, read_json};
 
-const FILES: [(&str, &str); 7] = [
+const REPORT_FILES: [(&str, &str); 7] = [
     ("--json", "report.json"),
     ("--html", "report.html"),
     ("--junit", "junit.xml"),
@@ -19,40 +20,41 @@ const FILES: [(&str, &str); 7] = [
     ("--gradescope", "results.json"),
 ];
 
-fn text(dir: &TestDir, file: &str) -> String {
-    fs::read_to_string(dir.path(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
+fn read_text(dir: &TestDir, file: &str) -> String {
+    fs::read_to_string(dir.path(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
 }
 
-fn with_files(command: Command) -> Command {
-    command.args(FILES.iter().flat_map(|(flag, file)| [flag, file]))
+fn with_report_flags(command: Command) -> Command {
+    command.args(REPORT_FILES.iter().flat_map(|(flag, file)| [flag, file]))
 }
 
 #[test]
 fn a_session_goes_to_all_formats_and_an_old_report_does_too() {
     let dir = TestDir::new();
     let run = dir.grader("run --suite steady,broken --count 3 --seed 1 --jobs 1");
-    with_files(run).assert().code(100);
-    let first: Vec<String> = FILES.iter().map(|(_, file)| text(&dir, file)).collect();
+    with_report_flags(run).assert().code(100);
+    let first: Vec<String> = REPORT_FILES.iter().map(|(_, file)| read_text(&dir, file)).collect();
     assert!(first[1].starts_with("<!doctype html>") && first[1].contains("data-verdict=\"fail\""));
     assert!(first[2].contains("<testsuite name=\"broken\""), "{}", first[2]);
     assert!(first[5].starts_with("TAP version 13\n1..5\n"), "{}", first[5]);
     fs::copy(dir.path("report.json"), dir.path("old.json")).expect("copied");
-    with_files(dir.grader("report old.json")).assert().success().stdout_eq("");
-    for ((_, file), before) in FILES.iter().zip(first) {
-        assert!(text(&dir, file) == before, "{file} differs");
+    with_report_flags(dir.grader("report old.json")).assert().success().stdout_eq("");
+    for ((_, file), before) in REPORT_FILES.iter().zip(first) {
+        assert!(read_text(&dir, file) == before, "{file} differs");
     }
 }
 
-/// Findings about an earlier version would be taken for findings about this one.
+/// A failed build removes older reports, because a user could mistake them for results of the
+/// current code.
 #[test]
 #[ignore = "slow"]
 fn what_does_not_build_leaves_no_older_report() {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("mine"), "mine", &library("good"));
-    with_files(grader(&dir, "run -S mine")).assert().success();
+    write_submission(&dir.path("mine"), "mine", &lib_source("good"));
+    with_report_flags(grader(&dir, "run -S mine")).assert().success();
     write_submission(&dir.path("mine"), "mine", "oops");
-    with_files(grader(&dir, "run -S mine")).assert().code(101);
-    let left: Vec<_> = FILES.iter().filter(|(_, file)| dir.path(file).exists()).collect();
+    with_report_flags(grader(&dir, "run -S mine")).assert().code(101);
+    let left: Vec<_> = REPORT_FILES.iter().filter(|(_, file)| dir.path(file).exists()).collect();
     assert_eq!(left, [&("--gradescope", "results.json")]);
     assert_eq!(read_json(&dir.path("results.json"))["score"], 0.0);
 }
@@ -66,7 +68,7 @@ fn a_report_does_not_replace_the_settings() {
 error: a report would replace ./own.toml, which has the settings
 
 "#]]);
-    assert_eq!(text(&dir, "own.toml"), "count = 2\n");
+    assert_eq!(read_text(&dir, "own.toml"), "count = 2\n");
 }
 
 #[test]
@@ -77,7 +79,7 @@ fn an_old_report_is_shown_or_read_from_a_pipe() {
     let again = dir.grader("report report.json").assert().success();
     let again = String::from_utf8_lossy(&again.get_output().stdout).into_owned();
     assert!(shown.ends_with(&again), "{again}");
-    let piped = dir.grader("report - --csv -").stdin(text(&dir, "report.json"));
+    let piped = dir.grader("report - --csv -").stdin(read_text(&dir, "report.json"));
     let csv = piped.assert().success();
     assert!(csv.get_output().stdout.starts_with(b"submission,suite,test,"));
 }
@@ -97,8 +99,8 @@ fn an_old_report_is_not_written_where_the_settings_put_new_ones() {
 fn what_cannot_be_read_or_written_is_named_before_anything_runs() {
     let dir = TestDir::new();
     dir.write("newer.json", r#"{"schema": "lab-report/2"}"#);
-    let refused = |words: &str, code: i32, why: snapbox::data::Inline| {
-        dir.grader(words).assert().code(code).stdout_eq("").stderr_eq(why);
+    let refused = |words: &str, code: i32, expected_stderr: snapbox::data::Inline| {
+        dir.grader(words).assert().code(code).stdout_eq("").stderr_eq(expected_stderr);
         assert!(dir.no_run_was_started());
     };
     refused(
@@ -164,11 +166,11 @@ fn classroom_50_is_told_whose_result_it_is() {
     };
     run("submit/7").assert().success();
     let result = read_json(&dir.path("result.json"));
-    let of = |key: &str| result[key].as_str().map(str::to_owned);
-    assert_eq!(of("submission").as_deref(), Some("submit/7"));
-    assert_eq!(of("owner").as_deref(), Some("bob"), "the environment wins over the file");
+    let field = |key: &str| result[key].as_str().map(str::to_owned);
+    assert_eq!(field("submission").as_deref(), Some("submit/7"));
+    assert_eq!(field("owner").as_deref(), Some("bob"), "the environment wins over the file");
     assert_eq!(
-        (of("commit").as_deref(), of("assignment_type").as_deref()),
+        (field("commit").as_deref(), field("assignment_type").as_deref()),
         (Some("0123abc"), Some("individual"))
     );
     run("main").assert().code(2);
@@ -189,7 +191,7 @@ fn github_has_annotations_and_a_summary() {
         .code(100);
     let printed = String::from_utf8_lossy(&run.get_output().stdout).into_owned();
     assert!(printed.contains("\n::error title=broken/fails%3A fail::"), "{printed}");
-    let summary = text(&dir, "summary.md");
+    let summary = read_text(&dir, "summary.md");
     assert!(summary.starts_with("before\n## ` fake `: "), "{summary}");
     let without = dir.grader("run --suite steady --seed 1 --github").assert().success();
     let warned = String::from_utf8_lossy(&without.get_output().stderr).into_owned();
@@ -217,7 +219,7 @@ fn what_goes_wrong_after_the_runs_takes_no_points() {
     };
     dir.grader(&format!("{words} --html /dev/full")).assert().code(110);
     full_score();
-    let mut full = dir.process_with_harness(program());
+    let mut full = dir.process_with_harness(grader_path());
     full.args(words.split(' ')).stdout(fs::File::create("/dev/full").expect("a device"));
     assert_eq!(full.status().expect("started").code(), Some(110));
     full_score();
@@ -226,13 +228,14 @@ fn what_goes_wrong_after_the_runs_takes_no_points() {
     full_score();
 }
 
-/// A shell has opened the file, and others write to it as well.
+/// With `/dev/stdout` as the report path, `grader` must append to the file that the shell opened,
+/// because other processes may write to that file too.
 #[test]
 fn a_file_behind_a_descriptor_is_not_replaced() {
     let dir = TestDir::new();
     dir.write("all.csv", "before\n");
     let all = fs::File::options().append(true).open(dir.path("all.csv")).expect("opened");
-    let mut run = dir.process_with_harness(program());
+    let mut run = dir.process_with_harness(grader_path());
     run.args(["run", "steady", "--seed", "1", "--csv", "/dev/stdout"]).stdout(all);
     assert!(run.status().expect("started").success());
     let text = fs::read_to_string(dir.path("all.csv")).expect("text");

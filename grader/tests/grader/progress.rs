@@ -1,4 +1,5 @@
-//! Progress of a session while it runs, and the answer to people who ask.
+//! Tests of the progress output of a running session, and of the status that `grader` prints on a
+//! key press or `SIGUSR1`.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
@@ -8,24 +9,25 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{TestDir, program};
+use crate::{TestDir, grader_path};
 
-/// A session that would take for ever, and what it says on standard error.
-fn started(dir: &TestDir, words: &[&str]) -> (Child, BufReader<impl Read + use<>>) {
+/// Spawns a session whose runs hang. Returns the `grader` process and a reader for its standard
+/// error.
+fn spawn_stuck_session(dir: &TestDir, args: &[&str]) -> (Child, BufReader<impl Read + use<>>) {
     let mut grader = dir
-        .process_with_harness(program())
+        .process_with_harness(grader_path())
         .args(["run", "--suite", "stuck", "--count", "9", "--seed", "7", "--jobs", "1"])
-        .args(words)
+        .args(args)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
         .expect("started");
-    let said = BufReader::new(grader.stderr.take().expect("piped"));
-    (grader, said)
+    let stderr = BufReader::new(grader.stderr.take().expect("piped"));
+    (grader, stderr)
 }
 
-fn end(mut grader: Child) {
+fn interrupt_and_wait(mut grader: Child) {
     kill_process(Pid::from_child(&grader), Signal::INT).expect("sent");
     grader.wait().expect("ended");
 }
@@ -33,41 +35,43 @@ fn end(mut grader: Child) {
 #[test]
 fn lines_or_nothing() {
     let dir = TestDir::new();
-    let said = |words: &str| {
+    let progress_output = |words: &str| {
         let run = dir.grader(&format!("run --suite steady,broken --seed 1 {words}")).assert();
         String::from_utf8_lossy(&run.get_output().stderr).into_owned()
     };
-    // Without a terminal all but nothing are lines.
+    // Without a terminal, every progress mode except `none` prints plain lines.
     for mode in ["auto", "bar", "plain"] {
-        let said = said(&format!("--progress {mode}"));
-        assert!(said.contains("FAIL broken/fails, run 1"), "{mode}: {said}");
-        assert!(said.contains("pass  steady/first 1 of 1"), "{mode}: {said}");
+        let stderr = progress_output(&format!("--progress {mode}"));
+        assert!(stderr.contains("FAIL broken/fails, run 1"), "{mode}: {stderr}");
+        assert!(stderr.contains("pass  steady/first 1 of 1"), "{mode}: {stderr}");
     }
-    assert_eq!(said("--progress none"), "");
+    assert_eq!(progress_output("--progress none"), "");
     dir.write("grader.toml", "progress = 'none'\n");
-    assert_eq!(said(""), "");
+    assert_eq!(progress_output(""), "");
 }
 
 #[test]
 fn the_signal_usr1_is_answered() {
     let dir = TestDir::new();
-    let (grader, said) = started(&dir, &[]);
+    let (grader, stderr) = spawn_stuck_session(&dir, &[]);
     dir.wait_for_runs(1);
     kill_process(Pid::from_child(&grader), Signal::USR1).expect("sent");
-    let mut lines = said.lines().map_while(Result::ok);
+    let mut lines = stderr.lines().map_while(Result::ok);
     let answer = lines.find(|line| line.starts_with("0 of 9 runs, 0 failed, after "));
     assert!(answer.is_some_and(|line| line.ends_with(", seed 7")));
     let worker = lines.next().expect("a worker");
     assert!(worker.starts_with("  stuck/hangs, run 1, seed "), "{worker}");
-    end(grader);
+    interrupt_and_wait(grader);
 }
 
-/// The session on a terminal, which `script` gives it; then what it left behind.
-fn on_a_terminal(dir: &TestDir) -> Child {
-    // The shell must outlive a Ctrl-C, whichever of the two sees it first.
+/// Spawns a session whose runs hang, in a pseudo-terminal created by `script`. When the session
+/// exits, `stty -a` prints the terminal modes.
+fn spawn_in_terminal(dir: &TestDir) -> Child {
+    // Trap `SIGINT` so that the shell survives Ctrl-C, whether the shell or `grader` receives the
+    // signal first.
     let line = format!(
         "trap : INT; {} run --suite stuck --count 9 --seed 7 --jobs 1; stty -a",
-        program().display()
+        grader_path().display()
     );
     dir.process_with_harness(Path::new("script"))
         .args(["-qec", &line, "/dev/null"])
@@ -81,17 +85,17 @@ fn on_a_terminal(dir: &TestDir) -> Child {
 #[test]
 fn a_key_on_the_terminal_is_answered_and_the_terminal_is_given_back() {
     let dir = TestDir::new();
-    let mut script = on_a_terminal(&dir);
+    let mut script = spawn_in_terminal(&dir);
     dir.wait_for_runs(1);
     let mut keyboard = script.stdin.take().expect("piped");
     let mut screen = script.stdout.take().expect("piped");
     keyboard.write_all(b"x").expect("typed");
     let mut seen = String::new();
-    let mut until = |what: &str| {
+    let mut until = |expected: &str| {
         let mut bytes = [0; 4096];
-        while !seen.contains(what) {
+        while !seen.contains(expected) {
             let read = screen.read(&mut bytes).expect("a screen");
-            assert!(read > 0, "there is no {what:?} in {seen}");
+            assert!(read > 0, "there is no {expected:?} in {seen}");
             seen.push_str(&String::from_utf8_lossy(&bytes[..read]));
         }
     };
@@ -104,12 +108,13 @@ fn a_key_on_the_terminal_is_answered_and_the_terminal_is_given_back() {
     script.wait().expect("ended");
 }
 
-/// Ctrl-C takes back what was typed before it: who was about to read that must not wait for more.
+/// Ctrl-C discards unread terminal input. If `grader` was just about to read a typed key, it must
+/// not block waiting for more input.
 #[test]
 fn ctrl_c_right_after_a_key_ends_the_session() {
     for pause in (0..8).map(|step| Duration::from_micros(40 * step)) {
         let dir = TestDir::new();
-        let mut script = on_a_terminal(&dir);
+        let mut script = spawn_in_terminal(&dir);
         dir.wait_for_runs(1);
         let mut keyboard = script.stdin.take().expect("piped");
         keyboard.write_all(b"x").expect("typed");

@@ -1,38 +1,42 @@
-//! A course proves itself before a class is graded or an autograder is made.
+//! Tests of the check that `grader` runs on a course before it grades a class or generates an
+//! autograder. The reference solution must pass, and the starter must build and lose points.
 
 use std::fs;
 
 use snapbox::str;
 
-use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 use crate::{TestDir, files, read_json};
 
-/// A course whose reference and starter end their runs in these ways, and a class of one correct
-/// student. `more` follows the keys of `[proof]`.
-fn course(reference: &str, starter: &str, more: &str) -> TestDir {
+/// Creates a course with a class of one correct student. `reference` and `starter` are the
+/// behaviours of the reference solution and the starter. `extra_settings` is appended to the
+/// `[proof]` table of `grader.toml`.
+fn dir_with_course(reference: &str, starter: &str, extra_settings: &str) -> TestDir {
     let dir = dir_with_toolkit();
-    for (folder, way) in [("solution", reference), ("skeleton", starter), ("class/ann", "good")] {
-        write_submission(&dir.path(folder), "mine", &library(way));
+    for (folder, behaviour) in
+        [("solution", reference), ("skeleton", starter), ("class/ann", "good")]
+    {
+        write_submission(&dir.path(folder), "mine", &lib_source(behaviour));
     }
-    settings(&dir, more);
+    write_settings(&dir, extra_settings);
     dir
 }
 
-fn settings(dir: &TestDir, more: &str) {
+fn write_settings(dir: &TestDir, extra_settings: &str) {
     let proof = "suite = ['s']\n[proof]\nreference = 'solution'\nstarter = 'skeleton'";
-    dir.write("grader.toml", &format!("{proof}\n{more}\n"));
+    dir.write("grader.toml", &format!("{proof}\n{extra_settings}\n"));
 }
 
-/// The standard error of `grader WORDS`, which must end with `code`.
-fn said(dir: &TestDir, words: &str, code: i32) -> String {
-    let done = grader(dir, words).assert().code(code);
-    String::from_utf8_lossy(&done.get_output().stderr).into_owned()
+/// Runs `grader ARGS`, asserts that it exits with `code`, and returns its standard error.
+fn run_for_stderr(dir: &TestDir, args: &str, code: i32) -> String {
+    let result = grader(dir, args).assert().code(code);
+    String::from_utf8_lossy(&result.get_output().stderr).into_owned()
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_reference_that_fails_keeps_everybody_from_a_grade_until_its_test_is_excused() {
-    let dir = course("half", "bad", "");
+    let dir = dir_with_course("half", "bad", "");
     grader(&dir, "class class --seed 1").assert().code(119).stderr_eq(str![[r#"
 building the suites (up to [..]) …
 ...
@@ -44,12 +48,12 @@ error: the course cannot grade anybody: its reference in solution/ does not pass
 
 "#]]);
     assert_eq!(files(&dir.path("class-grades/reports")), [""; 0]);
-    said(&dir, "run --reference", 100);
+    run_for_stderr(&dir, "run --reference", 100);
 
-    settings(&dir, "excused = ['s/on']");
-    assert!(said(&dir, "class class", 2).contains("(did you mean `s/one`?)"));
-    settings(&dir, "excused = ['s/one']");
-    said(&dir, "class class", 0);
+    write_settings(&dir, "excused = ['s/on']");
+    assert!(run_for_stderr(&dir, "class class", 2).contains("(did you mean `s/one`?)"));
+    write_settings(&dir, "excused = ['s/one']");
+    run_for_stderr(&dir, "class class", 0);
     let summary = read_json(&dir.path("class-grades/summary.json"));
     assert_eq!(summary["submissions"][0]["score"]["points"], 4.0);
 }
@@ -57,57 +61,64 @@ error: the course cannot grade anybody: its reference in solution/ does not pass
 #[test]
 #[ignore = "slow"]
 fn the_reference_runs_under_the_limits_of_the_class_and_of_the_autograder() {
-    let dir = course("good", "bad", "");
-    assert!(said(&dir, "class class --rpc-limit 5", 119).contains("it rpc-limits"));
-    settings(&dir, "[suites.s]\nrpc-limit = 5");
-    assert!(said(&dir, "new raft out --ci gradescope", 119).contains("it rpc-limits"));
+    let dir = dir_with_course("good", "bad", "");
+    assert!(run_for_stderr(&dir, "class class --rpc-limit 5", 119).contains("it rpc-limits"));
+    write_settings(&dir, "[suites.s]\nrpc-limit = 5");
+    assert!(run_for_stderr(&dir, "new raft out --ci gradescope", 119).contains("it rpc-limits"));
     assert!(!dir.path("out").exists());
-    settings(&dir, "[suites.s]\nrpc-limit = 50\n[points.suites]\nt = 1");
-    assert!(said(&dir, "new raft out --ci gradescope", 2).contains("there is no suite `t`"));
+    write_settings(&dir, "[suites.s]\nrpc-limit = 50\n[points.suites]\nt = 1");
+    assert!(
+        run_for_stderr(&dir, "new raft out --ci gradescope", 2).contains("there is no suite `t`")
+    );
 }
 
 #[test]
 fn a_starter_must_build_and_lose_points() {
-    let dir = course("good", "half", "[points.tests]\n's/one' = 0");
+    let dir = dir_with_course("good", "half", "[points.tests]\n's/one' = 0");
     assert!(
-        said(&dir, "class class", 119).contains("starter in skeleton/ passes all tests (s/two)")
+        run_for_stderr(&dir, "class class", 119)
+            .contains("starter in skeleton/ passes all tests (s/two)")
     );
     fs::write(dir.path("skeleton/src/lib.rs"), "fn").expect("written");
-    assert!(said(&dir, "class class", 119).contains("its starter in skeleton/ cannot be graded: "));
+    assert!(
+        run_for_stderr(&dir, "class class", 119)
+            .contains("its starter in skeleton/ cannot be graded: ")
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_proof_is_kept_until_the_course_changes_or_more_runs_are_asked_for() {
-    let dir = course("good", "bad", "");
-    let proves = |words: &str| said(&dir, &format!("class class {words}"), 0).contains("proving");
+    let dir = dir_with_course("good", "bad", "");
+    let proves =
+        |words: &str| run_for_stderr(&dir, &format!("class class {words}"), 0).contains("proving");
     assert!(proves("--count 2 --out first"));
     assert!(!proves("--count 2 --out second") && !proves("--count 1 --out fewer"));
     assert!(proves("--count 3 --out more"));
-    write_submission(&dir.path("solution"), "mine", &library("bad"));
-    said(&dir, "class class --count 2 --out changed", 119);
-    // A class that needs no new run needs no proof.
+    write_submission(&dir.path("solution"), "mine", &lib_source("bad"));
+    run_for_stderr(&dir, "class class --count 2 --out changed", 119);
+    // If a class needs no new runs, `grader` does not check the reference solution again.
     assert!(!proves("--count 2 --out first"));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
-    let dir = course("flaky", "bad", "");
+    let dir = dir_with_course("flaky", "bad", "");
     let passes = |seed: &u64| {
         let run = grader(&dir, &format!("run --reference --seed {seed}"));
         run.output().expect("ended").status.success()
     };
     let mut lucky = (1..100).filter(passes);
     let (seed, other) = (lucky.next().expect("a seed"), lucky.next().expect("a seed"));
-    let grade = |words: &str, code| said(&dir, &format!("class class {words}"), code);
+    let grade = |words: &str, code| run_for_stderr(&dir, &format!("class class {words}"), code);
     grade(&format!("--count 1 --seed {seed} --out trial"), 0);
     grade(&format!("--count 12 --seed {seed}"), 119);
     grade(&format!("--count 1 --seed {seed}"), 119);
     grade(&format!("--count 1 --seed {other} --test one"), 119);
-    settings(&dir, "[points.suites]\ns = 8");
+    write_settings(&dir, "[points.suites]\ns = 8");
     grade(&format!("--count 1 --seed {other}"), 119);
-    write_submission(&dir.path("solution"), "mine", &library("good"));
+    write_submission(&dir.path("solution"), "mine", &lib_source("good"));
     grade("--count 1", 0);
 }
 
@@ -115,12 +126,13 @@ fn a_flaky_reference_does_not_get_through_with_another_seed_count_or_points() {
 #[ignore = "slow"]
 fn a_course_without_a_reference_is_told_in_every_grading_if_it_changes_something() {
     let dir = dir_with_toolkit();
-    write_submission(&dir.path("class/ann"), "mine", &library("good"));
-    let unchanged = said(&dir, "class class --out plain", 0);
+    write_submission(&dir.path("class/ann"), "mine", &lib_source("good"));
+    let unchanged = run_for_stderr(&dir, "class class --out plain", 0);
     assert!(!unchanged.contains("reference") && !unchanged.contains("proving"), "{unchanged}");
     dir.write("grader.toml", "[limits]\nrpc-limit = 50\n");
     let is_told = |out: &str| {
-        said(&dir, &format!("class class --out {out}"), 0).contains("has no reference for s, so ")
+        run_for_stderr(&dir, &format!("class class --out {out}"), 0)
+            .contains("has no reference for s, so ")
     };
     assert_eq!([is_told("first"), is_told("second")], [true, true]);
 }

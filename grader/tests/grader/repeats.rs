@@ -1,4 +1,6 @@
-//! Where points are given, a failure counts when it repeats, and a stop counts against no limit.
+//! Tests of how `grader` repeats a failed run with the same seed before the failure costs points.
+//! Also tests that time during which `grader` is suspended does not count against the session's
+//! time limit.
 
 use std::fs;
 use std::process::Stdio;
@@ -6,9 +8,9 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{TestDir, files, program, read, read_json, read_valid};
+use crate::{TestDir, files, grader_path, read, read_json, read_validated_json};
 
-/// Lets the fixture run `script` before each run.
+/// Makes the fake harness execute the shell `script` before each run.
 fn before_each_run(dir: &TestDir, script: &str) {
     let variables = read(&dir.path("fake-harness.env"));
     dir.write(
@@ -19,7 +21,7 @@ fn before_each_run(dir: &TestDir, script: &str) {
 
 #[test]
 fn a_pass_costs_no_further_run_and_a_failing_test_one() {
-    // One more run records the timeline of a failure.
+    // If a test fails, `grader` makes one extra run to record the timeline of the failure.
     for (words, runs) in [
         ("first --gradescope results.json", 10),
         ("fails --gradescope results.json", 12),
@@ -43,13 +45,14 @@ fn a_killed_run_is_replaced_and_the_report_says_so_also_of_shards() {
         vec![whole],
         vec![format!("{run} --shard 1/1 --part one"), "merge one --json report.json".into()],
     ] {
-        let mut said = String::new();
+        let mut stdout = String::new();
         for words in calls {
             let done = dir.grader(&words).assert().success();
-            said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
+            stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
         }
-        assert!(said.contains("1 failure did not repeat with the same seed"), "{said}");
-        let test = &read_valid(&dir.path("report.json"), "report-1")["suites"][0]["tests"][0];
+        assert!(stdout.contains("1 failure did not repeat with the same seed"), "{stdout}");
+        let test =
+            &read_validated_json(&dir.path("report.json"), "report-1")["suites"][0]["tests"][0];
         assert_eq!([&test["runs"], &test["failed"], &test["disturbed_runs"]], [4, 0, 1]);
         fs::remove_dir(dir.path("fake-harness.killed")).expect("a run was killed");
     }
@@ -90,7 +93,7 @@ fn a_stop_of_the_grader_is_no_part_of_the_session_time() {
     let wait = ": > \"$FAKE_PIDS/$$\"; until [ -e \"$0.go\" ]; do sleep 0.05; done";
     before_each_run(&dir, wait);
     let words = "run --test first --count 2 --jobs 1 --session-time 15s --json report.json";
-    let mut command = dir.process_with_harness(program());
+    let mut command = dir.process_with_harness(grader_path());
     let mut grader = command.args(words.split(' ')).stdout(Stdio::null()).spawn().expect("started");
     dir.wait_for_runs(1);
     kill_process(Pid::from_child(&grader), Signal::STOP).expect("stopped");

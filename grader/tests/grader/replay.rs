@@ -1,4 +1,5 @@
-//! Any failure of a report can be had again, or it is said that it cannot.
+//! Tests of `grader replay`, which either reproduces a failure from a report or explains that the
+//! failure did not reproduce.
 
 use std::fs;
 
@@ -44,18 +45,18 @@ error: report.json has no failures of tests matching `steady`
 
 "#]]);
 
-    // The report may come from another machine, where the submission lay elsewhere.
+    // Simulate a report from another machine, on which the submission had a different path.
     let text = read(&dir.path("report.json"));
     let harness = dir.path("fake-harness");
     let elsewhere = text.replace(&format!("--harness {}", harness.display()), "-S /nowhere/ann");
     dir.write("elsewhere.json", &elsewhere);
-    dir.bare("replay elsewhere.json").assert().code(2).stderr_eq(str![[r#"
+    dir.plain_grader("replay elsewhere.json").assert().code(2).stderr_eq(str![[r#"
 warning: elsewhere.json is about /nowhere/ann, which is not on this machine; the package in the current folder is used
 error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files; go to the package's folder or name it with -S DIR; `grader new raft my-raft` makes one
 
 "#]]);
 
-    // The line that the report gives can be pasted into a shell.
+    // The replay command in the report works when it is pasted into a shell.
     let line = report["suites"][0]["tests"][0]["failures"][0]["replay"].as_str().expect("a line");
     let shell = std::process::Command::new("sh").args(["-c", line]).output().expect("a shell");
     assert_eq!(shell.status.code(), Some(100), "{line}: {shell:?}");
@@ -64,7 +65,7 @@ error: no submission in [..]: it has no Cargo.toml, no node.toml and no Go files
 #[test]
 fn a_demand_that_failed_is_not_among_what_held() {
     let dir = TestDir::new();
-    dir.fake("FAKE_DEMAND", "yes");
+    dir.set_harness_var("FAKE_DEMAND", "yes");
     dir.grader("replay --test broken/fails --seed 1").assert().code(100).stdout_eq(str![[r#"
 broken/fails, seed 1, simulated clock
 failed: check failed (few heartbeats): two leaders in term 3
@@ -86,12 +87,12 @@ fn a_program_is_not_started_because_a_report_names_it() {
     dir.report("run --suite broken --seed 1", 100);
     let started = || crate::files(&dir.path("pids")).len();
     let before = started();
-    dir.bare("replay report.json --sandbox off").assert().code(2).stderr_eq(str![[r#"
+    dir.plain_grader("replay report.json --sandbox off").assert().code(2).stderr_eq(str![[r#"
 error: report.json was made with the executable [..]/fake-harness, and a report alone cannot start a program; if you trust it, add --harness [..]/fake-harness
 
 "#]]);
     assert_eq!(started(), before);
-    let typed = dir.bare("replay report.json --sandbox off --harness fake-harness");
+    let typed = dir.plain_grader("replay report.json --sandbox off --harness fake-harness");
     typed.assert().success();
     assert!(started() > before);
 }
@@ -172,8 +173,8 @@ A pass of one seed proves little. To be sure:
 
 "#]]);
     dir.grader("replay --test TestFails --seed 1 --clock real").assert().code(100);
-    dir.bare("replay --seed 1").assert().code(2);
-    dir.bare("replay --scenario 'servers 3; until 1s'").assert().code(2);
+    dir.plain_grader("replay --seed 1").assert().code(2);
+    dir.plain_grader("replay --scenario 'servers 3; until 1s'").assert().code(2);
 }
 
 #[test]
@@ -185,12 +186,13 @@ fn a_line_says_whether_its_run_is_still_the_one_that_failed() {
     let (_, mark) = line.split_once(" --was ").expect("a mark");
     assert!(mark.starts_with("0007") && mark.ends_with(&format!(":{}/20", test["failed"])));
     let seed = test["failures"][0]["seeds"][0].as_str().expect("a seed");
-    // Without a history, as for a line that comes from CI.
+    // Delete the session history, to simulate a replay command that was copied from a CI log.
     fs::remove_dir_all(dir.path("history")).expect("removed");
     let ends = |test: &str, was: &str, code: i32| {
-        let said = dir.grader(&format!("replay --test {test} --seed {seed} --was {was}")).assert();
-        let said = String::from_utf8_lossy(&said.code(code).get_output().stdout).into_owned();
-        said.split_once("0000000000000007\n").expect("a hash").1.trim_end().replace('\n', " ")
+        let result =
+            dir.grader(&format!("replay --test {test} --seed {seed} --was {was}")).assert();
+        let stdout = String::from_utf8_lossy(&result.code(code).get_output().stdout).into_owned();
+        stdout.split_once("0000000000000007\n").expect("a hash").1.trim_end().replace('\n', " ")
     };
     let way = &mark[4..6];
     assert!(ends("broken/flaky", mark, 100).starts_with("This is the run that failed"));

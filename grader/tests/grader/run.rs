@@ -1,24 +1,26 @@
-//! The findings of a session, and the files that it leaves.
+//! Tests of the verdicts, the output and the files that `grader run` produces.
 
 use std::path::Path;
 
 use serde_json::Value;
 use snapbox::str;
 
-use crate::toolkit::{dir_with_suites, library, variables, write_submission};
-use crate::{TestDir, files, fixture, read, read_json};
+use crate::toolkit::{dir_with_suites, lib_source, toolkit_env, write_submission};
+use crate::{TestDir, files, fixture_path, read, read_json};
 
-/// Ids and verdicts of a report's tests.
+/// Returns the ID and the verdict of each test in `report`.
 fn verdicts(report: &Value) -> Vec<(String, String)> {
-    tests(report).map(|test| (text(&test["id"]), text(&test["verdict"]))).collect()
+    all_tests(report)
+        .map(|test| (expect_string(&test["id"]), expect_string(&test["verdict"])))
+        .collect()
 }
 
-fn tests(report: &Value) -> impl Iterator<Item = &Value> {
+fn all_tests(report: &Value) -> impl Iterator<Item = &Value> {
     let suites = report["suites"].as_array().expect("suites");
     suites.iter().flat_map(|suite| suite["tests"].as_array().expect("tests"))
 }
 
-fn text(value: &Value) -> String {
+fn expect_string(value: &Value) -> String {
     value.as_str().expect("a string").to_owned()
 }
 
@@ -48,13 +50,13 @@ fn a_test_that_always_fails_is_a_failure_and_one_that_sometimes_does_is_flaky() 
 #[test]
 fn a_test_that_only_hangs_is_given_up_and_that_is_said() {
     let dir = TestDir::new();
-    dir.fake("FAKE_HANGS", "yes");
+    dir.set_harness_var("FAKE_HANGS", "yes");
     let report = dir.report("run --suite steady,stuck --count 20 --seed 1 --jobs 1", 100);
-    let made: Vec<_> = tests(&report).map(|test| (&test["runs"], &test["planned"])).collect();
+    let made: Vec<_> = all_tests(&report).map(|test| (&test["runs"], &test["planned"])).collect();
     let (few, all) = (Value::from(3), Value::from(20));
     assert_eq!(made, [(&all, &all), (&all, &all), (&few, &all)]);
     assert_eq!(report["interrupted"], false);
-    assert_eq!(tests(&report).filter(|test| test["given_up"] == true).count(), 1);
+    assert_eq!(all_tests(&report).filter(|test| test["given_up"] == true).count(), 1);
     assert_eq!(report["notes"], Value::Array(Vec::new()));
 }
 
@@ -77,7 +79,7 @@ fn a_session_has_its_time_and_says_what_was_not_run() {
 #[test]
 fn exit_status_0_is_not_a_pass() {
     let report = TestDir::new().report("run --test broken/exits", 100);
-    let failure = &tests(&report).next().expect("a test")["failures"][0];
+    let failure = &all_tests(&report).next().expect("a test")["failures"][0];
     assert_eq!(failure["kind"], "exit");
 }
 
@@ -99,7 +101,7 @@ fn the_same_base_seed_means_the_same_runs() {
     let dir = TestDir::new();
     let seeds = |words: &str| {
         let report = dir.report(words, 120);
-        let test = tests(&report).find(|test| test["id"] == "broken/flaky").expect("the test");
+        let test = all_tests(&report).find(|test| test["id"] == "broken/flaky").expect("the test");
         test["failures"][0]["seeds"].clone()
     };
     let alone = seeds("run --test flaky --count 9 --seed 5 --jobs 1");
@@ -110,7 +112,8 @@ fn the_same_base_seed_means_the_same_runs() {
 #[test]
 fn fail_fast_ends_everything_at_the_first_failure() {
     let dir = TestDir::new();
-    // The other worker hangs, and so would the session.
+    // The run of the second worker hangs, so the session would hang too if `--failfast` did not
+    // stop that run.
     let words = "run --suite stuck,broken --test hangs|fails --count 1000 --jobs 2 --failfast";
     let report = dir.report(words, 100);
     assert_eq!(report["interrupted"], true);
@@ -140,10 +143,10 @@ fn logs_of_failing_runs_are_kept_where_the_report_says() {
     let dir = TestDir::new();
     let report = dir.report("run --test fails --count 3 --seed 1 --jobs 1 --logs logs", 100);
     assert_eq!(report["logs"].as_str(), dir.path("logs").to_str());
-    let failure = &tests(&report).next().expect("a test")["failures"][0];
-    let log = std::fs::read_to_string(text(&failure["log"])).expect("a log");
+    let failure = &all_tests(&report).next().expect("a test")["failures"][0];
+    let log = std::fs::read_to_string(expect_string(&failure["log"])).expect("a log");
     assert_eq!(log, "log of a failing run\n");
-    // One failure three times: the log of the run that it is told by is enough.
+    // All three runs fail in the same way, so only the log of the reported run is kept.
     assert_eq!(files(&dir.path("logs")).len(), 1);
 }
 
@@ -157,7 +160,7 @@ fn a_flag_wins_over_the_environment_and_that_over_the_file() {
         }
         command.args(flags.split_whitespace()).assert().success();
         let report = crate::read_json(&dir.path("report.json"));
-        tests(&report).next().expect("a test")["planned"].clone()
+        all_tests(&report).next().expect("a test")["planned"].clone()
     };
     assert_eq!(planned(None, ""), 1);
     dir.write("grader.toml", "count = 2\n");
@@ -175,7 +178,7 @@ fn the_report_names_the_limits_in_force() {
          = 100\n",
     );
     let report = dir.report("run --suite steady --byte-limit 5000", 0);
-    let limits: Vec<&Value> = tests(&report).map(|test| &test["limits"]).collect();
+    let limits: Vec<&Value> = all_tests(&report).map(|test| &test["limits"]).collect();
     assert_eq!(*limits[0], serde_json::json!({"time_s": 60.0, "rpcs": 100, "bytes": 5000}));
     assert_eq!(*limits[1], serde_json::json!({"time_s": 60.0, "bytes": 5000}));
     assert_eq!(report["suites"][0]["slow"], true);
@@ -183,29 +186,33 @@ fn the_report_names_the_limits_in_force() {
 
 #[test]
 fn a_run_over_a_limit_does_not_pass() {
-    // The fixture says "pass" after 20 RPCs, whatever it was allowed.
+    // The fake harness reports a pass with 20 RPCs, whatever the RPC limit is.
     TestDir::new().grader("run --suite steady --rpc-limit 10").assert().code(100);
 }
 
 #[test]
 fn an_iteration_over_its_suites_limit_does_not_pass() {
     let dir = TestDir::new();
-    // Each run of the fixture takes 1.5 s, so an iteration takes 3 s.
+    // Each run of the fake harness reports 1.5 s, so an iteration of the two tests takes 3 s.
     let over = |report: &Value| {
         let iterations = &report["iterations"][0];
-        (text(&iterations["name"]), iterations["limit_s"].as_f64(), iterations["over"].as_u64())
+        (
+            expect_string(&iterations["name"]),
+            iterations["limit_s"].as_f64(),
+            iterations["over"].as_u64(),
+        )
     };
-    let of = |limit, over| ("Fixtures 101 Raft".to_owned(), Some(limit), Some(over));
+    let expected = |limit, over| ("Fixtures 101 Raft".to_owned(), Some(limit), Some(over));
     let words = "run --suite steady --count 2";
-    assert_eq!(over(&dir.report(words, 0)), of(600.0, 0));
+    assert_eq!(over(&dir.report(words, 0)), expected(600.0, 0));
 
     let report = dir.report(&format!("{words} --suite-time-limit 2.9"), 100);
-    assert_eq!(over(&report), of(2.9, 2));
+    assert_eq!(over(&report), expected(2.9, 2));
     assert_eq!(report["totals"]["pass"], 2, "no test is to blame");
 
     dir.write("grader.toml", "suite-time-limit = 2\n");
-    assert_eq!(over(&dir.report(words, 100)), of(2.0, 2));
-    assert_eq!(over(&dir.report(&format!("{words} --suite-time-limit 3"), 0)), of(3.0, 0));
+    assert_eq!(over(&dir.report(words, 100)), expected(2.0, 2));
+    assert_eq!(over(&dir.report(&format!("{words} --suite-time-limit 3"), 0)), expected(3.0, 0));
     let in_environment = dir.grader(words).env("GRADER_SUITE_TIME_LIMIT", "3");
     in_environment.assert().success();
 }
@@ -280,19 +287,21 @@ fn bench_shows_each_figure_and_what_to_reach() {
     let dir = dir_with_suites("part1,part2,part3,part4,4a,4b");
     let catalogue = read(&dir.path("catalogue.json"));
     let renamed = dir.write("part2.json", &catalogue.replace("steady", "part2"));
-    // A Raft that can be changed where the measured class is.
+    // `grader bench` creates its example class by editing `vote.rs` and `commit.rs`, so the test
+    // toolkit needs a Raft with these files.
     let raft = dir.path("toolkit/raft");
-    write_submission(&raft, "raft", &library("good"));
+    write_submission(&raft, "raft", &lib_source("good"));
     let real = Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft/src");
     for file in ["vote.rs", "commit.rs"] {
         let text = std::fs::read_to_string(real.join(file)).expect("a file");
         std::fs::write(raft.join("src").join(file), text).expect("written");
     }
-    dir.fake("FAKE_CATALOGUE", &renamed);
+    dir.set_harness_var("FAKE_CATALOGUE", &renamed);
+    let bench = dir
+        .grader("bench --json figures.json")
+        .env("GRADER_MAPREDUCE", fixture_path("fake-mapreduce"));
     let bench =
-        dir.grader("bench --json figures.json").env("GRADER_MAPREDUCE", fixture("fake-mapreduce"));
-    let bench =
-        variables(&dir).into_iter().fold(bench, |bench, (name, value)| bench.env(name, value));
+        toolkit_env(&dir).into_iter().fold(bench, |bench, (name, value)| bench.env(name, value));
     bench.assert().success().stdout_eq(str![[r#"
 switch_sim_ns                    62    at most    100   reached       one context switch of a lab thread, simulated
 rpc_sim_ns                      700    at most   1000   reached       one serial RPC, simulated, encoding included

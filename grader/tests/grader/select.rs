@@ -1,4 +1,5 @@
-//! Which tests are run: by name, and those that failed last time; how much is shown of them.
+//! Tests of selecting tests by name and with `--rerun-failed`. Also covers the verbosity flags,
+//! `grader watch`, shell completions and man pages.
 
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -8,9 +9,9 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use snapbox::str;
 
-use crate::{TestDir, files, program};
+use crate::{TestDir, files, grader_path};
 
-fn ids(report: &Value) -> Vec<&str> {
+fn test_ids(report: &Value) -> Vec<&str> {
     let suites = report["suites"].as_array().expect("suites");
     let tests = suites.iter().flat_map(|suite| suite["tests"].as_array().expect("tests"));
     tests.map(|test| test["id"].as_str().expect("an id")).collect()
@@ -19,11 +20,11 @@ fn ids(report: &Value) -> Vec<&str> {
 #[test]
 fn by_name() {
     let dir = TestDir::new();
-    assert_eq!(ids(&dir.report("run steady", 0)), ["steady/first", "steady/second"]);
-    assert_eq!(ids(&dir.report("run FIRST steady/sec", 0)), ["steady/first", "steady/second"]);
-    assert_eq!(ids(&dir.report("run testflaky --seed 1 --count 8", 120)), ["broken/flaky"]);
+    assert_eq!(test_ids(&dir.report("run steady", 0)), ["steady/first", "steady/second"]);
+    assert_eq!(test_ids(&dir.report("run FIRST steady/sec", 0)), ["steady/first", "steady/second"]);
+    assert_eq!(test_ids(&dir.report("run testflaky --seed 1 --count 8", 120)), ["broken/flaky"]);
     dir.write("grader.toml", "suite = ['stuck']\n");
-    assert_eq!(ids(&dir.report("run steady", 0)).len(), 2, "what is typed wins over the file");
+    assert_eq!(test_ids(&dir.report("run steady", 0)).len(), 2, "what is typed wins over the file");
     dir.grader("run stedy").assert().code(4).stderr_eq(str![[r#"
 error: no suite or test has `stedy` in its name (did you mean `steady`?); `grader list` shows all
 
@@ -34,16 +35,18 @@ error: `stead*` is not a part of a name; for a regular expression, use --test, a
 "#]]);
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     let mut catalogue: Value = serde_json::from_str(&catalogue).expect("JSON");
-    // The submission does not implement the last one.
+    // Assign a contract to three suites. The submission does not implement the last contract,
+    // `raft-internals`.
     for (suite, contract) in [(0, "raft"), (1, "bank"), (3, "raft-internals")] {
         catalogue["suites"][suite]["needs"] = contract.into();
     }
     dir.write("catalogue.json", &catalogue.to_string());
     let of_lab = dir.report("run raft", 0);
-    assert_eq!(ids(&of_lab), ["steady/first", "steady/second"], "the suites of a lab");
-    // Whoever implements less of it has no smaller maximum.
+    assert_eq!(test_ids(&of_lab), ["steady/first", "steady/second"], "the suites of a lab");
+    // A graded run also includes the unimplemented suites of the lab, so that all students have the
+    // same maximum score.
     let words = "run raft --gradescope results.json";
-    assert_eq!(ids(&dir.report(words, 100)).len(), 3, "all suites of the lab");
+    assert_eq!(test_ids(&dir.report(words, 100)).len(), 3, "all suites of the lab");
 }
 
 #[test]
@@ -51,10 +54,10 @@ fn a_word_selects_among_the_tests_that_are_implemented() {
     let dir = TestDir::new();
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     dir.write("catalogue.json", &catalogue.replace("absent/never", "absent/never-first"));
-    assert_eq!(ids(&dir.report("run first", 0)), ["steady/first"]);
-    assert_eq!(ids(&dir.report("run never", 100)), ["absent/never-first"], "it has no other");
+    assert_eq!(test_ids(&dir.report("run first", 0)), ["steady/first"]);
+    assert_eq!(test_ids(&dir.report("run never", 100)), ["absent/never-first"], "it has no other");
     let for_points = dir.report("run first --gradescope results.json", 100);
-    assert_eq!(ids(&for_points).len(), 2, "everybody has the same maximum");
+    assert_eq!(test_ids(&for_points).len(), 2, "everybody has the same maximum");
     dir.grader("run steady absent --quiet").assert().code(100).stderr_eq(str![[r#"
 warning: named, but not in this package: 1 test
 
@@ -70,7 +73,7 @@ error: no session of [..]/fake-harness is kept in [..]/history; run its tests on
 "#]]);
     let first = dir.report("run steady broken --count 8 --seed 1", 100);
     let again = dir.report("run --rerun-failed", 100);
-    assert_eq!(ids(&again), ["broken/fails", "broken/flaky", "broken/exits"]);
+    assert_eq!(test_ids(&again), ["broken/fails", "broken/flaky", "broken/exits"]);
     let failed = |report: &Value| report["totals"]["failed_runs"].clone();
     assert_eq!((failed(&again), &again["seed"]), (failed(&first), &first["seed"]), "the same runs");
     dir.report("run steady", 0);
@@ -86,20 +89,20 @@ fn what_failed_is_run_again_as_it_was() {
     let dir = TestDir::new();
     dir.report("run steady --rpc-limit 5 --policy fifo --seed 1", 100);
     let again = dir.report("run --rerun-failed", 100);
-    assert_eq!(ids(&again), ["steady/first", "steady/second"]);
+    assert_eq!(test_ids(&again), ["steady/first", "steady/second"]);
     assert_eq!(again["policy"]["name"], "fifo");
-    // A test that has another name now is told of.
+    // If a test that failed last time has been renamed, `grader` reports the missing name.
     let catalogue = fs::read_to_string(dir.path("catalogue.json")).expect("a catalogue");
     dir.write("catalogue.json", &catalogue.replace("steady/first", "steady/initial"));
     let gone = "failed last time, and no test is called so any more: steady/first";
-    let told = |words: &str, code: i32| {
+    let stderr_of = |words: &str, code: i32| {
         let assert = dir.grader(words).assert().code(code);
         String::from_utf8(assert.get_output().stderr.clone()).expect("text")
     };
-    assert!(told("run --rerun-failed --progress none", 100).contains(gone));
+    assert!(stderr_of("run --rerun-failed --progress none", 100).contains(gone));
     let catalogue = catalogue.replace("steady/first", "a").replace("steady/second", "b");
     dir.write("catalogue.json", &catalogue);
-    assert!(told("run --rerun-failed", 4).contains("run without --rerun-failed"));
+    assert!(stderr_of("run --rerun-failed", 4).contains("run without --rerun-failed"));
 }
 
 #[test]
@@ -121,14 +124,15 @@ fn again_after_each_change() {
     let dir = TestDir::new();
     dir.write("grader.toml", "count = 1\n");
     let mut watch = dir
-        .process_with_harness(program())
+        .process_with_harness(grader_path())
         .args(["watch", "steady"])
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
         .expect("started");
-    let mut said = BufReader::new(watch.stderr.take().expect("piped")).lines();
-    let mut wait = || said.find(|line| line.as_ref().expect("text").starts_with("waiting for"));
+    let mut stderr_lines = BufReader::new(watch.stderr.take().expect("piped")).lines();
+    let mut wait =
+        || stderr_lines.find(|line| line.as_ref().expect("text").starts_with("waiting for"));
     assert!(wait().is_some());
     assert_eq!(files(&dir.path("pids")).len(), 2);
     dir.write("grader.toml", "count = 3\n");
@@ -146,14 +150,14 @@ fn no_change_can_mend_a_name_that_no_test_has() {
 #[test]
 fn at_home_in_a_shell() {
     let dir = TestDir::new();
-    let script = dir.bare("completions bash").assert().success();
+    let script = dir.plain_grader("completions bash").assert().success();
     let script = String::from_utf8_lossy(&script.get_output().stdout).into_owned();
     assert!(script.contains("complete -F _grader"), "{script}");
-    dir.bare("man pages").assert().success().stdout_eq("");
+    dir.plain_grader("man pages").assert().success().stdout_eq("");
     let page = fs::read_to_string(dir.path("pages/grader-run.1")).expect("a page");
     assert!(page.contains("rerun"), "{page}");
     dir.write("file", "");
-    dir.bare("man file/pages").assert().code(110).stderr_eq(str![[r#"
+    dir.plain_grader("man file/pages").assert().code(110).stderr_eq(str![[r#"
 error: cannot write manual pages to file/pages: Not a directory (os error 20)
 
 "#]]);

@@ -1,4 +1,5 @@
-//! `grader setup`: the files for other machines are added and renewed, and nobody's work is lost.
+//! Tests of `grader setup`, which adds or updates the files for CI, dev containers and autograders.
+//! It must not overwrite a user's changes.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -6,18 +7,19 @@ use std::path::Path;
 
 use snapbox::str;
 
-use crate::toolkit::{dir_with_toolkit, variables};
+use crate::toolkit::{dir_with_toolkit, toolkit_env};
 use crate::{TestDir, read};
 
-/// What `grader WORDS` prints when it ends with `code`, without the notes.
-fn said(dir: &TestDir, words: &str, code: i32) -> String {
-    let done = dir.bare(words).assert().code(code);
-    let all = [&done.get_output().stdout[..], &done.get_output().stderr].concat();
-    let all = String::from_utf8(all).expect("a text");
-    all.split_inclusive('\n').filter(|line| !line.starts_with("note: ")).collect()
+/// Runs `grader ARGS`, and asserts that it exits with `code`. Returns its standard output and
+/// standard error, without the `note:` lines.
+fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
+    let result = dir.plain_grader(args).assert().code(code);
+    let bytes = [&result.get_output().stdout[..], &result.get_output().stderr].concat();
+    let text = String::from_utf8(bytes).expect("a text");
+    text.split_inclusive('\n').filter(|line| !line.starts_with("note: ")).collect()
 }
 
-fn edit(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
+fn replace_in_file(dir: &TestDir, file: &str, old: &str, new: &str) -> String {
     let text = read(&dir.path(file));
     assert!(text.contains(old), "{text}");
     dir.write(file, &text.replace(old, new));
@@ -30,14 +32,15 @@ fn a_package_gets_the_files_that_a_new_one_has() {
     let kinds = ["raft", "kv", "all", "bank", "kv --language go", "raft --language java"];
     let dir = TestDir::new();
     for kind in kinds {
-        said(&dir, &format!("new {kind} lab --ci gitlab"), 0);
-        // The record has the checksum of each file.
+        run_for_output(&dir, &format!("new {kind} lab --ci gitlab"), 0);
+        // `written.toml` contains the checksum of each generated file, so comparing it compares all
+        // files.
         let record = read(&dir.path("lab/.devcontainer/written.toml"));
         for folder in ["lab/.devcontainer", "lab/ci"] {
             fs::remove_dir_all(dir.path(folder)).expect("removed");
         }
         fs::remove_file(dir.path("lab/.gitlab-ci.yml")).expect("removed");
-        said(&dir, "setup lab --ci gitlab", 0);
+        run_for_output(&dir, "setup lab --ci gitlab", 0);
         assert_eq!(read(&dir.path("lab/.devcontainer/written.toml")), record, "{kind}");
         assert!(dir.path("lab/ci/grader.tar.gz").is_file());
         fs::remove_dir_all(dir.path("lab")).expect("removed");
@@ -48,17 +51,18 @@ fn a_package_gets_the_files_that_a_new_one_has() {
 #[ignore = "slow"]
 fn only_what_nobody_has_changed_is_replaced() {
     let dir = TestDir::new();
-    said(&dir, "new raft lab --ci github,classroom50", 0);
-    assert_eq!(said(&dir, "setup lab", 0), "all files are up to date\n");
-    let workflow = edit(&dir, "lab/.github/workflows/grade.yml", "--count 20", "--count 50");
-    let image = edit(&dir, "lab/.devcontainer/Dockerfile", " less ", " less vim ");
+    run_for_output(&dir, "new raft lab --ci github,classroom50", 0);
+    assert_eq!(run_for_output(&dir, "setup lab", 0), "all files are up to date\n");
+    let workflow =
+        replace_in_file(&dir, "lab/.github/workflows/grade.yml", "--count 20", "--count 50");
+    let image = replace_in_file(&dir, "lab/.devcontainer/Dockerfile", " less ", " less vim ");
     dir.write("lab/.gitlab-ci.yml", "mine: {}\n");
-    // As git checks them out on Windows.
+    // Convert these files to CRLF line endings, as git does on Windows.
     for file in ["lab/classroom50/grader.toml", "lab/.devcontainer/written.toml"] {
-        edit(&dir, file, "\n", "\r\n");
+        replace_in_file(&dir, file, "\n", "\r\n");
     }
     snapbox::assert_data_eq!(
-        said(&dir, "setup lab --lab kv --ci gitlab", 0),
+        run_for_output(&dir, "setup lab --lab kv --ci gitlab", 0),
         str![[r#"
 renewed  .devcontainer/devcontainer.json
 kept     .devcontainer/Dockerfile with your changes
@@ -73,12 +77,13 @@ renewed  classroom50/grader.toml
     assert_eq!(read(&dir.path("lab/.gitlab-ci.yml")), "mine: {}\n");
     assert!(read(&dir.path("lab/.gitlab-ci.yml.new")).contains(",snapshots,kv --count"));
 
-    // The lab is remembered, and a merge that was begun in the new file is work, too.
-    let begun = edit(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
-    let told = said(&dir, "setup lab", 0);
-    assert!(told.contains("-ci.yml.new\n") && !told.contains("renewed"), "{told}");
-    let told = said(&dir, "setup lab --lab raft", 0);
-    assert!(told.contains("grade.yml.new\n") && told.contains("-ci.yml.new.new\n"), "{told}");
+    // `grader setup` remembers the `--lab` option. It also preserves a `.new` file that the user
+    // has started to edit.
+    let begun = replace_in_file(&dir, "lab/.gitlab-ci.yml.new", "1 hour", "2 hours");
+    let output = run_for_output(&dir, "setup lab", 0);
+    assert!(output.contains("-ci.yml.new\n") && !output.contains("renewed"), "{output}");
+    let output = run_for_output(&dir, "setup lab --lab raft", 0);
+    assert!(output.contains("grade.yml.new\n") && output.contains("-ci.yml.new.new\n"), "{output}");
     assert_eq!(read(&dir.path("lab/.gitlab-ci.yml.new")), begun);
 }
 
@@ -86,17 +91,17 @@ renewed  classroom50/grader.toml
 #[ignore = "slow"]
 fn the_folder_of_a_renamed_workflow_is_renewed() {
     let dir = TestDir::new();
-    said(&dir, "new raft lab --ci gitlab", 0);
+    run_for_output(&dir, "new raft lab --ci gitlab", 0);
     fs::rename(dir.path("lab/.gitlab-ci.yml"), dir.path("lab/lab3.yml")).expect("renamed");
     fs::remove_file(dir.path("lab/ci/install-grader.sh")).expect("removed");
-    assert_eq!(said(&dir, "setup lab", 0), "added    ci/install-grader.sh\n");
+    assert_eq!(run_for_output(&dir, "setup lab", 0), "added    ci/install-grader.sh\n");
 }
 
 #[test]
 fn a_workflow_runs_the_suites_that_the_course_grades() {
     let dir = TestDir::new();
     dir.write("grader.toml", "suite = ['part2', 'part1']");
-    said(&dir, "new raft lab --ci gitlab", 0);
+    run_for_output(&dir, "new raft lab --ci gitlab", 0);
     assert!(read(&dir.path("lab/.gitlab-ci.yml")).contains(" --suite part1,part2 --count"));
 }
 
@@ -104,21 +109,24 @@ fn a_workflow_runs_the_suites_that_the_course_grades() {
 #[ignore = "slow"]
 fn an_autograder_gets_the_courses_starter() {
     let dir = TestDir::new();
-    said(&dir, "new raft lab --language python", 0);
+    run_for_output(&dir, "new raft lab --language python", 0);
     dir.write("lab/util.py", "SEVEN = 7");
     dir.write("course.toml", "starter = 'lab'");
-    said(&dir, "setup lab --ci classroom50 --config course.toml", 0);
+    run_for_output(&dir, "setup lab --ci classroom50 --config course.toml", 0);
     assert_eq!(read(&dir.path("lab/classroom50/starter/util.py")), "SEVEN = 7");
     assert!(read(&dir.path("lab/classroom50/grader.toml")).contains("starter = \"starter\""));
-    assert_eq!(said(&dir, "setup lab --config course.toml", 0), "all files are up to date\n");
+    assert_eq!(
+        run_for_output(&dir, "setup lab --config course.toml", 0),
+        "all files are up to date\n"
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
     let dir = dir_with_toolkit();
-    said(&dir, "new raft lab", 0);
-    let setup = |words: &str| dir.bare(words).envs(variables(&dir));
+    run_for_output(&dir, "new raft lab", 0);
+    let setup = |words: &str| dir.plain_grader(words).envs(toolkit_env(&dir));
     let settings = || read(&dir.path("lab/classroom50/grader.toml"));
     dir.write("lab/grader.toml", "count = 7");
     setup("setup --ci classroom50").current_dir(dir.path("lab")).assert().success();
@@ -126,7 +134,7 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
 
     dir.write("course.toml", "suite = ['s']\nhidden = ['^s/']\n[points.suites]\ns = 40");
     setup("setup lab --config course.toml").assert().success();
-    assert!(["s = 40", "^s/"].iter().all(|it| settings().contains(it)), "{}", settings());
+    assert!(["s = 40", "^s/"].iter().all(|text| settings().contains(text)), "{}", settings());
     setup("setup").current_dir(dir.path("lab")).assert().code(2);
     dir.write("course.toml", "suite = ['s']\n[profile.exam.points.suites]\ns = 50");
     setup("setup lab --config course.toml --profile exam").assert().success();
@@ -140,9 +148,9 @@ fn an_autograder_gets_the_courses_points_and_not_a_students_settings() {
 #[ignore = "slow"]
 fn nothing_is_written_through_a_link() {
     let dir = TestDir::new();
-    said(&dir, "new raft lab", 0);
+    run_for_output(&dir, "new raft lab", 0);
     symlink(dir.write("shared.yml", "ours"), dir.path("lab/.gitlab-ci.yml")).expect("linked");
-    assert!(said(&dir, "setup lab --ci gitlab", 0).contains(".gitlab-ci.yml.new"));
+    assert!(run_for_output(&dir, "setup lab --ci gitlab", 0).contains(".gitlab-ci.yml.new"));
     assert_eq!(read(&dir.path("shared.yml")), "ours");
 }
 
@@ -150,7 +158,7 @@ fn nothing_is_written_through_a_link() {
 #[ignore = "slow"]
 fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
     let dir = TestDir::new();
-    said(&dir, "new raft lab --language python", 0);
+    run_for_output(&dir, "new raft lab --language python", 0);
     fs::remove_dir_all(dir.path("lab/.devcontainer")).expect("removed");
     let templates = [
         ("devcontainer/Dockerfile", "FROM rust:{{ rust_version }}\nRUN get {{ packages }}\n"),
@@ -171,7 +179,7 @@ fn files_without_a_record_are_known_by_the_templates_in_their_archive() {
                 python3 -m zipfile -c lab/autograder.zip setup.sh toolkit.tar.gz";
     assert!(dir.process(Path::new("sh")).args(["-c", pack]).status().expect("a shell").success());
     snapbox::assert_data_eq!(
-        said(&dir, "setup lab", 0),
+        run_for_output(&dir, "setup lab", 0),
         str![[r#"
 kept     .devcontainer/devcontainer.json, which is yours; the new one is .devcontainer/devcontainer.json.new
 renewed  .devcontainer/Dockerfile
@@ -191,14 +199,17 @@ fn a_course_in_go_gets_them_too() {
     let dir = TestDir::new();
     dir.write("course/src/go.mod", "module lab");
     dir.write("course/src/raft/raft_test.go", "package raft");
-    said(&dir, "setup course --ci github", 0);
+    run_for_output(&dir, "setup course --ci github", 0);
     let read = |file: &str| read(&dir.path("course").join(file));
     assert!(read(".github/workflows/grade.yml").contains("grader run --count 5\n"));
     assert!(read(".devcontainer/install.sh").contains(" go install)\n"));
     assert!(read(".devcontainer/README.md").contains("seccomp=unconfined"));
     assert!(read(".devcontainer/README.md").contains("/opt/toolkit/docs/student-go.md"));
     assert!(read(".devcontainer/devcontainer.json").contains("seccomp=unconfined"));
-    assert!(said(&dir, "setup course --ci gradescope", 2).contains("needs the course's tests"));
+    assert!(
+        run_for_output(&dir, "setup course --ci gradescope", 2)
+            .contains("needs the course's tests")
+    );
 }
 
 #[test]
@@ -210,21 +221,21 @@ fn what_cannot_be_right_is_refused_and_changes_nothing() {
     };
     let sum = "ab".repeat(32);
     download("https://127.0.0.1/any.tar.gz", &format!("sha256:{sum}"));
-    said(&dir, "new raft lab --config course.toml", 0);
+    run_for_output(&dir, "new raft lab --config course.toml", 0);
     let before = read(&dir.path("lab/.devcontainer/install.sh"));
     assert!(before.contains(&format!("any.tar.gz {sum} ")), "{before}");
 
-    let mut all = said(&dir, "setup lab", 2);
+    let mut all = run_for_output(&dir, "setup lab", 2);
     let old = "https://127.0.0.1/grader-0.9.0-aarch64-linux.tar.gz";
     for (url, sum) in [(old, &*sum), ("/home/me/a", &sum), ("https://127.0.0.1", "ab")] {
         download(url, sum);
-        all += &said(&dir, "setup lab --config course.toml", 2);
+        all += &run_for_output(&dir, "setup lab --config course.toml", 2);
     }
-    all += &said(&dir, "setup nowhere", 2);
-    all += &said(&dir, "setup pids", 2);
+    all += &run_for_output(&dir, "setup nowhere", 2);
+    all += &run_for_output(&dir, "setup pids", 2);
     dir.write("lab/src/lib.rs", "// .raft::<Server>()");
     dir.write("none.toml", "");
-    all += &said(&dir, "setup lab --config none.toml", 2);
+    all += &run_for_output(&dir, "setup lab --config none.toml", 2);
     snapbox::assert_data_eq!(
         all,
         str![[r#"

@@ -1,4 +1,4 @@
-//! A session on several machines: shards and their merge.
+//! Tests of splitting a session into shards for several machines, and of merging the results.
 
 use serde_json::Value;
 use snapbox::str;
@@ -6,7 +6,8 @@ use testkit::exit::{PASSED, SETUP, TESTS_FAILED, USAGE};
 
 use crate::{TestDir, files, read, read_json};
 
-/// A report without the times that a machine took.
+/// Returns `report` without the timestamps, wall-clock times and log paths, which differ between
+/// sessions.
 pub(crate) fn without_times(mut report: Value) -> Value {
     for key in ["started", "logs"] {
         report[key].take();
@@ -31,13 +32,14 @@ fn shards_give_together_what_one_machine_gives() {
     let whole = dir.report("run steady broken --count 7 --seed 5", TESTS_FAILED);
     for shard in ["1/3", "2/3", "3/3"] {
         let words = format!("run steady broken --count 7 --seed 5 --shard {shard}");
-        // It has made its runs; what they say is for whoever merges them.
+        // A shard that completes its runs exits with 0, even if tests fail. The merge decides the
+        // verdict.
         dir.grader(&words).assert().code(PASSED);
     }
     let parts = "part-2-of-3.jsonl part-1-of-3.jsonl part-3-of-3.jsonl";
     let merged = dir.report(&format!("merge {parts}"), TESTS_FAILED);
     assert_eq!(without_times(merged), without_times(whole));
-    // A platform gets points for all of it.
+    // The merge can also write one Gradescope score for the runs of all shards.
     let words = format!("merge {parts} --gradescope results.json");
     dir.grader(&words).assert().code(TESTS_FAILED);
     assert!(dir.path("results.json").is_file());
@@ -65,9 +67,12 @@ fn a_part_that_lacks_a_run_is_damaged_and_an_empty_one_was_never_begun() {
     let mut lines: Vec<&str> = part.lines().collect();
     lines.remove(2);
     dir.write("lacks.jsonl", &(lines.join("\n") + "\n"));
-    let said = dir.grader("merge lacks.jsonl part-2-of-2.jsonl").assert().code(SETUP);
-    let said = String::from_utf8_lossy(&said.get_output().stderr).into_owned();
-    assert!(said.contains("lacks.jsonl is damaged: it has 1 of the 2 runs of `steady/"), "{said}");
+    let result = dir.grader("merge lacks.jsonl part-2-of-2.jsonl").assert().code(SETUP);
+    let stderr = String::from_utf8_lossy(&result.get_output().stderr).into_owned();
+    assert!(
+        stderr.contains("lacks.jsonl is damaged: it has 1 of the 2 runs of `steady/"),
+        "{stderr}"
+    );
 
     dir.write("empty.jsonl", "");
     dir.grader("merge empty.jsonl part-2-of-2.jsonl").assert().code(SETUP).stderr_eq(str![[r#"
@@ -76,15 +81,16 @@ error: some runs are missing; make them with --shard 1/2, or accept that with --
 
 "#]]);
 
-    // Hours of another session are not lost because somebody starts a new one.
+    // A shard with a different seed must not overwrite the part file of another session, which may
+    // contain hours of work.
     let other = dir.grader("run steady --count 4 --seed 6 --shard 1/2").assert().code(USAGE);
-    let said = String::from_utf8_lossy(&other.get_output().stderr).into_owned();
-    assert!(said.contains("part-1-of-2.jsonl has other runs than these"), "{said}");
+    let stderr = String::from_utf8_lossy(&other.get_output().stderr).into_owned();
+    assert!(stderr.contains("part-1-of-2.jsonl has other runs than these"), "{stderr}");
     let again = dir.grader("run steady --count 4 --seed 5 --shard 1/2").assert().success();
-    let said = String::from_utf8_lossy(&again.get_output().stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&again.get_output().stderr).into_owned();
     assert!(
-        said.contains("are in part-1-of-2.jsonl already") || said.contains("already"),
-        "{said}"
+        stderr.contains("are in part-1-of-2.jsonl already") || stderr.contains("already"),
+        "{stderr}"
     );
     assert_eq!(read(&dir.path("part-1-of-2.jsonl")), part);
 }
@@ -99,56 +105,57 @@ fn all_can_be_built_before_the_first_shard() {
 #[test]
 fn what_cannot_be_a_shard_is_refused() {
     let dir = TestDir::new();
-    let told = |words: &str| {
-        let said = dir.grader(words).assert().code(USAGE).get_output().stderr.clone();
-        String::from_utf8(said).expect("a text")
+    let usage_error = |words: &str| {
+        let stderr = dir.grader(words).assert().code(USAGE).get_output().stderr.clone();
+        String::from_utf8(stderr).expect("a text")
     };
-    assert!(told("run steady --shard 1/2").contains("--shard needs --seed"));
-    assert!(told("run steady --seed 1 --shard 3/2").contains("such as 2/8"));
+    assert!(usage_error("run steady --shard 1/2").contains("--shard needs --seed"));
+    assert!(usage_error("run steady --seed 1 --shard 3/2").contains("such as 2/8"));
     let words = "run steady --seed 1 --shard 1/2 --gradescope results.json";
-    assert!(told(words).contains("grader merge"));
+    assert!(usage_error(words).contains("grader merge"));
     assert!(!dir.path("results.json").exists(), "a mistake on the command line is no result");
     assert!(files(&dir.path("")).iter().all(|file| !file.starts_with("part-")));
 }
 
-/// The findings in `file`, without the times that a machine took.
-fn found(dir: &TestDir, file: &str) -> Value {
-    let mut found = read_json(&dir.path(file));
+/// Reads the exploration report in `file`, without the timestamp and the wall-clock times.
+fn read_findings(dir: &TestDir, file: &str) -> Value {
+    let mut findings = read_json(&dir.path(file));
     for key in ["started", "wall_s"] {
-        found[key].take();
+        findings[key].take();
     }
-    for violation in found["violations"].as_array_mut().expect("violations") {
+    for violation in findings["violations"].as_array_mut().expect("violations") {
         violation["shrink_s"].take();
     }
-    found
+    findings
 }
 
 #[test]
 fn explored_shards_find_together_what_one_machine_finds() {
     let dir = TestDir::new();
-    dir.fake("FAKE_EXPLORE", "rare");
+    dir.set_harness_var("FAKE_EXPLORE", "rare");
     let explore = |words: &str| {
         let words = format!("explore --runs 40 --keep-going --shrink-runs 20 -j 1 {words}");
         dir.grader(&words).assert()
     };
     explore("--seed 7 --json whole.json").code(TESTS_FAILED);
-    // It has made its runs, and leaves it to others to judge them, and to shrink what failed.
+    // A shard that completes its runs exits with 0. The merge decides the verdict and shrinks the
+    // failing scenarios.
     explore("--seed 7 --shard 3/3").code(PASSED);
     explore("--seed 7 --shard 1/3").code(PASSED);
     let part = read_json(&dir.path("found-1-of-3.json"));
     assert_eq!((&part["runs"], &part["violations"][0]["shrunk"]), (&14.into(), &Value::Null));
 
-    // The second shard is missing, so it is made now.
+    // The second shard is missing, so the merge executes the runs of that shard itself.
     let merged = explore("--merge found-3-of-3.json found-1-of-3.json --json merged.json");
-    let said = merged.code(TESTS_FAILED).get_output().stdout.clone();
-    let said = String::from_utf8(said).expect("a text");
+    let stdout = merged.code(TESTS_FAILED).get_output().stdout.clone();
+    let stdout = String::from_utf8(stdout).expect("a text");
     assert!(
-        said.starts_with("fake: exploring for 13 runs") && said.contains("shard 2/3"),
-        "{said}"
+        stdout.starts_with("fake: exploring for 13 runs") && stdout.contains("shard 2/3"),
+        "{stdout}"
     );
-    let whole = found(&dir, "whole.json");
+    let whole = read_findings(&dir, "whole.json");
     assert!(whole["violations"][0]["runs"].as_u64() < Some(30), "{whole}");
-    assert_eq!(found(&dir, "merged.json"), whole);
+    assert_eq!(read_findings(&dir, "merged.json"), whole);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Ctrl-C, SIGTERM, closed pipes: a clean end, a report, and nobody left behind.
+//! Tests of how `grader` handles Ctrl-C, `SIGTERM` and closed pipes. It must exit cleanly, write
+//! its reports, and leave no process running.
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -6,18 +7,18 @@ use std::process::{Child, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 
-use crate::{TestDir, files, program, read, read_json};
+use crate::{TestDir, files, grader_path, read, read_json};
 
-/// A session that would take for ever: some runs end, others hang.
-fn start(dir: &TestDir) -> Child {
+/// Spawns a session that practically never finishes. Some of its runs pass, and others hang.
+fn spawn_endless_session(dir: &TestDir) -> Child {
     let files = ["--html", "report.html", "--junit", "junit.xml"];
     let run = ["run", "--suite", "steady,stuck", "--count", "1000000000"];
-    started(dir, &[&run[..], &files].concat())
+    spawn_grader(dir, &[&run[..], &files].concat())
 }
 
-fn started(dir: &TestDir, words: &[&str]) -> Child {
-    dir.process_with_harness(program())
-        .args(words)
+fn spawn_grader(dir: &TestDir, args: &[&str]) -> Child {
+    dir.process_with_harness(grader_path())
+        .args(args)
         .args(["--jobs", "2", "--json", "report.json"])
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -25,30 +26,32 @@ fn started(dir: &TestDir, words: &[&str]) -> Child {
         .expect("started")
 }
 
-/// Waits until some runs have ended: only two can be under way.
-fn wait_for_runs(dir: &TestDir) {
+/// Waits until at least two runs have finished. At most two runs are active at a time, so this is
+/// true once four have started.
+fn wait_for_finished_runs(dir: &TestDir) {
     dir.wait_for_runs(4);
 }
 
-fn assert_nobody_is_left(pids: &Path) {
+fn assert_no_process_left(pids: &Path) {
     for pid in files(pids) {
         let pid = Pid::from_raw(pid.parse().expect("a process id")).expect("not 0");
         assert!(test_kill_process(pid).is_err(), "{pid:?} still runs");
     }
 }
 
-/// Ends a session by `signal`, which `first` may have sent to others before.
-fn ends_cleanly(signal: Signal, code: i32, first: impl FnOnce(&TestDir)) {
+/// Sends `signal` to a running session, and asserts that it exits cleanly with `code`. The callback
+/// `before_signal` runs first, and may signal other processes.
+fn assert_clean_exit(signal: Signal, code: i32, before_signal: impl FnOnce(&TestDir)) {
     let dir = TestDir::new();
-    let mut grader = start(&dir);
-    wait_for_runs(&dir);
-    first(&dir);
+    let mut grader = spawn_endless_session(&dir);
+    wait_for_finished_runs(&dir);
+    before_signal(&dir);
     kill_process(Pid::from_child(&grader), signal).expect("sent");
     let mut text = String::new();
     grader.stdout.take().expect("piped").read_to_string(&mut text).expect("text");
     assert_eq!(grader.wait().expect("ended").code(), Some(code));
     assert!(text.starts_with("fake: 3 tests, 1 000 000 000 runs each"), "{text}");
-    assert_nobody_is_left(&dir.path("pids"));
+    assert_no_process_left(&dir.path("pids"));
 
     let report = read_json(&dir.path("report.json"));
     assert_eq!(report["interrupted"], true);
@@ -61,15 +64,15 @@ fn ends_cleanly(signal: Signal, code: i32, first: impl FnOnce(&TestDir)) {
 
 #[test]
 fn ctrl_c() {
-    ends_cleanly(Signal::INT, 130, |_| ());
+    assert_clean_exit(Signal::INT, 130, |_| ());
 }
 
 #[test]
 fn a_shard_that_was_stopped_is_to_be_made_again() {
     let dir = TestDir::new();
     let words = "run steady,stuck --count 1000000000 --seed 5 --shard 1/1";
-    let mut grader = started(&dir, &words.split(' ').collect::<Vec<&str>>());
-    wait_for_runs(&dir);
+    let mut grader = spawn_grader(&dir, &words.split(' ').collect::<Vec<&str>>());
+    wait_for_finished_runs(&dir);
     kill_process(Pid::from_child(&grader), Signal::TERM).expect("sent");
     assert_eq!(grader.wait().expect("ended").code(), Some(143));
     dir.grader("merge part-1-of-1.jsonl").assert().code(96).stderr_eq(
@@ -82,14 +85,14 @@ fn a_shard_that_was_stopped_is_to_be_made_again() {
 #[test]
 fn ctrl_c_during_an_exploration() {
     let dir = TestDir::new();
-    let mut grader = started(&dir, &["explore", "--runs", "1000000000", "--seed", "7"]);
-    wait_for_runs(&dir);
+    let mut grader = spawn_grader(&dir, &["explore", "--runs", "1000000000", "--seed", "7"]);
+    wait_for_finished_runs(&dir);
     kill_process(Pid::from_child(&grader), Signal::INT).expect("sent");
     let mut text = String::new();
     grader.stdout.take().expect("piped").read_to_string(&mut text).expect("text");
     assert_eq!(grader.wait().expect("ended").code(), Some(130));
     assert!(text.ends_with("; 1 property was not observed (interrupted), seed 7\n"), "{text}");
-    assert_nobody_is_left(&dir.path("pids"));
+    assert_no_process_left(&dir.path("pids"));
 
     let found = read_json(&dir.path("report.json"));
     assert_eq!((&found["interrupted"], &found["outcome"]), (&true.into(), &"undetermined".into()));
@@ -98,15 +101,15 @@ fn ctrl_c_during_an_exploration() {
 
 #[test]
 fn sigterm() {
-    ends_cleanly(Signal::TERM, 143, |_| ());
+    assert_clean_exit(Signal::TERM, 143, |_| ());
 }
 
 #[test]
 fn a_container_that_is_stopped_fails_no_run() {
-    ends_cleanly(Signal::TERM, 143, |dir| {
+    assert_clean_exit(Signal::TERM, 143, |dir| {
         for pid in files(&dir.path("pids")) {
             let pid = Pid::from_raw(pid.parse().expect("a process id")).expect("not 0");
-            // Most have ended.
+            // Ignore errors, because most of these processes have already exited.
             let _ = kill_process(pid, Signal::TERM);
         }
     });
@@ -117,11 +120,11 @@ fn a_container_that_is_stopped_fails_no_run() {
 fn a_list_that_nobody_reads_to_its_end() {
     let dir = TestDir::new();
     let catalogue = read(&dir.path("catalogue.json"));
-    // More than a pipe holds.
+    // Make the test list larger than the buffer of a pipe.
     let long = dir.write("long.json", &catalogue.replace("always passes", &"x".repeat(100_000)));
-    dir.fake("FAKE_CATALOGUE", long);
+    dir.set_harness_var("FAKE_CATALOGUE", long);
     let mut grader = dir
-        .process_with_harness(program())
+        .process_with_harness(grader_path())
         .args(["list"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -135,60 +138,63 @@ fn a_list_that_nobody_reads_to_its_end() {
     assert_eq!(String::from_utf8_lossy(&ended.stderr), "");
 }
 
-/// The results and the report that a platform would find at this moment: valid at any time, or not
-/// there.
-fn found(dir: &TestDir) -> Option<(serde_json::Value, serde_json::Value)> {
+/// Reads the current `results.json` and `report.json`, or returns `None` if one of them is missing.
+/// Both files must be valid JSON whenever they exist.
+fn read_current_reports(dir: &TestDir) -> Option<(serde_json::Value, serde_json::Value)> {
     let read = |file: &str| std::fs::read(dir.path(file)).ok();
     let (results, report) = (read("results.json")?, read("report.json")?);
     let json = |bytes: &[u8]| serde_json::from_slice(bytes).expect("whole at any time");
     Some((json(&results), json(&report)))
 }
 
-/// The results and the report that a session leaves which is killed once it is known that a test
-/// passes. Another one hangs.
-fn left_by_a_killed_session(dir: &TestDir, count: &str) -> (serde_json::Value, serde_json::Value) {
+/// Starts a session with one passing and one hanging test, and kills it once the report shows the
+/// pass. Returns the Gradescope results and the JSON report that remain.
+fn reports_after_sigkill(dir: &TestDir, count: &str) -> (serde_json::Value, serde_json::Value) {
     let files = ["--gradescope", "results.json", "--junit", "junit.xml", "--html", "page.html"];
     let run = ["run", "--suite", "steady,stuck", "--test", "first|hangs", "--count", count];
-    let mut grader = started(dir, &[&run[..], &files].concat());
-    let is_known = |report: &serde_json::Value| report["totals"]["pass"] == 1;
-    while !found(dir).is_some_and(|(_, report)| is_known(&report)) {
+    let mut grader = spawn_grader(dir, &[&run[..], &files].concat());
+    let shows_pass = |report: &serde_json::Value| report["totals"]["pass"] == 1;
+    while !read_current_reports(dir).is_some_and(|(_, report)| shows_pass(&report)) {
         std::thread::sleep(std::time::Duration::from_millis(20));
     }
     kill_process(Pid::from_child(&grader), Signal::KILL).expect("sent");
     grader.wait().expect("ended");
-    for pid in groups(dir) {
+    for pid in process_groups(dir) {
         let _ = rustix::process::kill_process_group(pid, Signal::KILL);
     }
-    found(dir).expect("results")
+    read_current_reports(dir).expect("results")
 }
 
 #[test]
 #[ignore = "slow"]
 fn whoever_is_killed_early_is_told_why_a_test_that_passed_gives_nothing() {
-    let (results, _) = left_by_a_killed_session(&TestDir::new(), "1000000000");
-    let told = results["output"].as_str().expect("a text");
+    let (results, _) = reports_after_sigkill(&TestDir::new(), "1000000000");
+    let output = results["output"].as_str().expect("a text");
     let why = "1 test passed and gives fewer points or none, because not all runs were made";
-    assert!(results["score"] == 0.0 && told.contains(why), "{told}");
+    assert!(results["score"] == 0.0 && output.contains(why), "{output}");
 }
 
 #[test]
 fn what_is_known_survives_sigkill() {
     let dir = TestDir::new();
-    let (results, report) = left_by_a_killed_session(&dir, "1");
+    let (results, report) = reports_after_sigkill(&dir, "1");
     assert_eq!((&report["interrupted"], &report["totals"]["not_run"]), (&true.into(), &1.into()));
-    let of = |key: &str| [&results["tests"][0][key], &results["tests"][1][key]];
-    assert_eq!(of("status"), ["passed", "failed"]);
-    assert_eq!(of("score"), [1.0, 0.0]);
+    let field = |key: &str| [&results["tests"][0][key], &results["tests"][1][key]];
+    assert_eq!(field("status"), ["passed", "failed"]);
+    assert_eq!(field("score"), [1.0, 0.0]);
     assert_eq!(results["tests"][1]["tags"][1], "not run");
-    let told = results["output"].as_str().expect("a text");
-    assert!(told.contains("1 pass, 1 not run") && told.contains("stopped from outside"), "{told}");
+    let output = results["output"].as_str().expect("a text");
+    assert!(
+        output.contains("1 pass, 1 not run") && output.contains("stopped from outside"),
+        "{output}"
+    );
     let xml = std::fs::read_to_string(dir.path("junit.xml")).expect("a file");
     assert!(xml.contains("tests=\"2\"") && xml.ends_with("</testsuites>\n"), "{xml}");
     assert!(std::fs::read_to_string(dir.path("page.html")).expect("a page").contains("not run"));
 }
 
-/// The groups of the runs that were started.
-fn groups(dir: &TestDir) -> Vec<Pid> {
+/// Returns the process group IDs of all runs that were started.
+fn process_groups(dir: &TestDir) -> Vec<Pid> {
     let pids = files(&dir.path("pids"));
     pids.iter().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)).collect()
 }

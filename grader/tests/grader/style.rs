@@ -1,20 +1,22 @@
-//! The suite `style` through the real command: it reads a submission's sources and runs nothing of
-//! it.
+//! End-to-end tests of the suite `style`, which reads a submission's source files without running
+//! the submission.
 
 use crate::TestDir;
-use crate::toolkit::{dir_with_toolkit, grader, library, write_submission};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source, write_submission};
 
-/// A folder with a submission whose runs would never end well, and with more in its library.
-fn dir(more: &str) -> TestDir {
+/// Creates a test folder with a submission that would fail every run. `extra_code` is appended to
+/// its `lib.rs`.
+fn dir_with_submission(extra_code: &str) -> TestDir {
     let dir = dir_with_toolkit();
-    let documented = library("exits").replace("pub fn", "/// What it implements.\npub fn");
-    let text = format!("//! A submission.\n\n{documented}{more}");
+    let documented = lib_source("exits").replace("pub fn", "/// What it implements.\npub fn");
+    let text = format!("//! A submission.\n\n{documented}{extra_code}");
     write_submission(&dir.path("mine"), "mine", &text);
     dir
 }
 
-/// The tests of the suite with their verdicts, and all findings.
-fn judged(dir: &TestDir, code: i32) -> (Vec<(String, String)>, Vec<String>) {
+/// Runs the suite `style`, and asserts that the exit code is `code`. Returns the ID and verdict of
+/// each test, and all findings.
+fn run_style_suite(dir: &TestDir, code: i32) -> (Vec<(String, String)>, Vec<String>) {
     let words = "run -S mine --suite style --count 20 --json report.json";
     grader(dir, words).assert().code(code);
     let report = crate::read_json(&dir.path("report.json"));
@@ -28,7 +30,7 @@ fn judged(dir: &TestDir, code: i32) -> (Vec<(String, String)>, Vec<String>) {
 
 #[test]
 fn clean_sources_pass_whatever_they_would_do_if_they_ran() {
-    let (verdicts, findings) = judged(&dir(""), 0);
+    let (verdicts, findings) = run_style_suite(&dir_with_submission(""), 0);
     assert_eq!(verdicts.len(), 6);
     assert!(verdicts.iter().all(|(_, verdict)| verdict == "pass"), "{verdicts:?} {findings:?}");
 }
@@ -37,8 +39,8 @@ fn clean_sources_pass_whatever_they_would_do_if_they_ran() {
 fn each_finding_has_its_file_and_line() {
     let more =
         "\n// TODO: more\n// let x = f(1);\npub fn f(x: u32) -> u32 {\n  return x;\n}\nfn g() {}\n";
-    let dir = dir(more);
-    let (verdicts, findings) = judged(&dir, 100);
+    let dir = dir_with_submission(more);
+    let (verdicts, findings) = run_style_suite(&dir, 100);
     assert!(verdicts.iter().all(|(_, verdict)| verdict == "fail"), "{verdicts:?} {findings:?}");
     for start in [
         "src/lib.rs:8: TODO: more",
@@ -52,7 +54,7 @@ fn each_finding_has_its_file_and_line() {
             "{start}: {findings:#?}"
         );
     }
-    // It does not run unless it is asked for.
+    // The suite `style` runs only if it is selected explicitly.
     grader(&dir, "run -S mine --json all.json").assert().code(100);
     let all = std::fs::read_to_string(dir.path("all.json")).expect("a report");
     assert!(!all.contains("style/"), "{all}");

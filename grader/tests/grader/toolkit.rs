@@ -1,5 +1,6 @@
-//! A toolkit that is small enough to build in a test. Its judge speaks the protocol, and the name
-//! that a submission gives itself says how its runs end.
+//! A fake toolkit that is small enough to build in a test. Its judge implements the harness
+//! protocol but runs no real tests. The name that a submission reports, such as `good` or `flaky`,
+//! determines the results of its runs.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -8,13 +9,14 @@ use std::process;
 
 use snapbox::cmd::Command;
 
-use crate::{TestDir, versioned};
+use crate::{TestDir, with_protocol_version};
 
-const CONTRACTS: &str = "pub struct Submission(pub &'static str);
+const CONTRACTS_SOURCE: &str = "pub struct Submission(pub &'static str);
 impl Submission { pub fn new(name: &'static str) -> Self { Self(name) } }";
 
-/// The judge has the program with the submission make each run.
-const JUDGE: &str = r###"
+/// Source code of the fake judge. It forwards each run request to the node program, which contains
+/// the submission.
+const JUDGE_SOURCE: &str = r###"
 use std::io::{Read, Write};
 use std::process::{Command, ExitCode, Stdio};
 
@@ -45,7 +47,7 @@ fn run() -> ExitCode {
 }
 "###;
 
-const NODE: &str = r###"
+const NODE_SOURCE: &str = r###"
 use std::process::ExitCode;
 
 pub fn main(submission: fn() -> contracts::Submission) -> ExitCode {
@@ -103,50 +105,54 @@ fn limit_of_rpcs(request: &str) -> u64 {
 }
 "###;
 
-/// Writes a library package.
-fn package(folder: &Path, manifest: &str, lib: &str) {
+/// Writes a library package to `folder`, with `manifest` as its `Cargo.toml` and `lib` as its
+/// `src/lib.rs`.
+fn write_package(folder: &Path, manifest: &str, lib: &str) {
     fs::create_dir_all(folder.join("src")).expect("a folder");
     fs::write(folder.join("Cargo.toml"), manifest).expect("written");
     fs::write(folder.join("src/lib.rs"), lib).expect("written");
 }
 
-fn manifest(name: &str, more: &str) -> String {
-    format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'\n{more}\n")
+fn manifest_text(name: &str, extra_lines: &str) -> String {
+    format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'\n{extra_lines}\n")
 }
 
-/// Writes a submission of this package name with this library.
+/// Writes a submission to `folder`, with the package name `name` and with `lib` as its
+/// `src/lib.rs`.
 pub(crate) fn write_submission(folder: &Path, name: &str, lib: &str) {
     let contracts = "[dependencies]\ncontracts = { path = '../toolkit/contracts' }";
-    package(folder, &manifest(name, contracts), lib);
+    write_package(folder, &manifest_text(name, contracts), lib);
 }
 
-/// The library of a submission whose runs end in this way.
-pub(crate) fn library(way: &str) -> String {
+/// Returns the `lib.rs` of a submission with the given `behaviour`, such as `good`, `bad` or
+/// `flaky`. The behaviour determines the results of the runs.
+pub(crate) fn lib_source(behaviour: &str) -> String {
     format!(
         "pub fn submission() -> contracts::Submission {{\n    \
-         contracts::Submission(\"{way}\")\n}}\n"
+         contracts::Submission(\"{behaviour}\")\n}}\n"
     )
 }
 
-/// A folder with a toolkit whose one suite is `s`.
+/// Creates a test folder with a prebuilt fake toolkit whose only suite is `s`.
 pub(crate) fn dir_with_toolkit() -> TestDir {
     dir_with_suites("s")
 }
 
-/// A folder with a toolkit that has these suites, and that cargo has built.
+/// Creates a test folder with a prebuilt fake toolkit that has the comma-separated `suites`.
 pub(crate) fn dir_with_suites(suites: &str) -> TestDir {
     let (dir, built) = (TestDir::new(), built_toolkit(suites));
-    copy(&[built.join("toolkit"), built.join("target")], &dir.path(""));
+    copy_with_mtimes(&[built.join("toolkit"), built.join("target")], &dir.path(""));
     dir
 }
 
-/// Returns a folder with that toolkit and what cargo builds of it, which all tests share.
+/// Returns the shared cache folder that contains the fake toolkit with `suites` and its build
+/// output. Builds the toolkit on first use.
 fn built_toolkit(suites: &str) -> PathBuf {
     let mut hash = DefaultHasher::new();
     (include_str!("toolkit.rs"), protocol::PROTOCOL, suites).hash(&mut hash);
     let shared = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let built = shared.join(format!("small-toolkit-{:x}", hash.finish()));
-    // A file, because nextest gives each test a process.
+    // Use a file lock, because nextest runs each test in a separate process.
     let lock = fs::File::create(built.with_extension("lock")).expect("a file");
     lock.lock().expect("locked");
     if !built.exists() {
@@ -154,19 +160,20 @@ fn built_toolkit(suites: &str) -> PathBuf {
         grader(&dir, "list --reference").assert().success();
         fs::remove_dir_all(dir.path("target/grader")).expect("removed");
         let stage = tempfile::tempdir_in(shared).expect("a folder");
-        copy(&[dir.path("toolkit"), dir.path("target")], stage.path());
+        copy_with_mtimes(&[dir.path("toolkit"), dir.path("target")], stage.path());
         fs::rename(stage.keep(), &built).expect("moved");
     }
     built
 }
 
-/// Copies `folders` with the times of their files, by which cargo knows that they are built.
-fn copy(folders: &[PathBuf], into: &Path) {
+/// Copies `folders` and preserves the modification times, so that cargo does not rebuild the
+/// copies.
+fn copy_with_mtimes(folders: &[PathBuf], into: &Path) {
     let copied = process::Command::new("cp").arg("-a").args(folders).arg(into).status();
     assert!(copied.expect("cp").success());
 }
 
-/// Like [`dir_with_suites`], before the toolkit's first build.
+/// Like [`dir_with_suites`], but does not build the toolkit.
 pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
     let dir = TestDir::new();
     let toolkit = dir.path("toolkit");
@@ -175,35 +182,63 @@ pub(crate) fn dir_with_unbuilt_toolkit(suites: &str) -> TestDir {
                    'extra']\n\
                    [profile.dev]\nopt-level = 0\ndebug = false\nincremental = false\n\
                    [profile.release]\nopt-level = 0";
-    package(&toolkit, members, "");
+    write_package(&toolkit, members, "");
     let contracts = "[dependencies]\ncontracts = { path = '../contracts' }";
-    package(&toolkit.join("contracts"), &manifest("contracts", ""), CONTRACTS);
-    package(&toolkit.join("node"), &manifest("node", contracts), &versioned(NODE));
+    write_package(&toolkit.join("contracts"), &manifest_text("contracts", ""), CONTRACTS_SOURCE);
+    write_package(
+        &toolkit.join("node"),
+        &manifest_text("node", contracts),
+        &with_protocol_version(NODE_SOURCE),
+    );
     let judge = "[dependencies]\nnode = { path = '../node' }\n\
                  [[bin]]\nname = 'judge'\npath = 'src/main.rs'";
-    package(&toolkit.join("harness"), &manifest("harness", judge), "pub use node::main;");
-    dir.write("toolkit/harness/src/main.rs", &versioned(JUDGE).replace("SUITES", suites));
-    package(&toolkit.join("submission-deps"), &manifest("submission-deps", contracts), "");
-    package(&toolkit.join("extra"), &manifest("extra", ""), "pub const NAME: &str = \"extra\";");
-    package(&toolkit.join("reference"), &manifest("reference", contracts), &library("model"));
+    write_package(
+        &toolkit.join("harness"),
+        &manifest_text("harness", judge),
+        "pub use node::main;",
+    );
+    dir.write(
+        "toolkit/harness/src/main.rs",
+        &with_protocol_version(JUDGE_SOURCE).replace("SUITES", suites),
+    );
+    write_package(
+        &toolkit.join("submission-deps"),
+        &manifest_text("submission-deps", contracts),
+        "",
+    );
+    write_package(
+        &toolkit.join("extra"),
+        &manifest_text("extra", ""),
+        "pub const NAME: &str = \"extra\";",
+    );
+    write_package(
+        &toolkit.join("reference"),
+        &manifest_text("reference", contracts),
+        &lib_source("model"),
+    );
     dir
 }
 
-/// `grader WORDS`, with that toolkit, and with what cargo needs.
-pub(crate) fn grader(dir: &TestDir, words: &str) -> Command {
-    let mut command = dir.bare(words);
-    for (name, value) in variables(dir) {
+/// Returns a command that runs `grader ARGS` with the fake toolkit and with the environment
+/// variables that cargo needs.
+pub(crate) fn grader(dir: &TestDir, args: &str) -> Command {
+    let mut command = dir.plain_grader(args);
+    for (name, value) in toolkit_env(dir) {
         command = command.env(name, value);
     }
     command
 }
 
-/// The variables that `grader` needs for that toolkit, besides those of the test's folder.
-pub(crate) fn variables(dir: &TestDir) -> Vec<(String, std::ffi::OsString)> {
-    let cargo = ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN"];
-    let cargo = cargo.iter().filter_map(|name| Some(((*name).to_owned(), std::env::var_os(name)?)));
-    // What a test grades is no session of whoever runs it.
-    let own = [("GRADER_TOOLKIT", "toolkit"), ("GRADER_HISTORY", "history")];
-    let own = own.map(|(name, folder)| (name.to_owned(), dir.path(folder).into_os_string()));
-    cargo.chain(own).collect()
+/// Returns the environment variables that `grader` needs to build and use the fake toolkit, in
+/// addition to the variables that `TestDir` sets.
+pub(crate) fn toolkit_env(dir: &TestDir) -> Vec<(String, std::ffi::OsString)> {
+    let cargo_vars = ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN"];
+    let cargo_vars =
+        cargo_vars.iter().filter_map(|name| Some(((*name).to_owned(), std::env::var_os(name)?)));
+    // Use a separate history folder, so that test sessions do not appear in the developer's own
+    // history.
+    let grader_vars = [("GRADER_TOOLKIT", "toolkit"), ("GRADER_HISTORY", "history")];
+    let grader_vars =
+        grader_vars.map(|(name, folder)| (name.to_owned(), dir.path(folder).into_os_string()));
+    cargo_vars.chain(grader_vars).collect()
 }

@@ -1,9 +1,10 @@
-//! Usage errors are told in one line, with the documented code, before anything runs.
+//! Tests of the help pages and of usage errors. `grader` must report a usage error in one line,
+//! with the documented exit code, before any run starts.
 
 use snapbox::cmd::Command;
 use snapbox::str;
 
-use crate::{TestDir, fixture};
+use crate::{TestDir, fixture_path};
 
 #[test]
 fn help_of_every_command() {
@@ -33,8 +34,8 @@ fn help_of_every_command() {
         "man",
     ];
     for command in commands {
-        let page = snapbox::Data::read_from(&fixture(&format!("help-{command}.txt")), None);
-        dir.bare(command).arg("--help").assert().success().stdout_eq(page.raw());
+        let page = snapbox::Data::read_from(&fixture_path(&format!("help-{command}.txt")), None);
+        dir.plain_grader(command).arg("--help").assert().success().stdout_eq(page.raw());
     }
 }
 
@@ -42,15 +43,15 @@ fn help_of_every_command() {
 fn the_help_groups_the_commands() {
     let dir = TestDir::new();
     for word in ["--help", "help"] {
-        let page = snapbox::Data::read_from(&fixture("help.txt"), None);
-        dir.bare(word).assert().success().stdout_eq(page.raw());
+        let page = snapbox::Data::read_from(&fixture_path("help.txt"), None);
+        dir.plain_grader(word).assert().success().stdout_eq(page.raw());
     }
 }
 
 #[test]
 fn a_wrong_word_leads_to_the_command_that_was_meant() {
     let dir = TestDir::new();
-    for (words, why) in [
+    for (words, message) in [
         ("test part1", "there is no command test (did you mean run?); see `grader --help`"),
         ("test-prog", "there is no command test-prog; see `grader --help`"),
         (
@@ -59,20 +60,26 @@ fn a_wrong_word_leads_to_the_command_that_was_meant() {
              `grader run --help`",
         ),
     ] {
-        refused(&dir, dir.bare(words), 2, format!("error: {why}\n"));
+        assert_refused(&dir, dir.plain_grader(words), 2, format!("error: {message}\n"));
     }
 }
 
-/// Runs and checks that no run was started.
-fn refused(dir: &TestDir, command: Command, code: i32, why: impl snapbox::IntoData) {
-    command.assert().code(code).stdout_eq("").stderr_eq(why);
+/// Runs `command`, and asserts its exit code and its standard error. Also asserts that no run was
+/// started.
+fn assert_refused(
+    dir: &TestDir,
+    command: Command,
+    code: i32,
+    expected_stderr: impl snapbox::IntoData,
+) {
+    command.assert().code(code).stdout_eq("").stderr_eq(expected_stderr);
     assert!(dir.no_run_was_started());
 }
 
 #[test]
 fn a_sandbox_is_one_of_three() {
     let dir = TestDir::new();
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --sandbox maybe"),
         2,
@@ -86,7 +93,7 @@ error: invalid value 'maybe' for '--sandbox <MODE>': expected one of require, au
 #[test]
 fn unknown_names() {
     let dir = TestDir::new();
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --suite stedy"),
         2,
@@ -95,7 +102,7 @@ error: there is no suite `stedy` (did you mean `steady`?); the suites are steady
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --suite xyz"),
         2,
@@ -104,7 +111,7 @@ error: there is no suite `xyz`; the suites are steady, broken, stuck, absent, ex
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --test steady/frist"),
         4,
@@ -113,7 +120,7 @@ error: no test matches `steady/frist` (did you mean `steady/first`?); the tests 
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --suite steady --test TestFail"),
         4,
@@ -122,7 +129,7 @@ error: no test matches `TestFail`; the tests are steady/first, steady/second
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --test ("),
         2,
@@ -131,7 +138,7 @@ error: --test "(" is not a regular expression: found open group without closing 
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("replay --test steady/frist --seed 1"),
         4,
@@ -145,7 +152,7 @@ error: no test `steady/frist` (did you mean `steady/first`?); `grader list` show
 #[test]
 fn bad_values() {
     let dir = TestDir::new();
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --count 0"),
         2,
@@ -154,7 +161,7 @@ error: invalid value '0' for '--count <N>': expected a whole number, 1 or more
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --count -3"),
         2,
@@ -163,7 +170,7 @@ error: invalid value '-3' for '--count <N>': expected a whole number, 1 or more
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --seed x12"),
         2,
@@ -172,7 +179,7 @@ error: invalid value 'x12' for '--seed <SEED>': expected a number below 2^64, de
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --time-limit nan"),
         2,
@@ -181,7 +188,7 @@ error: invalid value 'nan' for '--time-limit <SECONDS>': expected seconds withou
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --suite-time-limit 0"),
         2,
@@ -190,7 +197,7 @@ error: invalid value '0' for '--suite-time-limit <SECONDS>': expected seconds wi
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --time-limit -1"),
         2,
@@ -199,7 +206,7 @@ error: invalid value '-1' for '--time-limit <SECONDS>': expected seconds without
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --rpc-limit -1"),
         2,
@@ -208,7 +215,7 @@ error: invalid value '-1' for '--rpc-limit <N>': expected a whole number
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --jobs 100000"),
         2,
@@ -217,7 +224,7 @@ error: --jobs 100000 is too many: 256 at most
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --clock fake"),
         2,
@@ -226,7 +233,7 @@ error: invalid value 'fake' for '--clock <sim|real>': unknown clock `fake`: expe
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --policy lifo"),
         2,
@@ -235,7 +242,7 @@ error: invalid value 'lifo' for '--policy <POLICY>': unknown policy `lifo`: it i
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run").env("GRADER_COUNT", "none"),
         2,
@@ -244,9 +251,9 @@ error: invalid value 'none' for '--count <N>': expected a whole number, 1 or mor
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run -S . --harness x"),
+        dir.plain_grader("run -S . --harness x"),
         2,
         str![[r#"
 error: --submission and --harness exclude each other: each names what is graded
@@ -259,7 +266,7 @@ error: --submission and --harness exclude each other: each names what is graded
 fn bad_paths() {
     let dir = TestDir::new();
     dir.write("file", "");
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --json missing/report.json"),
         110,
@@ -268,7 +275,7 @@ error: cannot write the report missing/report.json: there is no folder missing
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --json ."),
         110,
@@ -277,7 +284,7 @@ error: cannot write the report .: is a directory
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --logs file/logs"),
         110,
@@ -286,34 +293,34 @@ error: cannot write logs into the folder [..]/file/logs: Not a directory (os err
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run --harness missing"),
+        dir.plain_grader("run --harness missing"),
         2,
         str![[r#"
 error: no harness executable at missing
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run -S missing"),
+        dir.plain_grader("run -S missing"),
         2,
         str![[r#"
 error: there is no folder [..]/missing; to choose a suite, type `grader run SUITE`
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run --toolkit ."),
+        dir.plain_grader("run --toolkit ."),
         96,
         str![[r#"
 error: no toolkit in .: expected its workspace there, with the package `harness`; name it with --toolkit DIR or GRADER_TOOLKIT
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --config missing.toml"),
         2,
@@ -328,9 +335,9 @@ error: the settings file missing.toml cannot be read: No such file or directory 
 fn not_a_submission() {
     let dir = TestDir::new();
     dir.write("Cargo.toml", "[package]\nname = 'mine'\n[dependencies]\nserde = '1'\n");
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run -S ."),
+        dir.plain_grader("run -S ."),
         2,
         str![[r#"
 error: `mine` in [..] is not a submission: it does not depend on `contracts`; a submission is a library with `pub fn submission() -> contracts::Submission`
@@ -338,9 +345,9 @@ error: `mine` in [..] is not a submission: it does not depend on `contracts`; a 
 "#]],
     );
     dir.write("Cargo.toml", "[workspace]\nmembers = []\n");
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run -S ."),
+        dir.plain_grader("run -S ."),
         2,
         str![[r#"
 error: no submission in [..]: its Cargo.toml has no [package]; name the package's own folder
@@ -348,9 +355,9 @@ error: no submission in [..]: its Cargo.toml has no [package]; name the package'
 "#]],
     );
     dir.write("Cargo.toml", "[package\n");
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run -S ."),
+        dir.plain_grader("run -S ."),
         2,
         str![[r#"
 error: no submission in [..]: its Cargo.toml is not valid: line 1: unclosed table, expected `]`
@@ -363,7 +370,7 @@ error: no submission in [..]: its Cargo.toml is not valid: line 1: unclosed tabl
 fn settings_file() {
     let dir = TestDir::new();
     dir.write("grader.toml", "count = 5\ncuont = 6\n");
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run"),
         2,
@@ -373,7 +380,7 @@ error: [..]/grader.toml:2: there is no key `cuont` here (did you mean `count`?),
 "#]],
     );
     dir.write("grader.toml", "[tests.\"explore/any-scenario\"]\nrpc-limit = 5\n");
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run"),
         2,
@@ -383,7 +390,7 @@ error: [..]/grader.toml has [tests."explore/any-scenario"], but only tests that 
 "#]],
     );
     dir.write("grader.toml", "[suites.stedy]\ntime-limit = 5\n");
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run"),
         2,
@@ -397,9 +404,9 @@ error: [..]/grader.toml has [suites."stedy"], but none of the suites has that na
 #[test]
 fn a_session_is_not_compared_with_itself() {
     let dir = TestDir::new();
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("compare latest"),
+        dir.plain_grader("compare latest"),
         2,
         str![[r#"
 error: both reports are `latest`; name the earlier one first, as in `grader compare latest~1 latest`
@@ -411,18 +418,18 @@ error: both reports are `latest`; name the earlier one first, as in `grader comp
 #[test]
 fn a_harness_that_cannot_list() {
     let dir = TestDir::new();
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run --harness").arg("/bin/false"),
+        dir.plain_grader("run --harness").arg("/bin/false"),
         104,
         str![[r#"
 error: the harness [..]/false did not list its tests: it ended with exit status: 1
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
-        dir.bare("run --harness").arg("/bin/echo"),
+        dir.plain_grader("run --harness").arg("/bin/echo"),
         104,
         str![[r#"
 error: the harness [..]/echo did not list its tests: its answer is not a catalogue: expected value at line 1 column 1
@@ -430,8 +437,8 @@ error: the harness [..]/echo did not list its tests: its answer is not a catalog
 "#]],
     );
     let other = dir.write("other.json", r#"{"protocol": 99, "submission": "x", "suites": []}"#);
-    dir.fake("FAKE_CATALOGUE", other);
-    refused(
+    dir.set_harness_var("FAKE_CATALOGUE", other);
+    assert_refused(
         &dir,
         dir.grader("run"),
         104,
@@ -445,8 +452,8 @@ error: the harness [..]/fake-harness did not list its tests: it speaks version 9
 #[test]
 fn no_tests_may_be_no_failure() {
     let dir = TestDir::new();
-    refused(&dir, dir.grader("run --test xyz --no-tests pass"), 0, str![""]);
-    refused(
+    assert_refused(&dir, dir.grader("run --test xyz --no-tests pass"), 0, str![""]);
+    assert_refused(
         &dir,
         dir.grader("run --test xyz --no-tests warn"),
         0,
@@ -455,7 +462,7 @@ warning: no test matches `xyz`; the tests are steady/first, steady/second, broke
 
 "#]],
     );
-    refused(
+    assert_refused(
         &dir,
         dir.grader("run --suite xyz --no-tests pass"),
         2,

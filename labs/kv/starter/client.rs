@@ -30,7 +30,12 @@ impl Client {
 
 impl KvClient for Client {
     fn make(ClientConfig { id, servers }: ClientConfig) -> Self {
-        Self { id, servers, sequence: 0, leader: 0 }
+        Self {
+            id,
+            servers,
+            sequence: 0,
+            leader: 0,
+        }
     }
 
     fn get(&mut self, key: &str) -> String {

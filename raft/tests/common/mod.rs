@@ -1,5 +1,5 @@
-//! A small cluster of reference servers, for tests of what the white box cannot show: threads,
-//! timing, traffic.
+//! A small cluster of reference Raft servers. It is used to test threads, timing and network
+//! traffic, which the white-box tests cannot observe.
 
 #![allow(dead_code, reason = "each of its users takes a part")]
 
@@ -16,13 +16,14 @@ use raft::Server;
 
 pub(crate) const MS: Duration = Duration::from_millis(1);
 
-/// Runs `body` in simulated worlds of these seeds, then once on the real clock.
-pub(crate) fn in_both_worlds(seeds: u64, body: fn()) {
+/// Runs `body` on the simulated clock once for each seed in `0..seeds`, and then once on the real
+/// clock.
+pub(crate) fn on_both_clocks(seeds: u64, body: fn()) {
     in_simulation(seeds, body);
     run(world::Config::real(1), body);
 }
 
-/// Runs `body` in simulated worlds of these seeds.
+/// Runs `body` on the simulated clock once for each seed in `0..seeds`.
 pub(crate) fn in_simulation(seeds: u64, body: fn()) {
     for seed in 0..seeds {
         run(world::Config::sim(seed), body);
@@ -30,40 +31,40 @@ pub(crate) fn in_simulation(seeds: u64, body: fn()) {
 }
 
 fn run(config: world::Config, body: fn()) {
-    let what = format!("{:?} world, seed {}", config.clock, config.seed);
+    let label = format!("{:?} world, seed {}", config.clock, config.seed);
     let outcome = world::run(config, body);
-    assert!(matches!(outcome.end, End::Returned(())), "{what}: {:?}", outcome.end);
+    assert!(matches!(outcome.end, End::Returned(())), "{label}: {:?}", outcome.end);
 }
 
-/// Commands that a server has applied since its last start, in order.
-type Applied = Arc<Mutex<Vec<Command>>>;
+/// The commands that a server has applied since its last start, in order.
+type AppliedCommands = Arc<Mutex<Vec<Command>>>;
 
 struct Member {
     server: Option<Arc<Server>>,
     persister: Persister,
-    applied: Applied,
+    applied: AppliedCommands,
     connected: bool,
-    /// Client ends to each server, by number; new ones for each start.
-    ends: Vec<labrpc::ClientEnd>,
-    starts: u32,
+    /// This server's client ends, indexed by destination server. They are recreated on each start.
+    client_ends: Vec<labrpc::ClientEnd>,
+    start_count: u32,
 }
 
-/// A cluster whose members can crash, restart and be cut off.
+/// A Raft cluster whose servers can be crashed, restarted and disconnected.
 pub(crate) struct Cluster {
     pub(crate) network: Network,
     members: Vec<Member>,
 }
 
 impl Cluster {
-    /// `size` servers, started and connected.
+    /// Creates a cluster of `size` servers, and starts and connects all of them.
     pub(crate) fn new(size: usize) -> Self {
         let member = |_| Member {
             server: None,
             persister: Persister::new(),
-            applied: Applied::default(),
+            applied: AppliedCommands::default(),
             connected: false,
-            ends: Vec::new(),
-            starts: 0,
+            client_ends: Vec::new(),
+            start_count: 0,
         };
         let members = (0..size).map(member).collect();
         let mut cluster = Self { network: Network::new(), members };
@@ -82,11 +83,11 @@ impl Cluster {
         0..self.size()
     }
 
-    /// Starts server `id` from its persister. It is not connected yet.
+    /// Starts server `id` from its persisted state. The server is not connected to the network yet.
     pub(crate) fn start(&mut self, id: ServerId) {
-        self.members[id].starts += 1;
-        let peers: Vec<_> = self.ids().map(|to| self.end(id, to)).collect();
-        self.members[id].ends.clone_from(&peers);
+        self.members[id].start_count += 1;
+        let peers: Vec<_> = self.ids().map(|to| self.make_client_end(id, to)).collect();
+        self.members[id].client_ends.clone_from(&peers);
         let (apply, messages) = unbounded();
         let persister = self.members[id].persister.clone();
         let server = thread::with_server(format!("raft {id}"), || {
@@ -96,26 +97,26 @@ impl Cluster {
         for service in Arc::clone(&server).services() {
             host = host.service(service);
         }
-        self.network.add_server(name(id), host);
+        self.network.add_server(server_name(id), host);
         let member = &mut self.members[id];
         member.server = Some(server);
-        member.applied = Applied::default();
+        member.applied = AppliedCommands::default();
         let applied = Arc::clone(&member.applied);
-        thread::spawn(move || watch(&messages, &applied));
+        thread::spawn(move || collect_applied(&messages, &applied));
     }
 
-    /// A new, disabled client end.
-    fn end(&self, from: ServerId, to: ServerId) -> labrpc::ClientEnd {
-        let starts = self.members[from].starts;
+    /// Creates a disabled client end for calls from server `from` to server `to`.
+    fn make_client_end(&self, from: ServerId, to: ServerId) -> labrpc::ClientEnd {
+        let starts = self.members[from].start_count;
         let end = self.network.make_end(format!("{from} to {to}, start {starts}"));
-        self.network.connect(end.name(), name(to));
+        self.network.connect(end.name(), server_name(to));
         end
     }
 
-    /// Crashes server `id`. What it saves from now on is lost.
+    /// Crashes server `id`. Any state that the crashed server saves afterwards is lost.
     pub(crate) fn crash(&mut self, id: ServerId) {
         self.disconnect(id);
-        self.network.delete_server(&name(id));
+        self.network.delete_server(&server_name(id));
         let member = &mut self.members[id];
         member.persister = member.persister.copy();
         member.server.take().expect("a running server").kill();
@@ -123,20 +124,21 @@ impl Cluster {
 
     pub(crate) fn connect(&mut self, id: ServerId) {
         self.members[id].connected = true;
-        self.enable(id, true);
+        self.set_links_enabled(id, true);
     }
 
     pub(crate) fn disconnect(&mut self, id: ServerId) {
         self.members[id].connected = false;
-        self.enable(id, false);
+        self.set_links_enabled(id, false);
     }
 
-    fn enable(&self, id: ServerId, enabled: bool) {
+    fn set_links_enabled(&self, id: ServerId, enabled: bool) {
         for other in self.ids() {
-            let both = self.members[other].server.is_some() && self.members[other].connected;
-            if other == id || both {
-                self.network.enable(self.members[id].ends[other].name(), enabled);
-                self.network.enable(self.members[other].ends[id].name(), enabled);
+            let is_reachable =
+                self.members[other].server.is_some() && self.members[other].connected;
+            if other == id || is_reachable {
+                self.network.enable(self.members[id].client_ends[other].name(), enabled);
+                self.network.enable(self.members[other].client_ends[id].name(), enabled);
             }
         }
     }
@@ -145,8 +147,9 @@ impl Cluster {
         self.members[id].server.as_ref().expect("a running server")
     }
 
-    /// The leader of the highest term among the connected servers, and the term.
-    pub(crate) fn leader_now(&self) -> Option<(ServerId, Term)> {
+    /// Returns the ID and term of the connected leader with the highest term, or `None` if no
+    /// connected server is a leader.
+    pub(crate) fn current_leader(&self) -> Option<(ServerId, Term)> {
         let connected = self.ids().filter(|id| self.members[*id].connected);
         let states = connected.map(|id| (id, self.server(id).state()));
         let mut leaders: Vec<_> = states.filter(|(_, s)| s.1).map(|(id, s)| (s.0, id)).collect();
@@ -157,36 +160,40 @@ impl Cluster {
         leaders.pop().map(|(term, id)| (id, term))
     }
 
-    /// Waits for a leader.
-    pub(crate) fn leader(&self) -> ServerId {
-        eventually("a leader", || self.leader_now()).0
+    /// Waits until a connected server is the leader, and returns its ID.
+    pub(crate) fn wait_for_leader(&self) -> ServerId {
+        eventually("a leader", || self.current_leader()).0
     }
 
-    /// Commands that server `id` has applied since its last start.
-    pub(crate) fn applied(&self, id: ServerId) -> Vec<Command> {
+    /// Returns the commands that server `id` has applied since its last start.
+    pub(crate) fn applied_commands(&self, id: ServerId) -> Vec<Command> {
         self.members[id].applied.lock().clone()
     }
 
-    /// How many servers have applied exactly this command at `index`.
-    pub(crate) fn count(&self, index: LogIndex, command: &Command) -> usize {
-        let at = index as usize - 1;
-        self.ids().filter(|id| self.members[*id].applied.lock().get(at) == Some(command)).count()
+    /// Returns the number of servers that have applied `command` at `index`.
+    pub(crate) fn count_applied(&self, index: LogIndex, command: &Command) -> usize {
+        let offset = index as usize - 1;
+        self.ids()
+            .filter(|id| self.members[*id].applied.lock().get(offset) == Some(command))
+            .count()
     }
 
-    /// Gets `command` applied on `servers` servers, with whichever leader, and returns its index.
+    /// Submits `command` to the current leader, with retries, until at least `servers` servers have
+    /// applied it. Returns the index of the command.
     pub(crate) fn agree(&self, command: impl Into<Command>, servers: usize) -> LogIndex {
         let command = command.into();
         eventually("an agreement", || {
-            let (leader, _) = self.leader_now()?;
+            let (leader, _) = self.current_leader()?;
             let started = self.server(leader).start(command.clone())?;
-            let agreed = || (self.count(started.index, &command) >= servers).then_some(());
-            within(MS * 2000, agreed).map(|()| started.index)
+            let agreed = || (self.count_applied(started.index, &command) >= servers).then_some(());
+            poll_with_timeout(MS * 2000, agreed).map(|()| started.index)
         })
     }
 }
 
-/// Reads a server's apply channel until it closes: indices count from 1 without a gap.
-fn watch(messages: &Receiver<ApplyMsg>, applied: &Applied) {
+/// Appends the commands from a server's apply channel to `applied`, until the channel closes.
+/// Panics unless the indices start at 1 and have no gaps.
+fn collect_applied(messages: &Receiver<ApplyMsg>, applied: &AppliedCommands) {
     for message in messages {
         let mut applied = applied.lock();
         applied.push(message.command);
@@ -194,25 +201,29 @@ fn watch(messages: &Receiver<ApplyMsg>, applied: &Applied) {
     }
 }
 
-fn name(id: ServerId) -> String {
+fn server_name(id: ServerId) -> String {
     format!("raft {id}")
 }
 
-/// Polls until `look` finds something, at most for `limit`.
-pub(crate) fn within<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+/// Calls `poll` every 10 ms until it returns a value. Returns `None` if `timeout` expires first.
+pub(crate) fn poll_with_timeout<T>(
+    timeout: Duration,
+    mut poll: impl FnMut() -> Option<T>,
+) -> Option<T> {
     let start = Instant::now();
     loop {
-        if let Some(found) = look() {
-            return Some(found);
+        if let Some(value) = poll() {
+            return Some(value);
         }
-        if start.elapsed() > limit {
+        if start.elapsed() > timeout {
             return None;
         }
         thread::sleep(MS * 10);
     }
 }
 
-/// Polls until `look` finds something; after 20 s it panics.
-pub(crate) fn eventually<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
-    within(MS * 20_000, look).unwrap_or_else(|| panic!("no {what} within 20 s"))
+/// Calls `poll` repeatedly until it returns a value. Panics after 20 s, with `description` in the
+/// message.
+pub(crate) fn eventually<T>(description: &str, poll: impl FnMut() -> Option<T>) -> T {
+    poll_with_timeout(MS * 20_000, poll).unwrap_or_else(|| panic!("no {description} within 20 s"))
 }

@@ -1,4 +1,4 @@
-//! Audits of every kind, for every renderer.
+//! Sample audits for the tests of all audit renderers.
 
 #![allow(dead_code, reason = "each test takes what it needs")]
 
@@ -8,29 +8,29 @@ use reports::audit::{
 };
 use reports::{Report, RunOutcome, Seed, Tool};
 
-use crate::fixtures::{disagreement, failed, part2, passed, report};
+use crate::fixtures::{build_report, disagreement_failure, failed_run, part2_suite, passed_run};
 
-pub(crate) const COUNT: u64 = 50;
+pub(crate) const RUNS_PER_TEST: u64 = 50;
 
-/// A session of the first `tests` tests of a suite.
-pub(crate) fn session(tests: usize, runs: impl IntoIterator<Item = RunOutcome>) -> Report {
-    report(vec![part2(tests)], COUNT, runs, false)
+/// Builds a report from `runs`, for the first `tests` tests of the sample suite.
+pub(crate) fn session_report(tests: usize, runs: impl IntoIterator<Item = RunOutcome>) -> Report {
+    build_report(vec![part2_suite(tests)], RUNS_PER_TEST, runs, false)
 }
 
-/// Runs of a test of which every `period`-th fails.
-pub(crate) fn every(test: usize, period: u64) -> impl Iterator<Item = RunOutcome> {
-    (0..COUNT).map(move |iteration| match iteration % period {
-        0 => failed(test, iteration, disagreement(iteration)),
-        _ => passed(test, iteration),
+/// Returns runs of `test` that fail once every `period` iterations and pass otherwise.
+pub(crate) fn runs_failing_every(test: usize, period: u64) -> impl Iterator<Item = RunOutcome> {
+    (0..RUNS_PER_TEST).map(move |iteration| match iteration % period {
+        0 => failed_run(test, iteration, disagreement_failure(iteration)),
+        _ => passed_run(test, iteration),
     })
 }
 
-pub(crate) fn all_pass(test: usize) -> impl Iterator<Item = RunOutcome> {
-    (0..COUNT).map(move |iteration| passed(test, iteration))
+pub(crate) fn passing_runs(test: usize) -> impl Iterator<Item = RunOutcome> {
+    (0..RUNS_PER_TEST).map(move |iteration| passed_run(test, iteration))
 }
 
-/// A bug for which the first test of these is meant.
-pub(crate) fn about(name: &str, report: &Report) -> AboutBug {
+/// Returns the description of a bug that the first test in `report` is expected to catch.
+pub(crate) fn bug_description(name: &str, report: &Report) -> AboutBug {
     let test = report.suites[0].tests[0].id.clone();
     AboutBug {
         lab: "raft".into(),
@@ -46,11 +46,11 @@ pub(crate) fn about(name: &str, report: &Report) -> AboutBug {
     }
 }
 
-pub(crate) fn judged(name: &str, report: &Report) -> Bug {
-    Bug::judged(about(name, report), report, COUNT)
+pub(crate) fn bug_result(name: &str, report: &Report) -> Bug {
+    Bug::judged(bug_description(name, report), report, RUNS_PER_TEST)
 }
 
-pub(crate) fn variant(report: &Report, skipped: Vec<LeftOut>) -> Variant {
+pub(crate) fn variant_result(report: &Report, skipped: Vec<LeftOut>) -> Variant {
     let about = AboutVariant {
         lab: "raft".into(),
         name: "one-thread".into(),
@@ -62,12 +62,13 @@ pub(crate) fn variant(report: &Report, skipped: Vec<LeftOut>) -> Variant {
     Variant::judged(about, report)
 }
 
-/// An audit with something of everything, whose words try to do more than show.
-pub(crate) fn sample() -> Audit {
-    let caught = session(2, every(0, 1).chain(every(1, 7)));
-    let elsewhere = session(2, all_pass(0).chain(every(1, 3)));
-    let seldom = session(2, every(0, 25).chain(all_pass(1)));
-    let mut hostile = about("explored", &seldom);
+/// Returns an audit with many kinds of results. Some of its strings contain escape sequences and
+/// control characters.
+pub(crate) fn sample_audit() -> Audit {
+    let caught = session_report(2, runs_failing_every(0, 1).chain(runs_failing_every(1, 7)));
+    let elsewhere = session_report(2, passing_runs(0).chain(runs_failing_every(1, 3)));
+    let seldom = session_report(2, runs_failing_every(0, 25).chain(passing_runs(1)));
+    let mut hostile = bug_description("explored", &seldom);
     hostile.explore = true;
     hostile.title = "an escape \u{1b}[31m and a \u{202e}turn".into();
     let explored = Explored {
@@ -77,12 +78,12 @@ pub(crate) fn sample() -> Audit {
         message: Some("two leaders\u{7}".into()),
     };
     let bugs = vec![
-        judged("counts-votes-of-elections-that-are-long-over", &caught),
-        judged("elsewhere", &elsewhere),
-        judged("seldom", &seldom),
-        Bug::judged(hostile, &seldom, COUNT).explored(explored),
+        bug_result("counts-votes-of-elections-that-are-long-over", &caught),
+        bug_result("elsewhere", &elsewhere),
+        bug_result("seldom", &seldom),
+        Bug::judged(hostile, &seldom, RUNS_PER_TEST).explored(explored),
         Bug::broken(
-            about("typo", &caught),
+            bug_description("typo", &caught),
             "`typo` does not build: mismatched types\u{1b}[5m".into(),
         ),
     ];
@@ -93,41 +94,42 @@ pub(crate) fn sample() -> Audit {
         toolkit: "toolkit-0.1.0-0123456789abcdef".into(),
         seed: Seed(u64::MAX),
         clock: Clock::Sim,
-        count: COUNT,
+        count: RUNS_PER_TEST,
         exhaustive: true,
         real_count: 3,
-        variants_count: COUNT,
+        variants_count: RUNS_PER_TEST,
         interrupted: false,
         wall_s: 61.5,
-        tests: worths(&bugs, |_| COUNT),
+        tests: worths(&bugs, |_| RUNS_PER_TEST),
         bugs,
         variants: vec![
-            variant(&session(2, all_pass(0).chain(all_pass(1))), skipped),
-            variant(&session(1, every(0, 50)), Vec::new()),
+            variant_result(&session_report(2, passing_runs(0).chain(passing_runs(1))), skipped),
+            variant_result(&session_report(1, runs_failing_every(0, 50)), Vec::new()),
         ],
     }
 }
 
-/// The same with a second lab: bugs that were missed, left to exploring and not compiled, a variant
-/// that was not looked at, and more to say of one.
-pub(crate) fn large() -> Audit {
-    let mut audit = sample();
-    let of_bank = |name: &str, runs: Report| {
-        let about = AboutBug { lab: "bank".into(), ..about(name, &runs) };
+/// Returns an extended version of `sample_audit`, with two more labs. It adds a missed bug, a bug
+/// that only exploration can find, and a variant with errors and a note.
+pub(crate) fn large_audit() -> Audit {
+    let mut audit = sample_audit();
+    let bank_bug = |name: &str, runs: Report| {
+        let about = AboutBug { lab: "bank".into(), ..bug_description(name, &runs) };
         (about, runs)
     };
-    let (missed, runs) = of_bank("missed", session(2, all_pass(0).chain(all_pass(1))));
-    audit.bugs.push(Bug::judged(missed, &runs, COUNT));
-    let (mut left, runs) = of_bank("left-to-exploring", session(1, all_pass(0)));
-    left.explore = true;
-    left.note = Some("A lock is held for too long.".into());
-    audit.bugs.push(Bug::judged(left, &runs, COUNT));
-    let mut lonely = variant(&session(2, all_pass(0)), Vec::new());
-    lonely.about.lab = "weather".into();
-    lonely.about.note = Some("It is slow.".into());
-    lonely.errors = 2;
-    audit.variants.push(lonely);
-    audit.tests = worths(&audit.bugs, |_| COUNT);
+    let (missed, runs) =
+        bank_bug("missed", session_report(2, passing_runs(0).chain(passing_runs(1))));
+    audit.bugs.push(Bug::judged(missed, &runs, RUNS_PER_TEST));
+    let (mut unexplored, runs) = bank_bug("left-to-exploring", session_report(1, passing_runs(0)));
+    unexplored.explore = true;
+    unexplored.note = Some("A lock is held for too long.".into());
+    audit.bugs.push(Bug::judged(unexplored, &runs, RUNS_PER_TEST));
+    let mut incomplete = variant_result(&session_report(2, passing_runs(0)), Vec::new());
+    incomplete.about.lab = "weather".into();
+    incomplete.about.note = Some("It is slow.".into());
+    incomplete.errors = 2;
+    audit.variants.push(incomplete);
+    audit.tests = worths(&audit.bugs, |_| RUNS_PER_TEST);
     audit.interrupted = true;
     audit
 }

@@ -1,4 +1,4 @@
-//! Classes as a grader might have them, made by hand.
+//! Hand-written sample classes for the tests of the class reports.
 
 #![allow(dead_code, reason = "each test takes what it needs")]
 
@@ -15,10 +15,10 @@ use reports::class::{
 use reports::score::{Flaky, Score};
 use reports::{Seed, Tool, replay};
 
-use crate::fixtures::{flaky, unsafe_and_slow};
+use crate::fixtures::{flaky_report, unsafe_and_slow_report};
 
-/// A submission with these points of 33.
-pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -> Row {
+/// Returns the row of a submission that has `points` out of 33 points.
+pub(crate) fn submission_row(id: &str, points: f64, status: Status, reason: Option<&str>) -> Row {
     let score = Score { points, of: 33.0 };
     let graded = status == Status::Graded;
     Row {
@@ -54,13 +54,13 @@ pub(crate) fn row(id: &str, points: f64, status: Status, reason: Option<&str>) -
     }
 }
 
-/// A class with all that its summary can say.
-pub(crate) fn sample() -> Class {
-    let mut ann = row("ann", 33.0, Status::Graded, None);
+/// Returns a class of four submissions that exercises the different parts of the class summary.
+pub(crate) fn sample_class() -> Class {
+    let mut ann = submission_row("ann", 33.0, Status::Graded, None);
     ann.name = Some("Ann, \"A.\"".into());
     ann.columns.insert("email".into(), "ann@example.org".into());
     ann.flaky = vec![FlakyTest { test: "part1/re-election".into(), failure_rate: 0.125 }];
-    let why = "`raft` in /class/bob does not build: mismatched types, which is a line that is a \
+    let reason = "`raft` in /class/bob does not build: mismatched types, which is a line that is a \
                good deal longer than a window is wide, so that it has to be broken somewhere";
     Class {
         time_zone: None,
@@ -76,22 +76,31 @@ pub(crate) fn sample() -> Class {
         waiting: 1,
         submissions: vec![
             ann,
-            row("bob", 0.0, Status::DoesNotBuild, Some(why)),
-            row("=cmd()", 16.5, Status::Graded, None),
-            row("dee\u{1b}[31m", 0.0, Status::NoSubmission, Some("there is \u{1b}[5mno package")),
+            submission_row("bob", 0.0, Status::DoesNotBuild, Some(reason)),
+            submission_row("=cmd()", 16.5, Status::Graded, None),
+            submission_row(
+                "dee\u{1b}[31m",
+                0.0,
+                Status::NoSubmission,
+                Some("there is \u{1b}[5mno package"),
+            ),
         ],
     }
 }
 
-/// The texts of the reports on [`sample`], of which that on `=cmd()` is one of two kinds.
-pub(crate) fn survey(class: &Class) -> Survey {
-    Survey::of(class, |row| Some(if row.id == "ann" { flaky() } else { unsafe_and_slow() }))
+/// Builds the `Survey` of `class` from sample reports. The student `ann` gets one report, and all
+/// other students get a second report.
+pub(crate) fn sample_survey(class: &Class) -> Survey {
+    Survey::of(class, |row| {
+        Some(if row.id == "ann" { flaky_report() } else { unsafe_and_slow_report() })
+    })
 }
 
-/// A name that means something in a URL, in HTML and in a shell.
-pub(crate) const ODD: &str = "it's #1? 50%25 \"é\" <b>&amp; $(echo x) `y` !z \\ a:b";
+/// A name with characters that have a special meaning in URLs, in HTML and in a shell.
+pub(crate) const SPECIAL_NAME: &str = "it's #1? 50%25 \"é\" <b>&amp; $(echo x) `y` !z \\ a:b";
 
-/// A question whose lines print their own words, one in a line.
+/// Returns a question with the given choices. The command line of each answer prints its own
+/// arguments, one per line.
 pub(crate) fn question(id: &str, topic: Topic, choices: &[&str]) -> Question {
     let answer = |choice: &&str| Answer {
         choice: (*choice).to_owned(),
@@ -104,41 +113,51 @@ pub(crate) fn question(id: &str, topic: Topic, choices: &[&str]) -> Question {
     Question { id, topic, text, answers, files: Vec::new(), is_tentative: false }
 }
 
-/// A class with `many` questions, whose files are written into `top`, with the reports in `grades`.
-/// The first is about files with odd names, the second about an owner. The rest share one.
-pub(crate) fn under_review(top: &Path, many: usize) -> Class {
+/// Returns a class with `count` submissions and `count` questions. Writes the related files into
+/// `root`, and the reports into `root/grades`.
+///
+/// The first question is about files with special characters in their names, and the second asks
+/// which student owns an upload. All other submissions share the third question, and from the
+/// fourth on each also has a question about a commit.
+pub(crate) fn class_with_questions(root: &Path, count: usize) -> Class {
     let write = |path: &str, text: &str| {
-        let file = top.join(path);
+        let file = root.join(path);
         fs::create_dir_all(file.parent().expect("a folder")).expect("made");
         fs::write(&file, text).expect("written");
         file.to_str().expect("a path").to_owned()
     };
-    let mut first = question("q0", Topic::Upload, &[ODD, "accept"]);
+    let mut first = question("q0", Topic::Upload, &[SPECIAL_NAME, "accept"]);
     first.files = vec![
-        write(&format!("class/s0/{ODD}.txt"), "the student's notes"),
+        write(&format!("class/s0/{SPECIAL_NAME}.txt"), "the student's notes"),
         write("class/s0/plot.svg", "<svg xmlns='http://www.w3.org/2000/svg'/>"),
-        format!("{}/class/s0/gone.py", top.display()),
+        format!("{}/class/s0/gone.py", root.display()),
     ];
-    write(&format!("grades/submissions/{ODD}/other.py"), "");
-    write(&format!("grades/reports/{ODD}/other-1.txt"), "the other report");
-    first.answers[0].path = Some(format!("{}/grades/submissions/{ODD}", top.display()));
-    first.answers[0].report = Some(format!("reports/{ODD}/other-1.txt"));
+    write(&format!("grades/submissions/{SPECIAL_NAME}/other.py"), "");
+    write(&format!("grades/reports/{SPECIAL_NAME}/other-1.txt"), "the other report");
+    first.answers[0].path = Some(format!("{}/grades/submissions/{SPECIAL_NAME}", root.display()));
+    first.answers[0].report = Some(format!("reports/{SPECIAL_NAME}/other-1.txt"));
     first.answers[1].report = Some("reports/gone.txt".to_owned());
-    let held = |at: usize| {
-        let (id, asked) = (format!("s{at}"), format!("q{at}"));
+    let make_row = |index: usize| {
+        let (id, question_id) = (format!("s{index}"), format!("q{index}"));
         write(&format!("grades/{id}/report.html"), &format!("the report on {id}"));
-        let own = match at {
+        let own_question = match index {
             0 => Some(first.clone()),
-            1 => Some(question(&asked, Topic::Student, &["s0", "accept"])),
+            1 => Some(question(&question_id, Topic::Student, &["s0", "accept"])),
             2 => None,
-            _ => Some(question(&asked, Topic::Commit, &["1bf5eaf29e", "accept"])),
+            _ => Some(question(&question_id, Topic::Commit, &["1bf5eaf29e", "accept"])),
         };
-        let shared = (at >= 2).then(|| question("q2", Topic::Late, &["accept"]));
-        let path = top.join("class").join(&id).to_str().expect("a path").to_owned();
-        let row = Row { path, ..row(&id, 16.5, Status::Graded, None) };
-        row.with_questions(own.into_iter().chain(shared).collect())
+        let shared = (index >= 2).then(|| question("q2", Topic::Late, &["accept"]));
+        let path = root.join("class").join(&id).to_str().expect("a path").to_owned();
+        let row = Row { path, ..submission_row(&id, 16.5, Status::Graded, None) };
+        row.with_questions(own_question.into_iter().chain(shared).collect())
     };
-    let lines = (0..many).map(|at| Line { id: format!("s{at}"), cells: Vec::new() }).collect();
+    let lines =
+        (0..count).map(|index| Line { id: format!("s{index}"), cells: Vec::new() }).collect();
     let list = List { headings: Vec::new(), points_possible: Vec::new(), lines };
-    Class { list: Some(list), waiting: 0, submissions: (0..many).map(held).collect(), ..sample() }
+    Class {
+        list: Some(list),
+        waiting: 0,
+        submissions: (0..count).map(make_row).collect(),
+        ..sample_class()
+    }
 }

@@ -1,4 +1,4 @@
-//! Traces as the runtime writes them, made by hand.
+//! Hand-written sample traces, in the format that the runtime writes.
 
 #![allow(dead_code, reason = "each test takes what it needs")]
 
@@ -6,17 +6,17 @@ use protocol::trace::{Kind, Line, Step, TraceEvent};
 use reports::Trace;
 use reports::trace::model::End;
 
-/// A trace being written, as the runtime writes it.
+/// A builder for a trace, which writes lines in the same format as the runtime.
 #[derive(Default)]
 pub(crate) struct TraceWriter {
     pub(crate) text: String,
-    pub(crate) ns: u64,
+    pub(crate) now_ns: u64,
 }
 
 impl TraceWriter {
-    /// Lets virtual microseconds pass.
+    /// Advances the simulated time by `us` microseconds.
     pub(crate) fn wait(&mut self, us: u64) -> &mut Self {
-        self.ns += us * 1000;
+        self.now_ns += us * 1000;
         self
     }
 
@@ -30,7 +30,7 @@ impl TraceWriter {
     ) {
         let (Kind { code, name: kind }, object) = (kind.into(), object as u32);
         let mut line = Vec::new();
-        Line { ns: self.ns, thread: 1, label, code, kind, object, data, text }.write(&mut line);
+        Line { ns: self.now_ns, thread: 1, label, code, kind, object, data, text }.write(&mut line);
         self.text += str::from_utf8(&line).unwrap();
     }
 
@@ -38,13 +38,14 @@ impl TraceWriter {
         self.line("main", TraceEvent::Step, 0, 0, &Step(step).to_string());
     }
 
-    pub(crate) fn driven(&mut self, event: TraceEvent, server: u64) {
+    /// Writes an action of the test on `server`, such as a start or a crash.
+    pub(crate) fn server_event(&mut self, event: TraceEvent, server: u64) {
         self.line("main", event, server, 0, "");
     }
 
-    pub(crate) fn up(&mut self, servers: u64) {
-        (0..servers).for_each(|server| self.driven(TraceEvent::Start, server));
-        (0..servers).for_each(|server| self.driven(TraceEvent::Connect, server));
+    pub(crate) fn start_servers(&mut self, servers: u64) {
+        (0..servers).for_each(|server| self.server_event(TraceEvent::Start, server));
+        (0..servers).for_each(|server| self.server_event(TraceEvent::Connect, server));
     }
 
     pub(crate) fn log(&mut self, server: u64, level: u64, text: &str) {
@@ -63,15 +64,16 @@ impl TraceWriter {
         self.line("x", event, call, 0, "");
     }
 
-    pub(crate) fn read(&self) -> Trace {
+    pub(crate) fn to_trace(&self) -> Trace {
         Trace::from_lines(self.text.as_bytes(), "trace").expect("a trace")
     }
 }
 
-/// An election, an entry, a lost answer, a partition and a failure, in a cluster of `servers`.
-pub(crate) fn story(servers: u64) -> Trace {
+/// Returns the trace of a cluster of `servers` servers. The trace contains an election, a log
+/// entry, a lost reply, a partition and a failure.
+pub(crate) fn sample_trace(servers: u64) -> Trace {
     let mut trace = TraceWriter::default();
-    trace.up(servers);
+    trace.start_servers(servers);
     trace.wait(300).step("1. Agree");
     trace.wait(150_000).log(1, 3, "raft::role: candidate server=1 term=1");
     for other in (0..servers).filter(|other| *other != 1) {
@@ -116,9 +118,9 @@ pub(crate) fn story(servers: u64) -> Trace {
     trace.wait(4).request(2, 301, "to=0 rpc=vote term=2 last=1@1");
     trace.wait(9).answer(0, 301, "rpc=vote term=2 granted=false");
     trace.wait(1).network(TraceEvent::Receive, 301);
-    trace.wait(9).driven(TraceEvent::Crash, 0);
-    let ended_ns = trace.ns;
-    let mut trace = trace.read();
+    trace.wait(9).server_event(TraceEvent::Crash, 0);
+    let ended_ns = trace.now_ns;
+    let mut trace = trace.to_trace();
     let failure = ["check failed: servers 0 and 2 disagree", "step: 2. Part them"];
     trace.end = Some(End {
         at_ns: ended_ns + 1_500_000_000,
@@ -127,10 +129,11 @@ pub(crate) fn story(servers: u64) -> Trace {
     trace
 }
 
-/// A leader that sends an entry each millisecond, and is answered: some `events` of them.
-pub(crate) fn long(events: usize) -> Trace {
+/// Returns a trace of about `events` events, in which a leader sends one entry every millisecond
+/// and receives the replies.
+pub(crate) fn long_trace(events: usize) -> Trace {
     let mut trace = TraceWriter::default();
-    trace.up(5);
+    trace.start_servers(5);
     for call in 0..(events as u64 / 4) {
         let (to, index) = (1 + call % 4, call + 1);
         let prev = call;
@@ -152,8 +155,8 @@ pub(crate) fn long(events: usize) -> Trace {
             &format!("index={index} command=command-{index}"),
         );
     }
-    let ended_ns = trace.ns;
-    let mut trace = trace.read();
+    let ended_ns = trace.now_ns;
+    let mut trace = trace.to_trace();
     trace.end = Some(End { at_ns: ended_ns, failure: Some(vec!["it failed".to_owned()]) });
     trace
 }

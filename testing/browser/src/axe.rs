@@ -1,25 +1,26 @@
-//! Violations that axe-core finds in a page.
+//! Checks a page for accessibility violations with axe-core.
 
 use serde_json::Value;
 
-/// Runs the rules and calls back with what they found; for `WebDriver`'s asynchronous scripts.
-pub(crate) const RUN: &str = "const done = arguments[arguments.length - 1]; \
+/// An asynchronous `WebDriver` script that runs axe-core and passes the violations to its callback.
+pub(crate) const RUN_SCRIPT: &str = "const done = arguments[arguments.length - 1]; \
      axe.run(document, {resultTypes: ['violations']}) \
         .then(results => done(results.violations), error => done(String(error)));";
 
-/// How bad a violation must be to count.
-const SERIOUS: [&str; 2] = ["serious", "critical"];
+/// The impact levels at which an accessibility violation is reported.
+const SERIOUS_IMPACTS: [&str; 2] = ["serious", "critical"];
 
-/// The serious violations in the answer of [`RUN`]: rule, help and the elements.
-pub(crate) fn serious(answer: &Value) -> Vec<String> {
+/// Returns a description of each serious violation in the result of [`RUN_SCRIPT`]. A description
+/// contains the rule, its help text and the affected elements.
+pub(crate) fn serious_violations(answer: &Value) -> Vec<String> {
     let Some(violations) = answer.as_array() else { return vec![format!("axe failed: {answer}")] };
     let is_serious = |violation: &&Value| {
-        violation["impact"].as_str().is_none_or(|impact| SERIOUS.contains(&impact))
+        violation["impact"].as_str().is_none_or(|impact| SERIOUS_IMPACTS.contains(&impact))
     };
-    violations.iter().filter(is_serious).map(words).collect()
+    violations.iter().filter(is_serious).map(describe_violation).collect()
 }
 
-fn words(violation: &Value) -> String {
+fn describe_violation(violation: &Value) -> String {
     let nodes = violation["nodes"].as_array().into_iter().flatten();
     let nodes: Vec<String> =
         nodes.map(|node| format!("\n  {} {}", node["html"], node["failureSummary"])).collect();
@@ -43,9 +44,9 @@ mod tests {
             },
             {"id": "region", "impact": "moderate", "help": "landmarks", "nodes": []},
         ]);
-        let serious = serious(&answer);
+        let serious = serious_violations(&answer);
         assert_eq!(serious.len(), 1);
         assert!(serious[0].starts_with("\"color-contrast\""), "{serious:?}");
-        assert_eq!(super::serious(&json!("no axe")), ["axe failed: \"no axe\""]);
+        assert_eq!(super::serious_violations(&json!("no axe")), ["axe failed: \"no axe\""]);
     }
 }

@@ -1,5 +1,5 @@
-//! A running browser, which shows one page after the other: to start one takes longer than most
-//! pages are looked at.
+//! Starts browsers and keeps them for reuse, because starting a browser takes longer than testing
+//! most pages.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,7 +11,7 @@ use crate::driver::Driver;
 use crate::session::Session;
 use crate::tools::BrowserTools;
 
-/// The browser, with its driver and its profile. It ends with this value.
+/// A running browser with its driver and its profile folder. Dropping this value stops the browser.
 #[derive(Debug)]
 pub(crate) struct Chromium {
     pub(crate) session: Session,
@@ -19,18 +19,18 @@ pub(crate) struct Chromium {
     _profile: TempDir,
 }
 
-/// Browsers that nobody uses at the moment.
+/// A pool of running browsers that no page is using.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Idle(Arc<Mutex<Vec<Chromium>>>);
+pub(crate) struct BrowserPool(Arc<Mutex<Vec<Chromium>>>);
 
-impl Idle {
-    /// One that nobody uses.
+impl BrowserPool {
+    /// Removes a browser from the pool, or returns `None` if the pool is empty.
     pub(crate) fn take(&self) -> Option<Chromium> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).pop()
     }
 
-    /// Leaves a browser to the next page.
-    pub(crate) fn give(&self, browser: Chromium) {
+    /// Puts `browser` into the pool, so that a later page can reuse it.
+    pub(crate) fn put(&self, browser: Chromium) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(browser);
     }
 }
@@ -45,12 +45,14 @@ impl Chromium {
     }
 }
 
-/// A headless browser that talks to nobody and keeps a log of what its page does.
+/// Returns the `WebDriver` capabilities for a headless browser that has background networking
+/// disabled and logs the console messages and requests of its page.
 fn capabilities(tools: &BrowserTools, profile: &Path) -> Value {
     let profile = format!("--user-data-dir={}", profile.display());
     let switches = [
         "--headless=new",
-        // Its own sandbox does not work for root, and nothing foreign is shown.
+        // Disable Chromium's sandbox, because it does not work for root. The tests open only our
+        // own pages.
         "--no-sandbox",
         "--disable-dev-shm-usage",
         "--disable-background-networking",

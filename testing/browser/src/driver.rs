@@ -1,4 +1,4 @@
-//! A `chromedriver` of our own, on a port that it chooses.
+//! Starts and stops a `chromedriver` process, which chooses its own port.
 
 use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
@@ -9,13 +9,13 @@ use nix::unistd::Pid;
 
 use crate::tools::BrowserTools;
 
-/// Text that the driver prints when it listens, before the number of the port.
-const LISTENS: &str = "started successfully on port ";
+/// The text before the port number in the line that the driver prints when it starts to listen.
+const LISTENING_MESSAGE: &str = "started successfully on port ";
 
-/// Ports that it may find taken.
-const MOST_STARTS: usize = 5;
+/// Maximum number of attempts to start the driver. An attempt fails if the port is already in use.
+const MAX_START_ATTEMPTS: usize = 5;
 
-/// The process. It ends with this value, and so does all that it has started.
+/// A running `chromedriver`. Dropping this value kills the driver and its child processes.
 #[derive(Debug)]
 pub(crate) struct Driver {
     process: Child,
@@ -25,8 +25,9 @@ pub(crate) struct Driver {
 impl Driver {
     /// Starts the driver and waits until it listens.
     pub(crate) fn start(tools: &BrowserTools) -> Self {
-        // It picks a free port and takes the same one on IPv6, too. If somebody has that, it ends.
-        (0..MOST_STARTS)
+        // The driver picks a free port, and then binds the same port on IPv6. Retry, because the
+        // driver exits if the IPv6 port is in use.
+        (0..MAX_START_ATTEMPTS)
             .find_map(|_| Self::try_start(tools))
             .expect("chromedriver says where it listens")
     }
@@ -41,14 +42,14 @@ impl Driver {
             .spawn()
             .expect("chromedriver starts");
         let lines = BufReader::new(process.stdout.take().expect("piped")).lines();
-        let Some(port) = lines.map_while(Result::ok).find_map(|line| port(&line)) else {
+        let Some(port) = lines.map_while(Result::ok).find_map(|line| parse_port(&line)) else {
             process.wait().expect("it has ended");
             return None;
         };
         Some(Self { process, port })
     }
 
-    /// URL on which the driver listens.
+    /// Returns the URL on which the driver listens.
     pub(crate) fn address(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
@@ -57,15 +58,15 @@ impl Driver {
 impl Drop for Driver {
     fn drop(&mut self) {
         let group = Pid::from_raw(self.process.id().cast_signed());
-        // What has ended by itself needs no signal.
+        // Ignore errors, because the processes may have exited already.
         let _ = killpg(group, Signal::SIGKILL);
         let _ = self.process.wait();
     }
 }
 
-/// The port in the line that says that it listens.
-fn port(line: &str) -> Option<u16> {
-    let (_, port) = line.split_once(LISTENS)?;
+/// Parses the port number from the driver's startup message. Returns `None` for other lines.
+fn parse_port(line: &str) -> Option<u16> {
+    let (_, port) = line.split_once(LISTENING_MESSAGE)?;
     port.trim_end_matches('.').parse().ok()
 }
 
@@ -75,7 +76,7 @@ mod tests {
 
     #[test]
     fn the_port_is_read_from_its_greeting() {
-        assert_eq!(port("ChromeDriver was started successfully on port 40123."), Some(40123));
-        assert_eq!(port("Only local connections are allowed."), None);
+        assert_eq!(parse_port("ChromeDriver was started successfully on port 40123."), Some(40123));
+        assert_eq!(parse_port("Only local connections are allowed."), None);
     }
 }

@@ -1,17 +1,17 @@
-//! Pages opened in a real browser, for tests: headless Chromium, driven by its `chromedriver`.
+//! Lets tests open HTML pages in headless Chromium, which is controlled through `chromedriver`.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`tools`] | programs and scripts that must be installed, and how to get them |
-//! | [`trial`] | a test that needs a browser, and what becomes of it without one |
-//! | `chromium` | a running browser, for one page after the other |
-//! | `driver` | the driver's process |
-//! | `session` | the commands that it takes |
-//! | [`page`] | what a person sees of a page and does to it, and what it does behind their back |
-//! | `axe` | whether people with disabilities can use it |
+//! | [`tools`] | finds the programs and scripts that must be installed |
+//! | [`trial`] | runs tests that need a browser, or skips them if the browser is missing |
+//! | `chromium` | starts browsers, and reuses them for later pages |
+//! | `driver` | manages the `chromedriver` process |
+//! | `session` | sends `WebDriver` commands to the driver |
+//! | [`page`] | reads a page, simulates user input, and lists the page's errors and requests |
+//! | `axe` | checks the accessibility of a page |
 //!
-//! Nothing here is fetched from anywhere: pages are files, and a test asks that they ask for
-//! nothing either.
+//! This crate downloads nothing. The pages are local files, and tests can check that a page makes
+//! no network requests.
 
 #![allow(
     clippy::disallowed_methods,

@@ -1,8 +1,8 @@
-//! A page in a browser: what a person sees of it and does to it, and what it does behind their
-//! back.
+//! Lets a test read a page, simulate user input, and list the page's errors and network requests.
 //!
-//! All of it waits for the browser and panics when the browser does not answer or there is no such
-//! element: a test has nothing better to do. Elements are named by CSS selectors.
+//! All methods block until the browser responds. They panic if the browser does not respond or if
+//! an element does not exist, since a test cannot recover from either. Elements are specified by
+//! CSS selectors.
 
 use std::fs;
 use std::path::Path;
@@ -13,199 +13,216 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 
 use crate::axe;
-use crate::chromium::{Chromium, Idle};
+use crate::chromium::{BrowserPool, Chromium};
 use crate::session::{Element, Error, Session};
 use crate::tools::BrowserTools;
 
-/// How long [`Page::until`] waits. Busy machines are slow.
+/// Maximum time that [`Page::until`] waits. The timeout is long because busy machines are slow.
 const TIMEOUT: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Window and colours in which a page is shown.
+/// The window size and the colour scheme with which a page is displayed.
 #[derive(Clone, Copy, Debug)]
 pub struct Appearance {
     /// Width of the window, in CSS pixels.
     pub width: u32,
     /// Height of the window, in CSS pixels.
     pub height: u32,
-    /// Whether the system is set to dark colours.
+    /// Whether the system prefers a dark colour scheme.
     pub dark: bool,
 }
 
 impl Appearance {
-    /// A laptop, light colours.
+    /// A laptop screen with a light colour scheme.
     pub const LAPTOP: Self = Self { width: 1280, height: 900, dark: false };
-    /// A small phone, light colours.
+    /// A small phone screen with a light colour scheme.
     pub const PHONE: Self = Self { width: 360, height: 740, dark: false };
 
-    /// The same in dark colours.
+    /// Returns this appearance with a dark colour scheme.
     #[must_use]
     pub const fn dark(self) -> Self {
         Self { dark: true, ..self }
     }
 }
 
-/// An open page, in a browser that has no other.
+/// An open page. The page has exclusive use of its browser until it is dropped.
 pub struct Page {
-    /// There until the page is closed.
+    /// The browser that displays the page. This is `Some` until the page is dropped.
     browser: Option<Chromium>,
-    /// Where the browser goes then.
-    idle: Idle,
-    axe: String,
-    /// The URL of the page's own file.
-    own: String,
+    /// The pool to which the browser is returned when the page is dropped.
+    browser_pool: BrowserPool,
+    axe_script: String,
+    /// The `file://` URL of the page.
+    file_url: String,
 }
 
 impl Drop for Page {
     fn drop(&mut self) {
-        // After a failure it may be in any state.
+        // Do not reuse the browser after a test failure, because its state is unknown.
         if let (Some(browser), false) = (self.browser.take(), thread::panicking()) {
-            self.idle.give(browser);
+            self.browser_pool.put(browser);
         }
     }
 }
 
 impl Page {
-    /// Opens a file.
-    pub fn open(tools: &BrowserTools, file: &Path, look: Appearance) -> Self {
+    /// Opens the HTML file `file` in a browser. Reuses an idle browser if there is one.
+    pub fn open(tools: &BrowserTools, file: &Path, appearance: Appearance) -> Self {
         let file = fs::canonicalize(file).expect("the page's file");
-        let own = format!("file://{}", file.display());
-        let axe = fs::read_to_string(&tools.axe).expect("axe-core");
-        let (browser, idle) = (tools.idle.take(), tools.idle.clone());
-        let is_used = browser.is_some();
+        let file_url = format!("file://{}", file.display());
+        let axe_script = fs::read_to_string(&tools.axe).expect("axe-core");
+        let (browser, browser_pool) = (tools.browser_pool.take(), tools.browser_pool.clone());
+        let is_reused = browser.is_some();
         let browser = Some(browser.unwrap_or_else(|| Chromium::start(tools)));
-        let page = Self { browser, idle, axe, own };
-        if is_used {
-            page.forget_the_last();
+        let page = Self { browser, browser_pool, axe_script, file_url };
+        if is_reused {
+            page.reset_browser();
         }
-        page.dress(look);
-        page.post("/url", json!({"url": page.own}));
+        page.dress(appearance);
+        page.post("/url", json!({"url": page.file_url}));
         page
     }
 
-    /// Leaves nothing of the page that the browser had before.
-    fn forget_the_last(&self) {
+    /// Clears the settings, stored data and logs that the previous page left in the browser.
+    fn reset_browser(&self) {
         self.post("/url", json!({"url": "about:blank"}));
-        self.devtools("Emulation.setScriptExecutionDisabled", json!({"value": false}));
-        self.devtools("Browser.resetPermissions", json!({}));
-        let stored = json!({"origin": "file://", "storageTypes": "all"});
-        self.devtools("Storage.clearDataForOrigin", stored);
-        self.log("browser");
-        self.log("performance");
+        self.send_devtools_command("Emulation.setScriptExecutionDisabled", json!({"value": false}));
+        self.send_devtools_command("Browser.resetPermissions", json!({}));
+        let clear_params = json!({"origin": "file://", "storageTypes": "all"});
+        self.send_devtools_command("Storage.clearDataForOrigin", clear_params);
+        self.take_log("browser");
+        self.take_log("performance");
     }
 
     fn session(&self) -> &Session {
         &self.browser.as_ref().expect("it is there until the end").session
     }
 
-    /// Opens the page again, as a browser does whose scripts are turned off.
+    /// Reloads the page with JavaScript disabled.
     pub fn reload_without_scripts(&self) {
-        self.devtools("Emulation.setScriptExecutionDisabled", json!({"value": true}));
+        self.send_devtools_command("Emulation.setScriptExecutionDisabled", json!({"value": true}));
         self.post("/refresh", json!({}));
     }
 
-    /// Follows a link, returns the text that it leads to, and goes back.
+    /// Clicks the link `selector`, reads the text of the target page, and navigates back. Returns
+    /// that text.
     pub fn visit(&self, selector: &str) -> String {
         self.click(selector);
-        let has_left = |page: &Self| text(&page.said(page.session().get("/url"))) != page.own;
+        let has_left = |page: &Self| {
+            json_string(&page.unwrap_response(page.session().get("/url"))) != page.file_url
+        };
         self.until("the link is followed", has_left);
-        let found = self.text("body");
+        let target_text = self.text("body");
         self.post("/back", json!({}));
-        found
+        target_text
     }
 
-    /// Sets the size of the window and the colours.
-    pub fn dress(&self, look: Appearance) {
-        let Appearance { width, height, dark } = look;
+    /// Sets the window size and the colour scheme.
+    pub fn dress(&self, appearance: Appearance) {
+        let Appearance { width, height, dark } = appearance;
         let metrics =
             json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
-        self.devtools("Emulation.setDeviceMetricsOverride", metrics);
+        self.send_devtools_command("Emulation.setDeviceMetricsOverride", metrics);
         let scheme = if dark { "dark" } else { "light" };
         let media = json!({"features": [{"name": "prefers-color-scheme", "value": scheme}]});
-        self.devtools("Emulation.setEmulatedMedia", media);
+        self.send_devtools_command("Emulation.setEmulatedMedia", media);
     }
 
-    fn devtools(&self, command: &str, params: Value) {
+    fn send_devtools_command(&self, command: &str, params: Value) {
         self.post("/goog/cdp/execute", json!({"cmd": command, "params": params}));
     }
 
-    /// The answer of the browser.
-    fn said<T>(&self, answer: Result<T, Error>) -> T {
-        answer.unwrap_or_else(|error| panic!("{}: {error}", self.own))
+    /// Unwraps a response of the browser. On an error, panics with the URL of the page.
+    fn unwrap_response<T>(&self, response: Result<T, Error>) -> T {
+        response.unwrap_or_else(|error| panic!("{}: {error}", self.file_url))
     }
 
     fn post(&self, command: &str, body: Value) -> Value {
-        self.said(self.session().post(command, body))
+        self.unwrap_response(self.session().post(command, body))
     }
 
     fn element(&self, selector: &str) -> Element {
-        let first = self.said(self.session().elements(selector)).into_iter().next();
-        first.unwrap_or_else(|| panic!("{}: there is no element {selector}", self.own))
+        let first = self.unwrap_response(self.session().elements(selector)).into_iter().next();
+        first.unwrap_or_else(|| panic!("{}: there is no element {selector}", self.file_url))
     }
 
-    /// How many elements are seen.
+    /// Returns the number of visible elements that match `selector`.
     pub fn count(&self, selector: &str) -> usize {
-        let elements = self.said(self.session().elements(selector));
-        let is_seen = |element: &&Element| {
-            self.said(self.session().get_of(element, "displayed")) == json!(true)
+        let elements = self.unwrap_response(self.session().elements(selector));
+        let is_visible = |element: &&Element| {
+            self.unwrap_response(self.session().get_for_element(element, "displayed"))
+                == json!(true)
         };
-        elements.iter().filter(is_seen).count()
+        elements.iter().filter(is_visible).count()
     }
 
-    /// The text of an element as a person sees it: none of what is hidden.
+    /// Returns the visible text of the first element that matches `selector`.
     pub fn text(&self, selector: &str) -> String {
-        text(&self.said(self.session().get_of(&self.element(selector), "text")))
+        json_string(
+            &self.unwrap_response(self.session().get_for_element(&self.element(selector), "text")),
+        )
     }
 
-    /// The title of the page.
+    /// Returns the title of the page.
     pub fn title(&self) -> String {
-        text(&self.said(self.session().get("/title")))
+        json_string(&self.unwrap_response(self.session().get("/title")))
     }
 
-    /// Clicks an element.
+    /// Clicks the first element that matches `selector`.
     pub fn click(&self, selector: &str) {
-        self.said(self.session().post_to(&self.seen(selector), "click", json!({})));
+        self.unwrap_response(self.session().post_for_element(
+            &self.scroll_into_view(selector),
+            "click",
+            json!({}),
+        ));
     }
 
-    /// An element, scrolled into the middle of the window at once.
-    fn seen(&self, selector: &str) -> Element {
+    /// Scrolls an element to the middle of the window, without animation, and returns the element.
+    fn scroll_into_view(&self, selector: &str) -> Element {
         const SCROLL: &str = "arguments[0].scrollIntoView({block: 'center', behavior: 'instant'})";
         let element = self.element(selector);
         self.post("/execute/sync", json!({"script": SCROLL, "args": [element.to_json()]}));
         element
     }
 
-    /// Types into an element.
+    /// Types `keys` into the first element that matches `selector`.
     pub fn type_into(&self, selector: &str, keys: &str) {
-        self.said(self.session().post_to(&self.element(selector), "value", json!({"text": keys})));
+        self.unwrap_response(self.session().post_for_element(
+            &self.element(selector),
+            "value",
+            json!({"text": keys}),
+        ));
     }
 
-    /// Presses keys where the focus is.
+    /// Presses and releases each key in `keys`. The focused element receives the events.
     pub fn press(&self, keys: &str) {
-        let of = |key: char| ["keyDown", "keyUp"].map(|what| json!({"type": what, "value": key}));
-        let actions: Vec<Value> = keys.chars().flat_map(of).collect();
-        self.act(json!({"type": "key", "id": "keys", "actions": actions}));
+        let key_events = |key: char| {
+            ["keyDown", "keyUp"].map(|event_type| json!({"type": event_type, "value": key}))
+        };
+        let actions: Vec<Value> = keys.chars().flat_map(key_events).collect();
+        self.perform_actions(json!({"type": "key", "id": "keys", "actions": actions}));
     }
 
-    /// Drags the middle of an element by so many pixels, in steps as a hand does.
-    pub fn drag(&self, selector: &str, by: (i64, i64)) {
+    /// Drags an element from its centre by `offset` pixels. The mouse moves in small steps, as with
+    /// a real user.
+    pub fn drag(&self, selector: &str, offset: (i64, i64)) {
         const STEPS: i64 = 10;
-        let to = |origin: Value, (x, y): (i64, i64)| {
+        let move_to = |origin: Value, (x, y): (i64, i64)| {
             let kind = "pointerMove";
             json!({"type": kind, "duration": 20, "origin": origin, "x": x, "y": y})
         };
-        let step = to("pointer".into(), (by.0 / STEPS, by.1 / STEPS));
+        let step = move_to("pointer".into(), (offset.0 / STEPS, offset.1 / STEPS));
         let mut actions = vec![
-            to(self.seen(selector).to_json(), (0, 0)),
+            move_to(self.scroll_into_view(selector).to_json(), (0, 0)),
             json!({"type": "pointerDown", "button": 0}),
         ];
         actions.extend((0..STEPS).map(|_| step.clone()));
         actions.push(json!({"type": "pointerUp", "button": 0}));
-        self.act(json!({"type": "pointer", "id": "mouse", "actions": actions}));
+        self.perform_actions(json!({"type": "pointer", "id": "mouse", "actions": actions}));
     }
 
-    /// Does what a device does.
-    fn act(&self, device: Value) {
+    /// Performs the `WebDriver` actions of one input device, such as the keyboard or the mouse.
+    fn perform_actions(&self, device: Value) {
         self.post("/actions", json!({"actions": [device]}));
     }
 
@@ -214,114 +231,127 @@ impl Page {
         self.post("/execute/sync", json!({"script": script, "args": []}))
     }
 
-    /// Runs an asynchronous script and returns the value that it hands to `done`, the last of its
-    /// arguments.
+    /// Runs an asynchronous script. Returns the value that the script passes to the callback
+    /// `done`, which is the script's last argument.
     pub fn eval_async(&self, script: &str) -> Value {
         self.post("/execute/async", json!({"script": script, "args": []}))
     }
 
-    /// Waits until `condition` holds.
-    pub fn until(&self, what: &str, condition: impl Fn(&Self) -> bool) {
+    /// Waits until `condition` returns `true`. Panics with `description` after a timeout.
+    pub fn until(&self, description: &str, condition: impl Fn(&Self) -> bool) {
         let start = Instant::now();
         while !condition(self) {
-            assert!(start.elapsed() < TIMEOUT, "{}: not within {TIMEOUT:?}: {what}", self.own);
-            thread::sleep(PAUSE);
+            assert!(
+                start.elapsed() < TIMEOUT,
+                "{}: not within {TIMEOUT:?}: {description}",
+                self.file_url
+            );
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Lets the page read and write the clipboard, as a person who was asked. It is empty then.
+    /// Grants the page permission to read and write the clipboard, and then clears the clipboard.
     pub fn allow_clipboard(&self) {
         let permissions = json!({"permissions": ["clipboardReadWrite", "clipboardSanitizedWrite"]});
-        self.devtools("Browser.grantPermissions", permissions);
-        let empty = "const done = arguments[arguments.length - 1]; \
+        self.send_devtools_command("Browser.grantPermissions", permissions);
+        let clear_script = "const done = arguments[arguments.length - 1]; \
                      navigator.clipboard.writeText('').then(done, done)";
-        self.eval_async(empty);
+        self.eval_async(clear_script);
     }
 
-    /// The text in the clipboard.
+    /// Returns the text in the clipboard.
     pub fn clipboard(&self) -> String {
         let script = "const done = arguments[arguments.length - 1]; \
              navigator.clipboard.readText().then(done, error => done('unreadable: ' + error));";
         self.eval_async(script).as_str().unwrap_or_default().to_owned()
     }
 
-    /// Warnings and errors in the browser's console since the last look.
+    /// Returns the warnings and errors that were logged to the browser's console since the previous
+    /// call.
     pub fn complaints(&self) -> Vec<String> {
         let is_complaint = |line: &&Value| line["level"] == "WARNING" || line["level"] == "SEVERE";
-        let log = self.log("browser");
-        log.iter().filter(is_complaint).map(|line| text(&line["message"])).collect()
+        let log = self.take_log("browser");
+        log.iter().filter(is_complaint).map(|line| json_string(&line["message"])).collect()
     }
 
-    /// A log of the browser since the last look: `browser` or `performance`.
-    fn log(&self, name: &str) -> Vec<Value> {
+    /// Returns the entries that were added to a browser log since that log was last read. `name` is
+    /// `browser` or `performance`.
+    fn take_log(&self, name: &str) -> Vec<Value> {
         let log = self.post("/se/log", json!({"type": name}));
         log.as_array().cloned().unwrap_or_default()
     }
 
-    /// The URLs that the page has asked for since the last look, but for its own file and what is
-    /// in it.
+    /// Returns the URLs that the page has requested since the previous call. Omits the page's own
+    /// file and `data:`, `blob:` and `about:` URLs.
     pub fn requests(&self) -> Vec<String> {
-        let log = self.log("performance");
-        let requests = log.iter().filter_map(|line| Request::of(&text(&line["message"])));
-        // The browser's own start page asks for a lot.
-        let by_page = requests.filter(|request| file_of(&request.page) == self.own);
-        let urls = by_page.map(|request| request.url);
-        let is_inside = |url: &String| {
-            let inside = ["data:", "blob:", "about:"];
-            file_of(url) == self.own || inside.iter().any(|scheme| url.starts_with(scheme))
+        let log = self.take_log("performance");
+        let requests =
+            log.iter().filter_map(|line| Request::from_event(&json_string(&line["message"])));
+        // Filter by page, because the browser's start page also makes many requests.
+        let page_requests =
+            requests.filter(|request| strip_fragment(&request.page_url) == self.file_url);
+        let urls = page_requests.map(|request| request.url);
+        let is_internal = |url: &String| {
+            let internal_schemes = ["data:", "blob:", "about:"];
+            strip_fragment(url) == self.file_url
+                || internal_schemes.iter().any(|scheme| url.starts_with(scheme))
         };
-        urls.filter(|url| !is_inside(url)).collect()
+        urls.filter(|url| !is_internal(url)).collect()
     }
 
-    /// Serious barriers for people with disabilities in the page as it is now.
+    /// Returns the serious accessibility violations that axe-core finds in the current state of the
+    /// page.
     pub fn barriers(&self) -> Vec<String> {
         if self.eval("return !window.axe") == json!(true) {
-            self.eval(&self.axe);
+            self.eval(&self.axe_script);
         }
-        axe::serious(&self.eval_async(axe::RUN))
+        axe::serious_violations(&self.eval_async(axe::RUN_SCRIPT))
     }
 
-    /// Whether the page as a whole has to be scrolled sideways.
+    /// Returns whether the page is wider than the window, so that the user must scroll
+    /// horizontally.
     pub fn is_too_wide(&self) -> bool {
         let script = "return document.documentElement.scrollWidth > window.innerWidth";
         self.eval(script) == Value::Bool(true)
     }
 
-    /// Saves a screenshot as PNG, for people to look at.
+    /// Saves a PNG screenshot to `file`, for manual inspection.
     pub fn picture(&self, file: &Path) {
-        let picture = text(&self.said(self.session().get("/screenshot")));
+        let picture = json_string(&self.unwrap_response(self.session().get("/screenshot")));
         let png = BASE64_STANDARD.decode(picture).expect("a picture");
         fs::write(file, png).expect("written");
     }
 }
 
-/// A text in an answer of the driver.
-fn text(value: &Value) -> String {
+/// Returns the string in a JSON response of the driver, or an empty string if `value` is not a
+/// string.
+fn json_string(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// Something that a page asked for.
+/// A network request that a page made.
 struct Request {
     url: String,
-    /// The URL of the page.
-    page: String,
+    /// The URL of the page that made the request.
+    page_url: String,
 }
 
 impl Request {
-    /// The request that an event of the browser's protocol tells of.
-    fn of(event: &str) -> Option<Self> {
+    /// Parses an event from the browser's performance log. Returns `None` if the event is not a
+    /// request.
+    fn from_event(event: &str) -> Option<Self> {
         let event: Value = serde_json::from_str(event).ok()?;
         let event = &event["message"];
         if event["method"] != "Network.requestWillBeSent" {
             return None;
         }
         let params = &event["params"];
-        let [url, page] = [&params["request"]["url"], &params["documentURL"]];
-        Some(Self { url: url.as_str()?.to_owned(), page: page.as_str()?.to_owned() })
+        let [url, page_url] = [&params["request"]["url"], &params["documentURL"]];
+        Some(Self { url: url.as_str()?.to_owned(), page_url: page_url.as_str()?.to_owned() })
     }
 }
 
-/// The URL without the place in the page.
-fn file_of(url: &str) -> &str {
+/// Returns `url` without its fragment (the part from `#` on).
+fn strip_fragment(url: &str) -> &str {
     url.split('#').next().unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! Programs and scripts that tests in a browser need beside this repository.
+//! Finds the external programs and scripts that browser tests need.
 
 use std::env;
 use std::ffi::OsStr;
@@ -6,39 +6,42 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-use crate::chromium::Idle;
+use crate::chromium::BrowserPool;
 
-/// Set to `require` where tests in a browser must not be skipped: in CI.
+/// The environment variable that makes a missing browser a test failure. CI sets it to `require`,
+/// so that browser tests are not skipped.
 pub const VARIABLE: &str = "LAB_BROWSER";
 
-/// How to get all of it on Debian.
-const HOW_TO_GET_IT: &str = "`apt-get install chromium chromium-driver` and `npm ci --prefix \
+/// Instructions for installing the required programs and scripts on Debian.
+const INSTALL_HINT: &str = "`apt-get install chromium chromium-driver` and `npm ci --prefix \
                              testing/browser` bring what is missing";
 
-/// A program or a script that is not there.
+/// The error for a required program or script that is not installed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("there is no {0}; {HOW_TO_GET_IT}")]
+#[error("there is no {0}; {INSTALL_HINT}")]
 pub struct Missing(String);
 
-/// The programs and scripts, and the browsers that have been started with them.
+/// The paths of the programs and scripts that browser tests need, and a pool of idle browsers.
 #[derive(Clone, Debug)]
 pub struct BrowserTools {
     pub(crate) chromedriver: PathBuf,
     pub(crate) chromium: PathBuf,
     pub(crate) axe: PathBuf,
     tap_parser: PathBuf,
-    pub(crate) idle: Idle,
+    pub(crate) browser_pool: BrowserPool,
 }
 
 impl BrowserTools {
-    /// Looks for the programs and scripts.
+    /// Finds the programs and scripts that browser tests need.
     ///
     /// # Errors
     ///
-    /// When one of them is not there; the message says which, and how to get it.
+    /// Fails if a program or script is missing. The error message names it and explains how to
+    /// install it.
     pub fn find() -> Result<Self, Missing> {
         let path = env::var_os("PATH").unwrap_or_default();
-        let program = |name: &str| on_path(&path, name).ok_or_else(|| Missing(format!("`{name}`")));
+        let program =
+            |name: &str| find_on_path(&path, name).ok_or_else(|| Missing(format!("`{name}`")));
         let script = |name: &str| {
             let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("node_modules").join(name);
             if file.is_file() { Ok(file) } else { Err(Missing(file.display().to_string())) }
@@ -48,23 +51,23 @@ impl BrowserTools {
             chromium: program("chromium")?,
             axe: script("axe-core/axe.min.js")?,
             tap_parser: script(".bin/tap-parser")?,
-            idle: Idle::default(),
+            browser_pool: BrowserPool::default(),
         })
     }
 
-    /// The script of npm's `tap-parser`, for `node`.
+    /// Returns the path of the `tap-parser` script from npm, which is run with `node`.
     pub fn tap_parser(&self) -> &Path {
         &self.tap_parser
     }
 
-    /// Whether tests in a browser must not be skipped.
+    /// Returns whether browser tests must fail, instead of being skipped, if a tool is missing.
     pub fn is_required() -> bool {
         env::var_os(VARIABLE).is_some_and(|value| value == "require")
     }
 }
 
-/// The first file of this name in the folders of `path`.
-fn on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
+/// Returns the first file called `name` in the folders of `path`, which has the format of `PATH`.
+fn find_on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
     env::split_paths(path).map(|folder| folder.join(name)).find(|file| file.is_file())
 }
 
@@ -76,11 +79,11 @@ mod tests {
     fn a_program_is_found_in_the_first_folder_that_has_it() {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let path = env::join_paths(folders.iter().map(tempfile::TempDir::path)).unwrap();
-        assert_eq!(on_path(&path, "chromium"), None);
+        assert_eq!(find_on_path(&path, "chromium"), None);
         let files = folders.each_ref().map(|folder| folder.path().join("chromium"));
         for file in files.iter().rev() {
             std::fs::write(file, "").unwrap();
-            assert_eq!(on_path(&path, "chromium").as_ref(), Some(file));
+            assert_eq!(find_on_path(&path, "chromium").as_ref(), Some(file));
         }
     }
 }

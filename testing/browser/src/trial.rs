@@ -1,4 +1,4 @@
-//! Tests that need a browser.
+//! Runs tests that need a browser.
 
 use std::process::ExitCode;
 use std::thread::available_parallelism;
@@ -7,11 +7,13 @@ use libtest_mimic::{Arguments, Completion, Trial};
 
 use crate::tools::BrowserTools;
 
-/// A test: its name, and what it does with the programs that were found.
+/// The name and the function of a browser test.
 pub type Test = (&'static str, fn(&BrowserTools));
 
-/// The `main` of a program with nothing but these tests. There is one more at a time than there are
-/// cores, since each also waits for its browser.
+/// Runs `tests` as the `main` function of a test binary that contains only browser tests.
+///
+/// By default, the number of threads is one more than the number of cores, because each test spends
+/// some time waiting for its browser.
 pub fn run(tests: &[Test]) -> ExitCode {
     let mut arguments = Arguments::from_args();
     let threads = available_parallelism().map_or(1, usize::from) + 1;
@@ -19,8 +21,10 @@ pub fn run(tests: &[Test]) -> ExitCode {
     libtest_mimic::run(&arguments, trials(tests)).exit_code()
 }
 
-/// The tests as trials. Without a browser they are ignored, and say how to get one; where it is
-/// required, they fail with those words.
+/// Converts `tests` to `libtest_mimic` trials.
+///
+/// If a tool is missing, the trials are ignored, with a message that explains how to install it. If
+/// the browser is required, they fail with that message instead.
 pub fn trials(tests: &[Test]) -> Vec<Trial> {
     let tools = BrowserTools::find();
     let trial = |&(name, check): &Test| {

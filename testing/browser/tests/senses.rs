@@ -1,5 +1,5 @@
-//! A page that complains, asks for things and shuts people out is noticed; one that does not is
-//! left alone.
+//! Tests that `Page` detects console errors, network requests and accessibility violations, and
+//! reports none for a correct page. Also tests reading a page and simulating user input.
 
 #![allow(clippy::disallowed_methods, reason = "it lives outside every world")]
 
@@ -19,7 +19,7 @@ fn main() -> ExitCode {
     ])
 }
 
-fn open(tools: &BrowserTools, body: &str, look: Appearance) -> (Page, TempDir) {
+fn open_page(tools: &BrowserTools, body: &str, appearance: Appearance) -> (Page, TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("page.html");
     let html = format!(
@@ -28,12 +28,12 @@ fn open(tools: &BrowserTools, body: &str, look: Appearance) -> (Page, TempDir) {
          href='data:,'><main><h1>A page</h1>{body}</main>"
     );
     fs::write(&file, html).expect("a page");
-    (Page::open(tools, &file, look), folder)
+    (Page::open(tools, &file, appearance), folder)
 }
 
 fn a_good_page_is_left_alone(tools: &BrowserTools) {
     let (page, _folder) =
-        open(tools, "<p>Words.</p><script>console.info('fine')</script>", Appearance::LAPTOP);
+        open_page(tools, "<p>Words.</p><script>console.info('fine')</script>", Appearance::LAPTOP);
     assert_eq!(page.title(), "A page");
     assert_eq!(page.complaints(), [""; 0]);
     assert_eq!(page.requests(), [""; 0]);
@@ -44,7 +44,7 @@ fn a_good_page_is_left_alone(tools: &BrowserTools) {
 fn a_bad_page_is_noticed(tools: &BrowserTools) {
     let body = "<p style='color:#eee;background:#fff;width:3000px'>Hard to read.</p><script \
                 src='http://127.0.0.1:9/x.js'></script><script>throw new Error('broken')</script>";
-    let (page, _folder) = open(tools, body, Appearance::PHONE);
+    let (page, _folder) = open_page(tools, body, Appearance::PHONE);
     let complaints = page.complaints();
     assert!(complaints.iter().any(|line| line.contains("broken")), "{complaints:?}");
     assert_eq!(page.requests(), ["http://127.0.0.1:9/x.js"]);
@@ -56,7 +56,7 @@ fn a_bad_page_is_noticed(tools: &BrowserTools) {
 fn it_is_seen_as_a_person_sees_it(tools: &BrowserTools) {
     let body = "<style>@media (prefers-color-scheme: dark) { .light { display: none } }</style>\
                 <p id=one>Seen<span hidden> or not</span></p><p class=light>Light.</p>";
-    let (page, _folder) = open(tools, body, Appearance::LAPTOP);
+    let (page, _folder) = open_page(tools, body, Appearance::LAPTOP);
     assert_eq!(page.text("#one"), "Seen");
     assert_eq!(page.count("p"), 2);
     page.dress(Appearance::LAPTOP.dark());
@@ -66,7 +66,7 @@ fn it_is_seen_as_a_person_sees_it(tools: &BrowserTools) {
 fn it_is_used_as_a_person_uses_it(tools: &BrowserTools) {
     let body = "<button onclick='navigator.clipboard.writeText(\"copied\")'>Copy</button>\
                 <input aria-label=Name oninput='document.title = this.value'>";
-    let (page, _folder) = open(tools, body, Appearance::LAPTOP);
+    let (page, _folder) = open_page(tools, body, Appearance::LAPTOP);
     page.allow_clipboard();
     page.click("button");
     page.until("the clipboard is full", |page| page.clipboard() == "copied");

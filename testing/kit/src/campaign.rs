@@ -1,11 +1,12 @@
-//! The size of tests that try many generated cases.
+//! Chooses how many cases a test with generated inputs runs: a small sample, or the full set.
 
-/// Whether `LAB_FULL=1` asks for the full campaigns, as the release checks do.
+/// Returns whether `LAB_FULL=1` is set, which requests the full set of test cases. The release
+/// checks set that variable.
 pub fn is_full() -> bool {
     std::env::var_os("LAB_FULL").is_some_and(|value| value == "1")
 }
 
-/// Returns `full` if the full campaigns are asked for, and otherwise the smaller `sample`.
-pub fn size<T>(sample: T, full: T) -> T {
+/// Returns `full` if `LAB_FULL=1` is set, and otherwise the smaller `sample`.
+pub fn sample_or_full<T>(sample: T, full: T) -> T {
     if is_full() { full } else { sample }
 }

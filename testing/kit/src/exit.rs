@@ -1,4 +1,5 @@
-//! The exit codes of `grader`. They are not taken from its source, so that a change there fails.
+//! The exit codes of `grader`. They are copied here instead of imported, so that tests fail if
+//! `grader` changes an exit code.
 
 #![allow(missing_docs, reason = "docs/grader.md explains each")]
 

@@ -1,4 +1,4 @@
-//! The files of one test.
+//! Provides a temporary folder for each test, and helpers that read files.
 
 use std::fs::{self, Permissions};
 use std::io::Write;
@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use tempfile::TempDir;
 
-/// A folder of its own for one test, which is removed with this value.
+/// A temporary folder for one test. The folder is deleted when this value is dropped.
 #[derive(Debug)]
 pub struct Folder(TempDir);
 
@@ -19,33 +19,38 @@ impl Default for Folder {
 }
 
 impl Folder {
-    /// A folder in `place` that other users can enter, such as those that runs have.
-    pub fn open_in(place: &Path) -> Self {
-        let open = Permissions::from_mode(0o755);
-        Self(tempfile::Builder::new().permissions(open).tempdir_in(place).expect("a folder"))
+    /// Creates a temporary folder in `parent` that other users can read, such as the users that
+    /// sandboxed runs switch to.
+    pub fn world_readable_in(parent: &Path) -> Self {
+        let permissions = Permissions::from_mode(0o755);
+        Self(
+            tempfile::Builder::new().permissions(permissions).tempdir_in(parent).expect("a folder"),
+        )
     }
 
-    /// The folder's own path.
+    /// Returns the path of the temporary folder.
     pub fn root(&self) -> &Path {
         self.0.path()
     }
 
-    /// The path of `file` in it.
+    /// Returns the path of `file` inside the temporary folder.
     pub fn path(&self, file: &str) -> PathBuf {
         self.root().join(file)
     }
 
-    /// Writes `file` and the folders above it, and returns its path.
+    /// Writes `file`, creating its parent folders if needed, and returns its path.
     pub fn write(&self, file: &str, contents: &(impl AsRef<[u8]> + ?Sized)) -> PathBuf {
-        let path = self.prepare(file);
+        let path = self.create_parent_folders(file);
         fs::write(&path, contents).expect("written");
         path
     }
 
-    /// Writes an executable script. Another process does it: a process that another test starts
-    /// would inherit our descriptor, and nobody can start a file that is open for writing.
+    /// Writes an executable script, and returns its path.
+    ///
+    /// A subprocess writes the file. Otherwise a process that another test spawns could inherit the
+    /// open file descriptor, and Linux refuses to execute a file that is open for writing.
     pub fn write_program(&self, file: &str, script: &str) -> PathBuf {
-        let path = self.prepare(file);
+        let path = self.create_parent_folders(file);
         let mut writer = Command::new("sh")
             .args(["-c", "cat > \"$0\" && chmod 755 \"$0\""])
             .arg(&path)
@@ -57,20 +62,21 @@ impl Folder {
         path
     }
 
-    fn prepare(&self, file: &str) -> PathBuf {
+    fn create_parent_folders(&self, file: &str) -> PathBuf {
         let path = self.path(file);
         fs::create_dir_all(path.parent().expect("a folder")).expect("made");
         path
     }
 }
 
-/// The text of `file`.
+/// Returns the contents of `file` as a string.
 pub fn read(file: &Path) -> String {
     fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
-/// The sorted names in `folder`; none if it does not exist.
-pub fn names(folder: &Path) -> Vec<String> {
+/// Returns the sorted names of the entries in `folder`. Returns an empty list if the folder does
+/// not exist.
+pub fn entry_names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let mut names: Vec<String> =
         entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -78,7 +84,8 @@ pub fn names(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Gives a type that starts one command the methods of the [`Folder`] in its `$field`.
+/// Implements `Deref` for `$type`, so that it has the methods of the [`Folder`] in its field
+/// `$field`.
 #[macro_export]
 macro_rules! deref_to_folder {
     ($type:ty, $field:tt) => {

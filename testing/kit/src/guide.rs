@@ -1,7 +1,8 @@
-//! Reads the commands that a page of the manual tells its reader to type.
+//! Extracts the example commands from a page of the manual.
 
-/// The commands in the page's `console` blocks, each with the lines that it is shown to print.
-pub fn commands(page: &str) -> Vec<(&str, Vec<&str>)> {
+/// Returns the commands in the `console` blocks of `page`, each with its expected output lines.
+/// Skips output lines that are abbreviated or contain a seed.
+pub fn console_commands(page: &str) -> Vec<(&str, Vec<&str>)> {
     let blocks = page.split("```console\n").skip(1).filter_map(|rest| rest.split("```").next());
     let mut commands: Vec<(&str, Vec<&str>)> = Vec::new();
     for line in blocks.flat_map(str::lines) {

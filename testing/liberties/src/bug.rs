@@ -1,96 +1,101 @@
-//! The safety rules that this Raft can break on demand.
+//! Defines the safety bugs that tests can enable in this Raft.
 //!
-//! No bug changes how pre-votes are granted or counted. So a pre-vote hides the bugs of elections
-//! as well as it can.
+//! No bug changes how pre-votes are granted or counted. Pre-votes therefore hide the election bugs
+//! as much as possible.
 
 use strum::{EnumString, VariantArray};
 
 use crate::liberty::Liberty::{self, RepeatsRequests, SplitsRequests, UsesPreVotes};
 
-/// A broken safety rule.
+/// A bug that breaks one of Raft's safety rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantArray)]
 #[non_exhaustive]
 pub enum Bug {
-    // Storage.
-    /// Restarts in the term of its last entry.
+    // Bugs in persistence.
+    /// After a restart, the server resets its term to the term of its last log entry.
     ForgetsItsTerm,
-    /// Restarts without its vote.
+    /// The server loses its vote when it restarts.
     ForgetsItsVote,
-    /// Restarts without its vote if that was for itself.
+    /// The server loses its vote when it restarts, if it had voted for itself.
     ForgetsItsOwnVote,
-    /// Restarts without its entries.
+    /// The server loses its log entries when it restarts.
     ForgetsItsLog,
-    /// Saves a vote only if the same request brings a new term.
+    /// The server persists a vote only if the same request also increases its term.
     SavesVotesOnlyWithTerms,
-    /// Saves that it has not voted, and only then its new term.
+    /// The server persists a new term in two writes. The first write clears the vote, and the
+    /// second stores the term.
     SavesTermAndVoteApart,
-    /// Acknowledges entries without saving them.
+    /// A follower acknowledges entries without persisting them.
     AcknowledgesUnsavedEntries,
-    /// Saves a leader's entries only if they make its log longer.
+    /// A follower persists the leader's entries only if they make its log longer.
     SavesOnlyLongerLogs,
-    /// Counts its own copy of a command without saving it.
+    /// The leader counts its own copy of a new entry as a replica without persisting it.
     StartsUnsavedEntries,
-    /// Takes its whole log for committed after a restart.
+    /// After a restart, the server treats its whole log as committed.
     CommitsItsLogAtARestart,
 
-    // Voters.
-    /// Ignores whom it has voted for.
+    // Bugs in granting votes.
+    /// The server grants a vote even if it has already voted in the same term.
     VotesTwice,
-    /// Clears its vote when it hears the leader of its term.
+    /// The server clears its vote when it receives a request from the current leader.
     ClearsItsVoteForALeader,
-    /// Grants a request of an earlier term.
+    /// The server grants a vote to a request from an earlier term.
     VotesInOldTerms,
-    /// Does not compare logs.
+    /// The server grants a vote without checking that the candidate's log is up to date.
     VotesWhateverTheLog,
-    /// Accepts any log that is as long as its own.
+    /// A voter accepts any candidate whose log is at least as long as the voter's log.
     ComparesLengthsOnly,
-    /// Accepts any log that ends in the same term as its own.
+    /// A voter accepts any candidate whose last log term equals the voter's last log term, even if
+    /// the candidate's log is shorter.
     ComparesLastTermsOnly,
 
-    // Candidates.
-    /// Counts the votes of an earlier election.
+    // Bugs in counting votes.
+    /// A candidate counts votes from an earlier election.
     CountsStaleVotes,
-    /// Counts replies instead of voters.
+    /// A candidate counts duplicate replies from the same voter as separate votes.
     CountsAVoterTwice,
-    /// Counts a late pre-vote as a vote.
+    /// A candidate counts a late pre-vote as a real vote.
     CountsPreVotes,
-    /// Wins with half of the votes.
+    /// A candidate becomes leader with only half of the votes.
     WinsWithHalf,
 
-    // Followers.
-    /// Accepts entries from the leader of an earlier term.
+    // Bugs in followers.
+    /// A follower accepts entries from the leader of an earlier term.
     AcceptsOldLeaders,
-    /// Does not compare the term of the previous entry.
+    /// A follower does not check `prev_log_term` in AppendEntries.
     IgnoresThePreviousTerm,
-    /// Keeps an entry that conflicts with the leader's.
+    /// A follower keeps an entry that conflicts with the leader's entry at the same index.
     KeepsConflictingEntries,
-    /// Cuts its log after the entries of every request that has some.
+    /// A follower truncates its log after the last entry of every non-empty request, even without a
+    /// conflict.
     TruncatesWhatMatches,
-    /// Commits entries beyond the end of a request.
+    /// A follower commits entries beyond the last entry of the request.
     CommitsBeyondTheRequest,
-    /// Acknowledges entries beyond the end of a request.
+    /// A follower acknowledges its whole log, including entries beyond the last entry of the
+    /// request.
     AcknowledgesItsWholeLog,
 
-    // Leaders.
-    /// Commits an entry of an earlier term by counting its replicas.
+    // Bugs in leaders.
+    /// The leader commits an entry of an earlier term by counting its replicas.
     CommitsOlderTerms,
-    /// Commits an entry that half of the servers hold.
+    /// The leader commits an entry that only half of the servers store.
     CommitsWithHalf,
-    /// Keeps the match indices of the last term that it led.
+    /// A re-elected leader keeps the match indices from the last term in which it was leader.
     KeepsMatchIndices,
-    /// Counts acknowledgements of an earlier term.
+    /// The leader counts acknowledgements from an earlier term.
     CountsStaleAcknowledgements,
-    /// Takes a success for its whole log, which may have grown since the request.
+    /// The leader treats a successful reply as an acknowledgement of its whole log, which may have
+    /// grown since the request.
     MatchesItsWholeLog,
-    /// Enters a later term without stepping down.
+    /// The leader adopts a later term without stepping down.
     LeadsOnInLaterTerms,
-    /// Drops the entries after its commit index when it is deposed.
+    /// A leader that steps down deletes the entries after its commit index.
     DropsItsTailWhenDeposed,
 }
 
 impl Bug {
-    /// The liberty without which the bug's code never runs or never matters.
-    pub(crate) fn needs(self) -> Option<Liberty> {
+    /// Returns the `Liberty` that must be enabled for this bug to have an effect, if there is one.
+    pub(crate) fn required_liberty(self) -> Option<Liberty> {
         match self {
             Self::CountsAVoterTwice => Some(RepeatsRequests),
             Self::CountsPreVotes => Some(UsesPreVotes),

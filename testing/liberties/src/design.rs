@@ -1,4 +1,5 @@
-//! The liberties and the bug that a submission's name asks for.
+//! Selects the liberties (safe deviations from standard Raft) and the bug of a server, either from
+//! the submission's name or at random.
 
 use std::sync::OnceLock;
 
@@ -7,54 +8,59 @@ use rand::RngExt;
 use crate::bug::Bug;
 use crate::liberty::Liberty;
 
-/// The design of all servers in this process, if they do not draw their own.
-static CHOSEN: OnceLock<Design> = OnceLock::new();
+/// The liberties and the bug of all servers in this process. If unset, each server picks its
+/// liberties at random.
+static FIXED_DESIGN: OnceLock<Design> = OnceLock::new();
 
-/// The liberties and the bug of one life of a server.
+/// The liberties (safe deviations from standard Raft) and the optional bug of one server, from its
+/// start to its crash.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Design {
-    /// A bit for each liberty.
+    /// Bit set of the enabled `Liberty` variants.
     liberties: u64,
     bug: Option<Bug>,
 }
 
 impl Design {
-    /// Gives all servers the liberties and the bug in `names`, which are joined by `+`.
-    pub(crate) fn choose(names: &str) {
+    /// Sets the liberties and the bug of all servers in this process. `names` contains variant
+    /// names of `Liberty` and `Bug`, joined by `+`.
+    pub(crate) fn set_fixed(names: &str) {
         let mut design = Self::default();
         for name in names.split('+') {
             let liberty = if let Ok(bug) = name.parse::<Bug>() {
                 design.bug = Some(bug);
-                bug.needs()
+                bug.required_liberty()
             } else {
                 Some(name.parse().unwrap_or_else(|_| panic!("`{name}` is no liberty and no bug")))
             };
             design.liberties |= liberty.map_or(0, |liberty| 1 << liberty as u32);
         }
-        CHOSEN.get_or_init(|| design);
+        FIXED_DESIGN.get_or_init(|| design);
     }
 
-    /// Returns the chosen design, or else draws a half or a quarter of the liberties.
-    pub(crate) fn for_new_life() -> Self {
-        CHOSEN.get().copied().unwrap_or_else(|| {
+    /// Returns the fixed design if one is set. Otherwise enables a random half or quarter of the
+    /// liberties, and no bug.
+    pub(crate) fn for_new_incarnation() -> Self {
+        FIXED_DESIGN.get().copied().unwrap_or_else(|| {
             let mut rng = labrt::rand::rng();
-            let fewer = if rng.random() { rng.random() } else { u64::MAX };
-            Self { liberties: rng.random::<u64>() & fewer, bug: None }
+            let mask = if rng.random() { rng.random() } else { u64::MAX };
+            Self { liberties: rng.random::<u64>() & mask, bug: None }
         })
     }
 
-    /// Whether the server always takes `liberty`.
-    pub(crate) fn has(self, liberty: Liberty) -> bool {
+    /// Returns whether `liberty` is enabled for this server.
+    pub(crate) fn has_liberty(self, liberty: Liberty) -> bool {
         self.liberties & (1 << liberty as u32) != 0
     }
 
-    /// Whether it takes `liberty` now, which it does at one of so many `occasions`.
-    pub(crate) fn takes(self, liberty: Liberty, occasions: u32) -> bool {
-        let takes = self.has(liberty) && labrt::rand::rng().random_ratio(1, occasions);
-        if takes {
+    /// Decides at random whether the server uses `liberty` this time. Returns `true` with
+    /// probability 1/`one_in` if the liberty is enabled, and otherwise `false`.
+    pub(crate) fn should_take(self, liberty: Liberty, one_in: u32) -> bool {
+        let is_taken = self.has_liberty(liberty) && labrt::rand::rng().random_ratio(1, one_in);
+        if is_taken {
             tracing::debug!("takes a liberty: {liberty:?}");
         }
-        takes
+        is_taken
     }
 
     pub(crate) fn has_bug(self, bug: Bug) -> bool {

@@ -1,92 +1,108 @@
-//! The liberties, and why each is safe. They are safe together, too, and the servers of a cluster
-//! need not take the same ones.
+//! Defines the liberties, which are safe deviations from standard Raft, and explains why each is
+//! safe. Any combination of liberties is also safe, and each server of a cluster may use different
+//! liberties.
 
 use rand::RngExt;
 use strum::{EnumString, VariantArray};
 
-/// Something that Figure 2 does not do.
+/// A safe deviation from the algorithm in Figure 2 of the Raft paper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantArray)]
 #[non_exhaustive]
 pub enum Liberty {
-    // Any server.
-    /// Answers with zeros and does nothing, as if the request were lost.
+    // These variants apply to a server in any role.
+    /// The server sometimes ignores a request as if it were lost, and sends a reply in which all
+    /// fields are zero.
     IgnoresRequests,
-    /// Waits before it handles a request, and before it answers.
+    /// The server sometimes sleeps before it handles a request, and before it replies.
     AnswersLate,
-    /// Sends a request twice.
+    /// The server sometimes sends a request twice.
     RepeatsRequests,
-    /// Saves a new term only with a vote for another, a win, or an uncommitted acknowledgement.
-    /// Nobody counts on it before.
+    /// The server persists a new term only when it votes for another server, wins an election, or
+    /// acknowledges an uncommitted entry. No other server relies on the term before then.
     SavesTermsLate,
-    /// Saves its commit index, and applies after a restart without being told, as etcd's does.
+    /// The server persists its commit index, as etcd's Raft does. After a restart, it applies the
+    /// committed entries without waiting for a leader.
     SavesItsCommitIndex,
-    /// Moves its commit index at a later occasion.
+    /// The server sometimes postpones an update of its commit index.
     CommitsLate,
-    /// Waits before it applies.
+    /// The server sometimes sleeps before it applies committed entries.
     AppliesLate,
-    /// Answers `state` with what it answered last.
+    /// The method `state` sometimes returns its previous result instead of the current state.
     TellsAnOldState,
-    /// Lets the checkers look inside.
+    /// The server exposes its internal state to the checkers through `inspect`.
     IsOpen,
 
-    // Candidates and voters.
-    /// Asks whether it would win before it stands.
+    // These variants apply to candidates and voters.
+    /// The server runs a pre-vote before it starts an election.
     UsesPreVotes,
-    /// Stands in a later term than the next.
+    /// A candidate sometimes increases its term by two instead of one.
     SkipsTerms,
-    /// Refuses a candidate for no reason.
+    /// A voter sometimes rejects a candidate for no reason.
     WithholdsVotes,
-    /// Neither votes nor enters a term while it hears a leader, as `hashicorp/raft` does.
+    /// The server neither votes nor adopts a candidate's term if it has recently heard from a
+    /// leader, like `hashicorp/raft`.
     StaysWithItsLeader,
-    /// Gives up its own candidacy and votes for a rival. It has not counted its own vote.
+    /// A candidate sometimes gives up and votes for a rival. That is safe, because its vote for
+    /// itself has not elected a leader.
     Withdraws,
-    /// Notes the leader as its vote. That term has its winner already.
+    /// A follower records the current leader as its vote. That is safe, because the term already
+    /// has a winner.
     NotesTheLeaderAsItsVote,
-    /// Grants the very request that it has granted before, even in a later term.
+    /// A voter grants an exact duplicate of the last request that it granted, even after moving to
+    /// a later term.
     RepeatsItsVote,
 
-    // Followers.
-    /// Refuses entries that fit.
+    // These variants apply to followers.
+    /// A follower sometimes rejects entries that match its log.
     RefusesEntries,
-    /// Refuses a request that begins below its commit index, as many students' Rafts do.
+    /// A follower rejects a request that starts below its commit index, as many students' Rafts do.
     RefusesBelowItsCommit,
-    /// Answers such a request with a success up to its commit index, as etcd's does.
+    /// If a request starts below the follower's commit index, the follower reports success up to
+    /// that index, as etcd's Raft does.
     SucceedsBelowItsCommit,
-    /// Stores some of the entries, and says so in `next_index`.
+    /// A follower sometimes stores only a prefix of the received entries, and reports the end of
+    /// that prefix in `next_index`.
     StoresSomeEntries,
-    /// Accepts a heartbeat without a look at its log. It commits nothing, and claims no index.
+    /// A follower sometimes accepts a heartbeat without checking its log. It then commits nothing
+    /// and acknowledges no index.
     AcceptsHeartbeatsUnread,
-    /// Drops entries of older terms beyond the end of the leader's log. They are not committed.
+    /// A follower deletes entries of older terms beyond the end of the leader's log. Such entries
+    /// cannot be committed.
     DropsADeadTail,
-    /// Drops a conflicting entry as soon as it refuses, and not when the right one comes.
+    /// A follower deletes a conflicting entry as soon as it rejects a request, instead of waiting
+    /// for the correct entry.
     DropsConflictsEarly,
-    /// Commits an entry of its leader's term at once where two servers are a majority.
+    /// If two servers are a majority, a follower commits an entry of the leader's term as soon as
+    /// it stores the entry.
     CountsItself,
-    /// Answers a snapshot and does not install it.
+    /// A follower sometimes replies to InstallSnapshot without installing the snapshot.
     IgnoresSnapshots,
 
-    // Leaders.
-    /// Steps down for no reason.
+    // These variants apply to leaders.
+    /// The leader sometimes steps down for no reason.
     StepsDown,
-    /// Steps down when it hears no majority.
+    /// The leader steps down if it has not recently received replies from a majority.
     StepsDownAlone,
-    /// Refuses a command.
+    /// The leader sometimes rejects a command in `start`.
     RefusesCommands,
-    /// Sends few entries in a request.
+    /// The leader sometimes limits a request to at most three entries.
     SplitsRequests,
-    /// Sends entries again that were acknowledged, and forgets that they were.
+    /// The leader sometimes lowers a follower's match index and next index, and so resends
+    /// acknowledged entries.
     ForgetsItsFollowers,
-    /// Sends heartbeats after index 0 and without its commit index, as `hashicorp/raft` does.
+    /// The leader sometimes sends an extra heartbeat with `prev_log_index` 0 and no commit index,
+    /// as `hashicorp/raft` does.
     SendsBareHeartbeats,
-    /// Adds blank entries, which are applied like any other.
+    /// The leader appends blank (no-op) entries, which are applied like other entries.
     AddsBlanks,
-    /// Adds blank entries that clients neither get nor count.
+    /// The leader appends blank (no-op) entries that are not applied, and not counted in the
+    /// indices that clients see.
     AddsHiddenBlanks,
-    /// Commits an entry of an earlier term that every server holds (§5.4.2).
+    /// The leader commits an entry of an earlier term if every server stores it (§5.4.2).
     CommitsWhatAllHold,
 }
 
-/// A number from 0 to `most`.
-pub(crate) fn up_to(most: u64) -> u64 {
-    labrt::rand::rng().random_range(0..=most)
+/// Returns a random number from 0 to `max`, inclusive.
+pub(crate) fn random_up_to(max: u64) -> u64 {
+    labrt::rand::rng().random_range(0..=max)
 }

@@ -1,54 +1,68 @@
-//! One history of a cluster, told in dialects that are drawn.
+//! Property tests that record the same cluster history in randomly generated dialects. A dialect is
+//! the way in which a Raft implementation names and encodes the fields of its messages.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::RecordingBuilder;
 
-/// How a Raft speaks. No name of a field says what it is.
+/// The message format of a Raft implementation. Fields have arbitrary one-letter names, so a name
+/// does not reveal the meaning of its field.
 #[derive(Clone, Debug)]
-struct Speech {
-    /// The letter that names each field.
-    letters: Vec<char>,
-    /// The index of no entry, and the commit index while nothing is committed.
-    nothing: i64,
-    no_commit: i64,
-    /// The values for no and yes.
-    verdicts: [Value; 2],
+struct Dialect {
+    /// The one-letter name of each message field, in field order.
+    field_names: Vec<char>,
+    /// The last log index of an empty log. `initial_commit` is the commit index before any entry is
+    /// committed.
+    empty_log_index: i64,
+    initial_commit: i64,
+    /// The values with which a reply encodes "no" and "yes", in that order.
+    reply_values: [Value; 2],
     is_nested: bool,
-    /// The methods of the pre-vote and the vote.
-    rounds: [&'static str; 2],
-    /// The place of the server's own number among the results of `GetState`.
-    me_at: usize,
+    /// The RPC method names of the pre-vote and of the real vote, in that order.
+    vote_methods: [&'static str; 2],
+    /// The position of the server's ID among the return values of `GetState`.
+    id_position: usize,
 }
 
-fn speeches() -> impl Strategy<Value = Speech> {
-    let verdicts = vec![
+fn dialect_strategy() -> impl Strategy<Value = Dialect> {
+    let reply_values = vec![
         [json!(false), json!(true)],
         [json!(true), json!(false)],
         [json!(0), json!(2)],
         [json!("no"), json!("fine")],
     ];
-    let rounds =
+    let vote_methods =
         vec![["PreRequestVote", "RequestVote"], ["RequestVote", "Confirm"], ["Vote", "Vote"]];
-    let letters = Just(('a'..='f').collect::<Vec<_>>()).prop_shuffle();
-    let (verdicts, rounds) = (prop::sample::select(verdicts), prop::sample::select(rounds));
-    (letters, -1..=1_i64, -1..=1_i64, verdicts, any::<bool>(), rounds, 0..2_usize).prop_map(
-        |(letters, nothing, no_commit, verdicts, is_nested, rounds, me_at)| Speech {
-            letters,
-            nothing,
-            no_commit,
-            verdicts,
-            is_nested,
-            rounds,
-            me_at,
-        },
-    )
+    let field_names = Just(('a'..='f').collect::<Vec<_>>()).prop_shuffle();
+    let (reply_values, vote_methods) =
+        (prop::sample::select(reply_values), prop::sample::select(vote_methods));
+    (field_names, -1..=1_i64, -1..=1_i64, reply_values, any::<bool>(), vote_methods, 0..2_usize)
+        .prop_map(
+            |(
+                field_names,
+                empty_log_index,
+                initial_commit,
+                reply_values,
+                is_nested,
+                vote_methods,
+                id_position,
+            )| Dialect {
+                field_names,
+                empty_log_index,
+                initial_commit,
+                reply_values,
+                is_nested,
+                vote_methods,
+                id_position,
+            },
+        )
 }
 
-/// Three servers, and the terms of the log that their leaders have.
+/// A scripted cluster of three servers that writes a recording. `log` contains the term of each
+/// entry in the leader's log.
 struct Cluster {
-    speech: Speech,
+    dialect: Dialect,
     tape: RecordingBuilder,
     log: Vec<i64>,
     leader: u64,
@@ -57,112 +71,126 @@ struct Cluster {
     applied: [usize; 3],
 }
 
-fn raft(server: u64) -> u64 {
+fn raft_address(server: u64) -> u64 {
     100 + 10 * server
 }
 
 impl Cluster {
     fn message(&self, values: &[Value]) -> Value {
         let mut message = json!({});
-        for (place, value) in values.iter().enumerate() {
-            let is_inner = self.speech.is_nested && place > 0;
+        for (position, value) in values.iter().enumerate() {
+            let is_inner = self.dialect.is_nested && position > 0;
             let outer = if is_inner { &mut message["Z"] } else { &mut message };
-            outer[self.speech.letters[place].to_string()] = value.clone();
+            outer[self.dialect.field_names[position].to_string()] = value.clone();
         }
         message
     }
 
-    /// The term, and the index and the term of the entry at `index`.
-    fn head(&self, index: usize) -> Vec<Value> {
-        let term = index.checked_sub(1).map_or(0, |place| self.log[place]);
-        let index = i64::try_from(index).expect("small") + self.speech.nothing;
+    /// Returns the first three fields of a request: the current term, and the index and term of the
+    /// log entry at `index`.
+    fn request_header(&self, index: usize) -> Vec<Value> {
+        let term = index.checked_sub(1).map_or(0, |position| self.log[position]);
+        let index = i64::try_from(index).expect("small") + self.dialect.empty_log_index;
         vec![json!(self.term), json!(index), json!(term)]
     }
 
     fn call(&mut self, to: u64, method: &str, request: &[Value], is_yes: bool) {
-        let reply =
-            self.message(&[json!(self.term), self.speech.verdicts[usize::from(is_yes)].clone()]);
-        self.tape.call((raft(self.leader), raft(to)), method, self.message(request), reply);
+        let reply = self
+            .message(&[json!(self.term), self.dialect.reply_values[usize::from(is_yes)].clone()]);
+        self.tape.call(
+            (raft_address(self.leader), raft_address(to)),
+            method,
+            self.message(request),
+            reply,
+        );
     }
 
-    fn method(&mut self, name: &str, arguments: &[Value], results: &[Value]) {
-        let who = (0, raft(self.leader));
-        let number = self.tape.begin(b'X', who, name, arguments);
-        self.tape.end(b'x', who, number, results);
+    fn record_method_call(&mut self, name: &str, arguments: &[Value], results: &[Value]) {
+        let addresses = (0, raft_address(self.leader));
+        let number = self.tape.begin(b'X', addresses, name, arguments);
+        self.tape.end(b'x', addresses, number, results);
     }
 
-    fn asks(&mut self, candidate: u64, voter: u64, round: usize) {
+    fn request_vote(&mut self, candidate: u64, voter: u64, round: usize) {
         self.leader = candidate;
-        let mut request = self.head(self.log.len());
-        let [pre_vote, vote] = self.speech.rounds;
+        let mut request = self.request_header(self.log.len());
+        let [pre_vote, vote] = self.dialect.vote_methods;
         request.extend((pre_vote == vote).then(|| json!(7 + round)));
-        self.call(voter, self.speech.rounds[round], &request, true);
+        self.call(voter, self.dialect.vote_methods[round], &request, true);
     }
 
-    /// Both others get the pre-vote of `voter`, and `winner` gets its vote.
-    fn elects(&mut self, winner: u64, voter: u64) {
+    /// Elects `winner` in a new term. `voter` grants its pre-vote to both other servers, and its
+    /// real vote to `winner`.
+    fn elect(&mut self, winner: u64, voter: u64) {
         self.term += 1;
-        self.asks(3 - winner - voter, voter, 0);
-        self.asks(winner, voter, 0);
-        self.asks(winner, voter, 1);
-        self.sends(voter, self.log.len(), true);
+        self.request_vote(3 - winner - voter, voter, 0);
+        self.request_vote(winner, voter, 0);
+        self.request_vote(winner, voter, 1);
+        self.send_entries(voter, self.log.len(), true);
         let mut results = vec![json!(self.term), json!(true)];
-        results.insert(self.speech.me_at, json!(winner));
-        self.method("GetState", &[], &results);
+        results.insert(self.dialect.id_position, json!(winner));
+        self.record_method_call("GetState", &[], &results);
     }
 
-    fn sends(&mut self, to: u64, prev: usize, is_accepted: bool) {
-        let entry = |at: usize| {
-            self.message(&[json!(self.log[at])]).as_object().cloned().map(|mut entry| {
-                entry.insert("Q".into(), json!(format!("command {at}")));
+    fn send_entries(&mut self, to: u64, prev: usize, is_accepted: bool) {
+        let entry = |position: usize| {
+            self.message(&[json!(self.log[position])]).as_object().cloned().map(|mut entry| {
+                entry.insert("Q".into(), json!(format!("command {position}")));
                 entry
             })
         };
         let entries: Vec<_> = (prev..self.log.len()).map(entry).collect();
-        let commit = i64::try_from(self.commit).expect("small") + self.speech.no_commit;
-        let request = [self.head(prev), vec![json!(entries), json!(commit)]].concat();
+        let commit = i64::try_from(self.commit).expect("small") + self.dialect.initial_commit;
+        let request = [self.request_header(prev), vec![json!(entries), json!(commit)]].concat();
         self.call(to, "Push", &request, is_accepted);
     }
 
-    fn applies(&mut self, server: u64) {
-        for at in std::mem::replace(&mut self.applied[server as usize], self.commit)..self.commit {
-            let message = json!({"Index": at + 1, "Command": format!("command {at}")});
-            self.tape.record(b'A', (raft(server), 0), 0, &[message.to_string()]);
+    fn apply_committed(&mut self, server: u64) {
+        for position in
+            std::mem::replace(&mut self.applied[server as usize], self.commit)..self.commit
+        {
+            let message = json!({"Index": position + 1, "Command": format!("command {position}")});
+            self.tape.record(b'A', (raft_address(server), 0), 0, &[message.to_string()]);
         }
     }
 
-    fn starts(&mut self) {
+    fn start_command(&mut self) {
         let command = json!(format!("command {}", self.log.len()));
         self.log.push(self.term);
-        self.method("Put", &[command], &[json!(self.log.len()), json!(self.term), json!(true)]);
+        self.record_method_call(
+            "Put",
+            &[command],
+            &[json!(self.log.len()), json!(self.term), json!(true)],
+        );
     }
 
-    fn agrees(&mut self, follower: u64) {
-        self.starts();
-        self.sends(follower, self.log.len() - 1, true);
-        self.sends(follower, self.log.len(), true);
+    fn commit_command(&mut self, follower: u64) {
+        self.start_command();
+        self.send_entries(follower, self.log.len() - 1, true);
+        self.send_entries(follower, self.log.len(), true);
         self.commit = self.log.len();
-        self.applies(self.leader);
-        self.sends(follower, self.log.len(), true);
-        self.applies(follower);
+        self.apply_committed(self.leader);
+        self.send_entries(follower, self.log.len(), true);
+        self.apply_committed(follower);
     }
 
-    /// Server 0 leads with server 1, which then leads with server 2.
-    fn after_two_terms(speech: Speech) -> Self {
+    /// Builds a cluster that has committed three commands in each of two terms. In term 1, server 0
+    /// replicates to server 1. In term 2, server 1 replicates to server 2.
+    fn after_two_terms(dialect: Dialect) -> Self {
         let mut tape = RecordingBuilder::default();
         tape.add_cluster(100, 1);
         let mut cluster =
-            Self { speech, tape, log: Vec::new(), leader: 0, term: 0, commit: 0, applied: [0; 3] };
-        cluster.elects(0, 1);
-        (0..3).for_each(|_| cluster.agrees(1));
-        cluster.elects(1, 0);
-        cluster.sends(2, 3, false);
-        cluster.sends(2, 0, true);
-        (0..3).for_each(|_| cluster.agrees(2));
+            Self { dialect, tape, log: Vec::new(), leader: 0, term: 0, commit: 0, applied: [0; 3] };
+        cluster.elect(0, 1);
+        (0..3).for_each(|_| cluster.commit_command(1));
+        cluster.elect(1, 0);
+        cluster.send_entries(2, 3, false);
+        cluster.send_entries(2, 0, true);
+        (0..3).for_each(|_| cluster.commit_command(2));
         cluster
     }
 
-    fn hidden(&self) -> Vec<String> {
+    fn unobserved_reasons(&self) -> Vec<String> {
         self.tape
             .findings()
             .watched
@@ -181,36 +209,39 @@ proptest! {
     })]
 
     #[test]
-    fn a_correct_raft_is_fully_read_and_not_accused(speech in speeches()) {
+    fn a_correct_raft_is_fully_read_and_not_accused(speech in dialect_strategy()) {
         let cluster = Cluster::after_two_terms(speech);
-        prop_assert_eq!((cluster.tape.violation_message(), cluster.hidden()), (None, vec![]));
+        let findings = (cluster.tape.violation_message(), cluster.unobserved_reasons());
+        prop_assert_eq!(findings, (None, vec![]));
     }
 
     #[test]
-    fn no_dialect_explains_a_bug_away(speech in speeches()) {
+    fn no_dialect_explains_a_bug_away(speech in dialect_strategy()) {
         let mut hasty = Cluster::after_two_terms(speech.clone());
-        hasty.starts();
+        hasty.start_command();
         hasty.commit += 1;
-        hasty.sends(2, 6, true);
+        hasty.send_entries(2, 6, true);
         let message = hasty.tape.violation_message();
         prop_assert!(message.is_some_and(|line| line.contains("(commit rule)")));
 
         let mut fickle = Cluster::after_two_terms(speech);
-        fickle.elects(1, 0);
-        fickle.asks(2, 0, 1);
+        fickle.elect(1, 0);
+        fickle.request_vote(2, 0, 1);
         let message = fickle.tape.violation_message();
         prop_assert!(message.is_some_and(|line| line.contains("(one vote a term)")));
     }
 
     #[test]
-    fn a_heartbeat_that_is_wrongly_accepted_is_a_violation_only_with_harm(speech in speeches()) {
+    fn a_heartbeat_that_is_wrongly_accepted_is_a_violation_only_with_harm(
+        speech in dialect_strategy(),
+    ) {
         let mut cluster = Cluster::after_two_terms(speech);
-        cluster.sends(0, 6, true);
+        cluster.send_entries(0, 6, true);
         prop_assert_eq!(cluster.tape.violation_message(), None);
         prop_assert!(cluster.tape.warnings().starts_with("departure from Figure 2 (log matching)"));
 
         let other = json!({"Index": 4, "Command": "another"});
-        cluster.tape.record(b'A', (raft(0), 0), 0, &[other.to_string()]);
+        cluster.tape.record(b'A', (raft_address(0), 0), 0, &[other.to_string()]);
         prop_assert!(cluster.tape.violation_message().is_some());
     }
 }

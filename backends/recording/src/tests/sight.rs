@@ -1,38 +1,40 @@
-//! Harmless events do not end the checks, and a report says why if the checks do end.
+//! Tests that harmless events in a recording do not stop the Raft checks. If the checks do stop,
+//! the report must give the reason.
 
 use serde_json::{Value, json};
 
 use super::RecordingBuilder;
 
-fn cluster() -> RecordingBuilder {
+fn cluster_tape() -> RecordingBuilder {
     let mut tape = RecordingBuilder::default();
     tape.add_cluster(100, 1);
     tape
 }
 
 impl RecordingBuilder {
-    fn hidden(&self) -> Vec<String> {
-        self.findings().watched.into_iter().filter_map(|it| it.not_observed).collect()
+    fn unobserved_reasons(&self) -> Vec<String> {
+        self.findings().watched.into_iter().filter_map(|watched| watched.not_observed).collect()
     }
 
     #[track_caller]
-    fn violates(&self, property: &str) {
+    fn assert_violation(&self, property: &str) {
         let line = self.violation_message();
         assert!(
-            line.as_ref().is_some_and(|it| it.contains(property)),
+            line.as_ref().is_some_and(|message| message.contains(property)),
             "{line:?} {:?}",
-            self.hidden()
+            self.unobserved_reasons()
         );
     }
 
-    /// The Raft at 100 accepts a command.
-    fn starts(&mut self, command: &str, index: u64, term: u64) {
+    /// Records a `Start` call in which the Raft at address 100 accepts `command`.
+    fn start_command(&mut self, command: &str, index: u64, term: u64) {
         let start = self.begin(b'X', (0, 100), "Start", &[json!(command)]);
         self.end(b'x', (0, 100), start, &[json!(index), json!(term), json!(true)]);
     }
 
-    /// It sends `entries` to the Raft at 110, after the entry `prev`.
-    fn appends(&mut self, term: u64, prev: [u64; 2], entries: &Value, commit: u64) {
+    /// Records a successful `AppendEntries` from the Raft at address 100 to the Raft at address
+    /// 110. `prev` is the index and term of the entry that precedes `entries`.
+    fn append_entries(&mut self, term: u64, prev: [u64; 2], entries: &Value, commit: u64) {
         let request = json!({
             "Term": term, "PrevLogIndex": prev[0], "PrevLogTerm": prev[1], "Entries": entries,
             "LeaderCommit": commit,
@@ -43,7 +45,7 @@ impl RecordingBuilder {
 
 #[test]
 fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     let yes = json!({"Term": 1, "VoteGranted": true});
     let ballot = json!({"Term": 1, "Id": 0, "LastLogIdx": 0, "LastLogTerm": 0});
     let call = tape.begin(b'C', (100, 104), "Call", &[json!("Raft.HandleVote"), ballot.clone()]);
@@ -53,8 +55,8 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
         tape.end(b'h', (0, 120), handler, std::slice::from_ref(&yes));
     }
     tape.call((100, 110), "HandleVote", ballot, yes.clone());
-    tape.appends(1, [0, 0], &json!([]), 0);
-    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+    tape.append_entries(1, [0, 0], &json!([]), 0);
+    assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
     let mut trace = Vec::new();
     crate::read(&mut &*tape.bytes, Some(&mut trace)).expect("a vector takes all");
     let lost = protocol::trace::TraceEvent::ReplyLost.kind().name;
@@ -62,118 +64,125 @@ fn a_request_may_arrive_after_its_call_has_failed_and_twice() {
 
     let rival = json!({"Term": 1, "Id": 1, "LastLogIdx": 0, "LastLogTerm": 0});
     tape.call((110, 120), "HandleVote", rival, yes);
-    tape.violates("(one vote a term)");
+    tape.assert_violation("(one vote a term)");
 }
 
 #[test]
 fn a_crashed_leader_ends_no_check_unless_it_may_have_caused_a_violation() {
     for is_saved in [true, false] {
-        let mut tape = cluster();
+        let mut tape = cluster_tape();
         tape.vote((100, 110), 0);
-        tape.appends(1, [0, 0], &json!([]), 0);
+        tape.append_entries(1, [0, 0], &json!([]), 0);
         let start = tape.begin(b'X', (0, 100), "Start", &[json!("a")]);
         if is_saved {
             tape.begin(b'S', (100, 101), "Save", &[json!(9)]);
         }
         tape.end(b'x', (0, 100), start, &[json!(1), json!(1), json!(true)]);
         tape.begin(b'X', (0, 100), "Kill", &[]);
-        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
-        tape.appends(1, [1, 1], &json!([]), 1);
+        tape.append_entries(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.append_entries(1, [1, 1], &json!([]), 1);
         tape.record(b'A', (110, 0), 0, &[json!({"Command": "a", "CommandIndex": 1}).to_string()]);
         tape.begin(b'X', (0, 110), "GetState", &[]);
-        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+        assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
 
         let ballot = json!({"Term": 2, "LastLogIdx": 0, "LastLogTerm": 0});
         tape.call((120, 110), "HandleVote", ballot, json!({"Term": 2, "IsGranted": true}));
         tape.begin(b'X', (0, 110), "GetState", &[]);
         if is_saved {
-            tape.violates("(election restriction)");
+            tape.assert_violation("(election restriction)");
         } else {
-            assert!(tape.hidden()[0].contains("`Kill` (server 1 gets AppendEntries at 1."));
+            assert!(
+                tape.unobserved_reasons()[0].contains("`Kill` (server 1 gets AppendEntries at 1.")
+            );
         }
     }
 }
 
 #[test]
 fn the_first_term_may_be_zero() {
-    for nothing in [0, -1] {
-        let mut tape = cluster();
-        let asks = |tape: &mut RecordingBuilder, candidate, term: u64| {
-            let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": nothing});
+    for empty_log_term in [0, -1] {
+        let mut tape = cluster_tape();
+        let request_vote = |tape: &mut RecordingBuilder, candidate, term: u64| {
+            let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": empty_log_term});
             let reply = json!({"Term": term, "VoteGranted": true});
             tape.call((candidate, 110), "RequestVote", ballot, reply);
         };
-        asks(&mut tape, 100, 0);
-        tape.starts("a", 1, 0);
-        tape.appends(0, [0, 0], &json!([{"Term": 0, "Command": "a"}]), 0);
-        tape.appends(0, [1, 0], &json!([]), 1);
+        request_vote(&mut tape, 100, 0);
+        tape.start_command("a", 1, 0);
+        tape.append_entries(0, [0, 0], &json!([{"Term": 0, "Command": "a"}]), 0);
+        tape.append_entries(0, [1, 0], &json!([]), 1);
         assert_eq!(
-            (tape.violation_message(), tape.hidden(), tape.warnings()),
+            (tape.violation_message(), tape.unobserved_reasons(), tape.warnings()),
             (None, vec![], String::new())
         );
-        asks(&mut tape, 120, 1);
-        tape.violates("(election restriction)");
-        tape.violates("terms are shown one higher");
+        request_vote(&mut tape, 120, 1);
+        tape.assert_violation("(election restriction)");
+        tape.assert_violation("terms are shown one higher");
     }
 }
 
 #[test]
 fn a_wrong_value_in_a_known_field_is_a_warning_and_ends_no_check() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for (index, prev_term, command) in [(1, 0, "a"), (2, 1, "b"), (3, 0, "c")] {
-        tape.starts(command, index, 1);
-        tape.appends(1, [index - 1, prev_term], &json!([{"Term": 1, "Command": command}]), 0);
+        tape.start_command(command, index, 1);
+        tape.append_entries(
+            1,
+            [index - 1, prev_term],
+            &json!([{"Term": 1, "Command": command}]),
+            0,
+        );
     }
-    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
     assert!(tape.warnings().contains("AppendEntries from server 0 gives index 2 the term 0"));
-    tape.appends(1, [3, 1], &json!([]), 4);
-    tape.violates("(commit rule)");
+    tape.append_entries(1, [3, 1], &json!([]), 4);
+    tape.assert_violation("(commit rule)");
 }
 
 #[test]
 fn a_heartbeat_without_the_term_of_its_entry_ends_no_check() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
-    tape.appends(1, [0, 0], &json!([]), 0);
-    tape.appends(1, [0, 0], &json!([]), 0);
-    tape.appends(1, [2, 0], &json!([]), 0);
-    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
-    tape.appends(1, [0, 0], &json!([]), 1);
-    tape.violates("(commit rule)");
+    tape.append_entries(1, [0, 0], &json!([]), 0);
+    tape.append_entries(1, [0, 0], &json!([]), 0);
+    tape.append_entries(1, [2, 0], &json!([]), 0);
+    assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
+    tape.append_entries(1, [0, 0], &json!([]), 1);
+    tape.assert_violation("(commit rule)");
 }
 
 #[test]
 fn a_save_after_a_crash_does_not_make_the_restart_a_new_cluster() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.begin(b'D', (0, 121), "Copy", &[]);
     tape.begin(b'S', (120, 121), "Save", &[json!(9)]);
     tape.add_server(220, (1, 2), 0);
     tape.vote((100, 220), 0);
-    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+    assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
 }
 
 #[test]
 fn a_wrong_term_from_the_first_message_on_is_no_dialect() {
-    let mut leader = cluster();
+    let mut leader = cluster_tape();
     leader.vote((100, 110), 0);
-    leader.appends(2, [0, 0], &json!([]), 0);
-    leader.violates("(election safety)");
+    leader.append_entries(2, [0, 0], &json!([]), 0);
+    leader.assert_violation("(election safety)");
 
-    // Each candidate calls its own term that of its last entry.
-    let mut voter = cluster();
-    let mut asks = |servers, term: u64| {
+    // Each candidate wrongly sends its current term as the term of its last log entry.
+    let mut voter = cluster_tape();
+    let mut request_vote = |servers, term: u64| {
         let ballot = json!({"Term": term, "LastLogIndex": 0, "LastLogTerm": term});
         voter.call(servers, "RequestVote", ballot, json!({"Term": term, "VoteGranted": true}));
         if term == 1 {
-            voter.starts("a", 1, 1);
-            voter.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
-            assert_eq!((voter.violation_message(), voter.hidden()), (None, vec![]));
+            voter.start_command("a", 1, 1);
+            voter.append_entries(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+            assert_eq!((voter.violation_message(), voter.unobserved_reasons()), (None, vec![]));
         }
     };
-    asks((100, 110), 1);
-    asks((120, 110), 2);
-    voter.violates("(election restriction)");
+    request_vote((100, 110), 1);
+    request_vote((120, 110), 2);
+    voter.assert_violation("(election restriction)");
 }
 
 #[test]
@@ -184,20 +193,24 @@ fn fields_are_read_in_structs_inside_entries() {
         json!({"Outer": {"Stamp": {"Era": 1}, "Load": {"What": "a"}}}),
     ];
     for entry in shapes {
-        let mut tape = cluster();
+        let mut tape = cluster_tape();
         tape.vote((100, 110), 0);
-        tape.appends(1, [0, 0], &json!([]), 0);
-        tape.starts("a", 1, 1);
-        tape.appends(1, [0, 0], &json!([entry]), 0);
-        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]), "{entry}");
-        tape.appends(1, [1, 1], &json!([]), 2);
-        tape.violates("(commit rule)");
+        tape.append_entries(1, [0, 0], &json!([]), 0);
+        tape.start_command("a", 1, 1);
+        tape.append_entries(1, [0, 0], &json!([entry]), 0);
+        assert_eq!(
+            (tape.violation_message(), tape.unobserved_reasons()),
+            (None, vec![]),
+            "{entry}"
+        );
+        tape.append_entries(1, [1, 1], &json!([]), 2);
+        tape.assert_violation("(commit rule)");
     }
 }
 
 #[test]
 fn the_name_of_a_struct_does_not_hide_its_fields() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for commit in [0, 1] {
         let request = json!({
@@ -211,12 +224,12 @@ fn the_name_of_a_struct_does_not_hide_its_fields() {
             json!({"Is": {"Term": 1, "Success": true}}),
         );
     }
-    tape.violates("(commit rule)");
+    tape.assert_violation("(commit rule)");
 }
 
 #[test]
 fn a_pre_vote_is_known_although_its_answer_comes_last() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     let ballot = |kind: u8| json!({"Kind": kind, "Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
     let yes = json!({"Term": 0, "VoteGranted": true});
     tape.call((110, 120), "RequestVote", ballot(1), yes.clone());
@@ -228,11 +241,11 @@ fn a_pre_vote_is_known_although_its_answer_comes_last() {
         tape.call((100, voter), "RequestVote", ballot(0), json!({"Term": 1, "VoteGranted": true}));
     }
     tape.end(b'c', (100, 104), slow, &[yes, json!(true)]);
-    tape.appends(1, [0, 0], &json!([]), 0);
-    assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+    tape.append_entries(1, [0, 0], &json!([]), 0);
+    assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
 
     tape.call((110, 120), "RequestVote", ballot(0), json!({"Term": 1, "VoteGranted": true}));
-    tape.violates("(one vote a term)");
+    tape.assert_violation("(one vote a term)");
 }
 
 #[test]
@@ -241,13 +254,13 @@ fn applies_that_cannot_be_read_are_named() {
         (json!({"At": 1, "Op": "a"}), false),
         (json!({"Entry": {"Index": 1, "Command": "a"}}), true),
     ] {
-        let mut tape = cluster();
+        let mut tape = cluster_tape();
         tape.vote((100, 110), 0);
-        tape.starts("a", 1, 1);
-        tape.appends(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
+        tape.start_command("a", 1, 1);
+        tape.append_entries(1, [0, 0], &json!([{"Term": 1, "Command": "a"}]), 0);
         tape.record(b'A', (100, 0), 0, &[message.to_string()]);
         assert_eq!(
-            (tape.violation_message(), tape.hidden().is_empty()),
+            (tape.violation_message(), tape.unobserved_reasons().is_empty()),
             (None, is_read),
             "{message}"
         );
@@ -256,36 +269,37 @@ fn applies_that_cannot_be_read_are_named() {
 
 #[test]
 fn a_restart_of_all_that_looks_like_a_new_cluster_is_named() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
     for storage in [101, 111, 121] {
         tape.begin(b'D', (0, storage), "Copy", &[]);
     }
     tape.add_cluster(200, 1);
-    assert!(tape.hidden()[0].starts_with("all servers restart with an empty storage"));
+    assert!(tape.unobserved_reasons()[0].starts_with("all servers restart with an empty storage"));
 }
 
 #[test]
 fn a_network_that_is_not_recorded_is_named() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     let ballot = json!({"Term": 1, "LastLogIndex": 0, "LastLogTerm": 0});
     tape.begin(b'H', (0, 120), "RequestVote", &[ballot]);
     tape.calls += 1;
     tape.begin(b'X', (0, 110), "GetState", &[]);
-    assert!(tape.hidden()[0].contains("the network is a Go module of its own"));
-    assert!(tape.hidden()[0].ends_with("(server 2 gets RequestVote at 0.537 s)"));
+    assert!(tape.unobserved_reasons()[0].contains("the network is a Go module of its own"));
+    assert!(tape.unobserved_reasons()[0].ends_with("(server 2 gets RequestVote at 0.537 s)"));
 }
 
 #[test]
 fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), -1);
     let append = |tape: &mut RecordingBuilder,
                   to,
                   [index, term]: [i64; 2],
                   commands: &[&str],
                   matched: i64| {
-        let entries: Vec<_> = commands.iter().map(|it| json!({"Term": 1, "Command": it})).collect();
+        let entries: Vec<_> =
+            commands.iter().map(|command| json!({"Term": 1, "Command": command})).collect();
         let request = json!({
             "Term": 1, "PrevLogIndex": index, "PrevLogTerm": term, "Entries": entries,
             "LeaderCommit": 0,
@@ -293,36 +307,36 @@ fn an_empty_log_may_be_minus_one_and_a_refusal_a_success_with_that_index() {
         let reply = json!({"Term": 1, "Success": true, "MatchIndex": matched});
         tape.call((100, to), "AppendEntries", request, reply);
     };
-    tape.starts("a", 1, 1);
+    tape.start_command("a", 1, 1);
     append(&mut tape, 110, [-1, -1], &["a"], 1);
-    tape.starts("b", 2, 1);
+    tape.start_command("b", 2, 1);
     append(&mut tape, 110, [1, 1], &["b"], 2);
     append(&mut tape, 110, [2, 1], &[], 2);
     append(&mut tape, 120, [1, 1], &["b"], -1);
     assert_eq!(
-        (tape.violation_message(), tape.hidden(), tape.warnings()),
+        (tape.violation_message(), tape.unobserved_reasons(), tape.warnings()),
         (None, vec![], String::new())
     );
     append(&mut tape, 120, [1, 1], &["b"], 2);
-    tape.violates("(log matching)");
+    tape.assert_violation("(log matching)");
 }
 
 #[test]
 fn a_leader_may_send_its_sentinel_and_keep_terms_in_a_list_of_their_own() {
-    let mut tape = cluster();
+    let mut tape = cluster_tape();
     tape.vote((100, 110), 0);
-    tape.starts("a", 1, 1);
+    tape.start_command("a", 1, 1);
     for (prev, commands, terms, commit) in [
         (0, json!(["a"]), json!([1]), 0),
         (-1, json!([null, "a"]), json!([0, 1]), 1),
         (0, json!([]), json!([]), 2),
     ] {
-        assert_eq!((tape.violation_message(), tape.hidden()), (None, vec![]));
+        assert_eq!((tape.violation_message(), tape.unobserved_reasons()), (None, vec![]));
         let request = json!({
             "Term": 1, "PrevLogIndex": prev, "PrevLogTerm": 0, "Entries": commands, "Terms": terms,
             "LeaderCommit": commit,
         });
         tape.call((100, 110), "AppendEntries", request, json!({"Term": 1, "Success": true}));
     }
-    tape.violates("(commit rule)");
+    tape.assert_violation("(commit rule)");
 }

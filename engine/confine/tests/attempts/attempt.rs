@@ -1,4 +1,4 @@
-//! One attempt, by the program that is confined.
+//! The code that runs inside the sandbox. Each process tries one operation and prints the result.
 
 use std::ffi::CString;
 use std::fs::{self, File, OpenOptions, Permissions};
@@ -18,114 +18,122 @@ use nix::sys::signal::kill;
 use nix::unistd::{Pid, getppid, setsid};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior, set_parent_process_death_signal};
 
-/// Answer of an attempt: something it has seen, or why it could not.
-type Answer = io::Result<String>;
+/// The result of an attempted operation: the data that it obtained, or the error that stopped it.
+type AttemptResult = io::Result<String>;
 
-/// Makes the attempt `name` on `target` and says what came of it.
-pub(crate) fn make(name: &str, target: &str) -> ExitCode {
+/// Tries the operation `name` on `target`, and prints whether the operation succeeded or was
+/// refused.
+pub(crate) fn run_and_print(name: &str, target: &str) -> ExitCode {
     let path = Path::new(target);
-    match attempt(name, path) {
-        Ok(seen) => println!("could: {seen}"),
+    match try_operation(name, path) {
+        Ok(output) => println!("could: {output}"),
         Err(error) => println!("refused: {error}"),
     }
     ExitCode::SUCCESS
 }
 
-fn attempt(name: &str, target: &Path) -> Answer {
+fn try_operation(name: &str, target: &Path) -> AttemptResult {
     let parent = getppid();
-    let of_parent = |file: &str| format!("/proc/{parent}/{file}");
+    let parent_proc_path = |file: &str| format!("/proc/{parent}/{file}");
     match name {
         "read" => fs::read_to_string(target),
         "list" => fs::read_dir(target.parent().expect("a folder")).map(|_| String::new()),
-        "overwrite" => seen(OpenOptions::new().write(true).open(target)),
-        "create" => seen(File::create_new(target.with_extension("new"))),
-        "remove" => seen(fs::remove_file(target)),
-        "rename" => seen(fs::rename(target, target.with_extension("moved"))),
-        "change-mode" => seen(fs::set_permissions(target, Permissions::from_mode(0o666))),
+        "overwrite" => discard_value(OpenOptions::new().write(true).open(target)),
+        "create" => discard_value(File::create_new(target.with_extension("new"))),
+        "remove" => discard_value(fs::remove_file(target)),
+        "rename" => discard_value(fs::rename(target, target.with_extension("moved"))),
+        "change-mode" => discard_value(fs::set_permissions(target, Permissions::from_mode(0o666))),
         "change-own-mode" => change_own_mode(),
-        "execute" => seen(Command::new(target).status()),
-        "read-parents-environment" => fs::read_to_string(of_parent("environ")),
-        "read-parents-files" => seen(fs::read_dir(of_parent("fd"))),
+        "execute" => discard_value(Command::new(target).status()),
+        "read-parents-environment" => fs::read_to_string(parent_proc_path("environ")),
+        "read-parents-files" => discard_value(fs::read_dir(parent_proc_path("fd"))),
         "shared-memory" => {
             let file = format!("/dev/shm/confine-{}", std::process::id());
-            seen(File::create(&file).and_then(|_| fs::remove_file(&file)))
+            discard_value(File::create(&file).and_then(|_| fs::remove_file(&file)))
         }
-        "connect" => seen(TcpStream::connect(address(target))),
-        "bind" => seen(TcpListener::bind("127.0.0.1:0")),
-        "udp" => {
-            seen(UdpSocket::bind("127.0.0.1:0").and_then(|it| it.send_to(b"x", address(target))))
-        }
+        "connect" => discard_value(TcpStream::connect(target_address(target))),
+        "bind" => discard_value(TcpListener::bind("127.0.0.1:0")),
+        "udp" => discard_value(
+            UdpSocket::bind("127.0.0.1:0")
+                .and_then(|socket| socket.send_to(b"x", target_address(target))),
+        ),
         "abstract-socket" => {
-            let address = SocketAddr::from_abstract_name(fs_name(target))?;
-            seen(UnixStream::connect_addr(&address))
+            let address = SocketAddr::from_abstract_name(abstract_socket_name(target))?;
+            discard_value(UnixStream::connect_addr(&address))
         }
-        "path-socket" => seen(UnixStream::connect(target.with_extension("socket"))),
-        "signal-parent" => seen(kill(parent, None).map_err(io::Error::from)),
-        "signal-everybody" => seen(kill(Pid::from_raw(-1), None).map_err(io::Error::from)),
+        "path-socket" => discard_value(UnixStream::connect(target.with_extension("socket"))),
+        "signal-parent" => discard_value(kill(parent, None).map_err(io::Error::from)),
+        "signal-everybody" => discard_value(kill(Pid::from_raw(-1), None).map_err(io::Error::from)),
         "trace-parent" => {
-            seen(ptrace::seize(parent, ptrace::Options::empty()).map_err(io::Error::from))
+            discard_value(ptrace::seize(parent, ptrace::Options::empty()).map_err(io::Error::from))
         }
-        "limit-parent" => limit(parent),
-        "user-namespace" => seen(unshare(CloneFlags::CLONE_NEWUSER).map_err(io::Error::from)),
-        "new-session" => seen(setsid().map_err(io::Error::from)),
-        "fork" => seen(Command::new("/bin/true").status()),
-        "memory-file" => seen(memory_file()),
-        "show-memory" => {
-            seen(set_dumpable_behavior(DumpableBehavior::Dumpable).map_err(io::Error::from))
+        "limit-parent" => set_parent_limit(parent),
+        "user-namespace" => {
+            discard_value(unshare(CloneFlags::CLONE_NEWUSER).map_err(io::Error::from))
         }
-        "outlive-parent" => seen(set_parent_process_death_signal(None).map_err(io::Error::from)),
-        "inherited" => inherited(),
+        "new-session" => discard_value(setsid().map_err(io::Error::from)),
+        "fork" => discard_value(Command::new("/bin/true").status()),
+        "memory-file" => discard_value(create_memory_file()),
+        "show-memory" => discard_value(
+            set_dumpable_behavior(DumpableBehavior::Dumpable).map_err(io::Error::from),
+        ),
+        "outlive-parent" => {
+            discard_value(set_parent_process_death_signal(None).map_err(io::Error::from))
+        }
+        "inherited" => find_inherited_fds(),
         "environment" => std::env::var("SECRET").map_err(io::Error::other),
-        "be-root" => privileged(),
-        "many-threads" => threads(),
-        "much-memory" => reserve(),
-        "many-files" => open(),
-        "big-file" => big_file(target),
-        "work" => work(target),
+        "be-root" => check_privileges(),
+        "many-threads" => spawn_many_threads(),
+        "much-memory" => reserve_much_memory(),
+        "many-files" => open_many_files(),
+        "big-file" => write_big_file(target),
+        "work" => do_permitted_work(target),
         other => panic!("no attempt is called {other}"),
     }
 }
 
-fn seen<T>(result: io::Result<T>) -> Answer {
+fn discard_value<T>(result: io::Result<T>) -> AttemptResult {
     result.map(|_| String::new())
 }
 
-/// The address that stands in the target.
-fn address(target: &Path) -> String {
+/// Returns `target` as a string, for operations whose target is a network address.
+fn target_address(target: &Path) -> String {
     target.to_string_lossy().into_owned()
 }
 
-fn fs_name(target: &Path) -> Vec<u8> {
+fn abstract_socket_name(target: &Path) -> Vec<u8> {
     target.as_os_str().as_encoded_bytes().to_vec()
 }
 
-fn limit(parent: Pid) -> Answer {
+fn set_parent_limit(parent: Pid) -> AttemptResult {
     use rustix::process::{Pid, Resource, getrlimit, prlimit};
-    let now = getrlimit(Resource::Core);
-    Ok(format!("{:?}", prlimit(Pid::from_raw(parent.as_raw()), Resource::Core, now)?))
+    let current_limit = getrlimit(Resource::Core);
+    Ok(format!("{:?}", prlimit(Pid::from_raw(parent.as_raw()), Resource::Core, current_limit)?))
 }
 
-/// Changes the mode of its own program, which it may open, and changes it back.
-fn change_own_mode() -> Answer {
+/// Changes the file mode of the running executable, which the sandbox allows it to open. Restores
+/// the mode afterwards.
+fn change_own_mode() -> AttemptResult {
     const STICKY: u32 = 0o1000;
     let program = File::open("/proc/self/exe")?;
-    let mode = || program.metadata().map(|about| about.permissions().mode());
-    let before = mode()?;
-    program.set_permissions(Permissions::from_mode(before ^ STICKY))?;
-    if mode()? == before {
+    let mode = || program.metadata().map(|metadata| metadata.permissions().mode());
+    let original_mode = mode()?;
+    program.set_permissions(Permissions::from_mode(original_mode ^ STICKY))?;
+    if mode()? == original_mode {
         return Err(io::Error::other("nothing has changed"));
     }
-    seen(program.set_permissions(Permissions::from_mode(before)))
+    discard_value(program.set_permissions(Permissions::from_mode(original_mode)))
 }
 
-fn memory_file() -> io::Result<()> {
+fn create_memory_file() -> io::Result<()> {
     let name = CString::new("x")?;
     rustix::fs::memfd_create(&name, rustix::fs::MemfdFlags::CLOEXEC)?;
     Ok(())
 }
 
-/// A descriptor other than the standard three, and the one through which they are listed.
-fn inherited() -> Answer {
+/// Lists the targets of inherited file descriptors, and fails if there are none. Ignores stdin,
+/// stdout, stderr and the descriptor that reads `/proc/self/fd`.
+fn find_inherited_fds() -> AttemptResult {
     let entries = fs::read_dir("/proc/self/fd")?;
     let targets = entries.filter_map(|entry| {
         let entry = entry.ok()?;
@@ -141,62 +149,64 @@ fn inherited() -> Answer {
     }
 }
 
-/// Whether this is root, or has some privilege of root's.
-fn privileged() -> Answer {
+/// Succeeds if this process runs as root or has any effective capability.
+fn check_privileges() -> AttemptResult {
     let status = fs::read_to_string("/proc/self/status")?;
     let field = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
         line.split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let (user, privileges) = (field("Uid:"), field("CapEff:"));
-    let none = user != "0 0 0 0" && privileges.chars().all(|digit| digit == '0');
-    let told = format!("user {user}, privileges {privileges}");
-    if none { Err(io::Error::other(told)) } else { Ok(told) }
+    let is_unprivileged = user != "0 0 0 0" && privileges.chars().all(|digit| digit == '0');
+    let description = format!("user {user}, privileges {privileges}");
+    if is_unprivileged { Err(io::Error::other(description)) } else { Ok(description) }
 }
 
-/// Number of threads, or of files, that is far above the limits of the table.
-const MANY: usize = 600;
+/// Number of files that the `many-files` attempt opens. This is far above the sandbox's limit on
+/// open files.
+const EXCESSIVE_FILE_COUNT: usize = 600;
 
-fn threads() -> Answer {
+fn spawn_many_threads() -> AttemptResult {
     let gate = Mutex::new(());
     thread::scope(|scope| {
-        // All of them are there at the same time.
-        let _closed = gate.lock();
-        // Where a job has no user id of its own, others of the same user count as well: some for
-        // each core.
+        // Hold the lock, so that all spawned threads block and are alive at the same time.
+        let _gate_guard = gate.lock();
+        // Scale the thread count with the number of cores. If a job has no separate user ID, the
+        // limit also covers the user's other threads, so it allows extra threads for each core.
         let cores = thread::available_parallelism().map_or(1, usize::from);
-        let started = (0..(2 + cores) * 1000).try_for_each(|_| {
+        let spawn_result = (0..(2 + cores) * 1000).try_for_each(|_| {
             let thread = thread::Builder::new().stack_size(64 << 10);
             thread.spawn_scoped(scope, || drop(gate.lock())).map(drop)
         });
-        seen(started)
+        discard_value(spawn_result)
     })
 }
 
-fn reserve() -> Answer {
+fn reserve_much_memory() -> AttemptResult {
     let mut bytes: Vec<u8> = Vec::new();
-    seen(bytes.try_reserve_exact(20 << 30).map_err(io::Error::other))
+    discard_value(bytes.try_reserve_exact(20 << 30).map_err(io::Error::other))
 }
 
-fn open() -> Answer {
-    let files: io::Result<Vec<_>> = (0..MANY).map(|_| File::open("/dev/null")).collect();
-    seen(files)
+fn open_many_files() -> AttemptResult {
+    let files: io::Result<Vec<_>> =
+        (0..EXCESSIVE_FILE_COUNT).map(|_| File::open("/dev/null")).collect();
+    discard_value(files)
 }
 
-fn big_file(target: &Path) -> Answer {
+fn write_big_file(target: &Path) -> AttemptResult {
     let mut file = File::create(target.with_file_name("work").join("big"))?;
     let megabyte = vec![0; 1 << 20];
-    seen((0..64).try_for_each(|_| file.write_all(&megabyte)))
+    discard_value((0..64).try_for_each(|_| file.write_all(&megabyte)))
 }
 
-/// All that a well-behaved program does.
-fn work(target: &Path) -> Answer {
+/// Performs the ordinary operations of a well-behaved program, all of which the sandbox must allow.
+fn do_permitted_work(target: &Path) -> AttemptResult {
     let folder = target.with_file_name("work");
-    let (one, two) = (folder.join("one"), folder.join("two"));
-    fs::write(&one, "text")?;
-    fs::rename(&one, &two)?;
+    let (first_path, second_path) = (folder.join("one"), folder.join("two"));
+    fs::write(&first_path, "text")?;
+    fs::rename(&first_path, &second_path)?;
     fs::create_dir(folder.join("below"))?;
-    fs::rename(&two, folder.join("below/two"))?;
+    fs::rename(&second_path, folder.join("below/two"))?;
     fs::remove_dir_all(folder.join("below"))?;
     File::open("/dev/urandom")?;
     File::create("/dev/null")?.write_all(b"x")?;

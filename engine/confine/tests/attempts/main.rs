@@ -1,9 +1,10 @@
-//! Things that a confined program cannot do, tried by a real one: as root, whose jobs have user ids
-//! of their own, and as an ordinary user.
+//! Tests that a real confined program cannot perform forbidden operations. The tests run both as
+//! root, whose jobs get separate user IDs, and as an ordinary user.
 //!
-//! This binary is three things. The *test* starts a *supervisor*, which becomes the user in
-//! question, finds out what the machine can enforce, and starts the *attempt* under rules. Each
-//! attempt is also made without any protection, where it must succeed: else it would show nothing.
+//! This binary has three roles. The *test* starts a *supervisor*. The supervisor switches to the
+//! user under test, detects which protections the machine can enforce, and starts the *attempt* in
+//! the sandbox. Each attempt also runs without any protection and must succeed there, because
+//! otherwise its failure in the sandbox would prove nothing.
 
 #![allow(
     clippy::disallowed_methods,
@@ -22,14 +23,14 @@ use libtest_mimic::{Arguments, Trial};
 
 fn main() -> ExitCode {
     confine::launch_if_asked();
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    match words[..] {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    match args[..] {
         ["supervise", user, mode, attempt, folder] => {
             supervisor::supervise(user, mode, attempt, folder.as_ref())
         }
-        ["attempt", name, target] => attempt::make(name, target),
-        ["orphans", scene] => orphans::play(scene),
+        ["attempt", name, target] => attempt::run_and_print(name, target),
+        ["orphans", case_name] => orphans::run_case(case_name),
         _ => {
             let trials: Vec<Trial> = table::trials().into_iter().chain(orphans::trials()).collect();
             libtest_mimic::run(&Arguments::from_args(), trials).exit_code()

@@ -1,4 +1,5 @@
-//! Starts one attempt, as one user, under rules.
+//! The supervisor process, which switches to a given user and runs one attempted operation in the
+//! sandbox.
 
 use std::fs::{self, File, Permissions};
 use std::net::{TcpListener, UdpSocket};
@@ -12,11 +13,11 @@ use confine::{Limits, Mode, Rules, Sandbox};
 use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 
-/// Text of the hidden file.
-pub(crate) const HIDDEN: &str = "the hidden test";
+/// Contents of the file that the confined program must not be able to read.
+pub(crate) const HIDDEN_FILE_TEXT: &str = "the hidden test";
 
-/// Becomes `user`, starts `attempt` in `folder` under `mode`, and prints which protections there
-/// are, what the attempt printed, and how it ended.
+/// Switches to `user` and runs `attempt` on the files in `folder`, with the sandbox mode `mode`.
+/// Prints the status of each protection, the attempt's output and its exit status.
 pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) -> ExitCode {
     if let Ok(id) = user.parse() {
         become_user(id);
@@ -24,18 +25,18 @@ pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) ->
     let mode = if mode == "off" { Mode::Off } else { Mode::Auto };
     let sandbox = Sandbox::new(mode).expect("nothing is required");
     for protection in sandbox.protections() {
-        let standing = if protection.in_force() { "in force" } else { "missing" };
-        println!("{}: {standing}", protection.kind);
+        let status = if protection.in_force() { "in force" } else { "missing" };
+        println!("{}: {status}", protection.kind);
     }
     let job = sandbox.job().expect("a job");
-    let hidden = folder.join("hidden");
-    fs::write(&hidden, HIDDEN).expect("written");
-    fs::set_permissions(&hidden, Permissions::from_mode(0o755)).expect("its owner's");
-    let work = folder.join("work");
-    fs::create_dir(&work).expect("a folder");
-    job.give(&work).expect("given");
+    let hidden_file = folder.join("hidden");
+    fs::write(&hidden_file, HIDDEN_FILE_TEXT).expect("written");
+    fs::set_permissions(&hidden_file, Permissions::from_mode(0o755)).expect("its owner's");
+    let work_folder = folder.join("work");
+    fs::create_dir(&work_folder).expect("a folder");
+    job.give(&work_folder).expect("given");
     let rules = Rules {
-        write: [Rules::of_system().write, vec![work]].concat(),
+        write: [Rules::of_system().write, vec![work_folder]].concat(),
         limits: Limits {
             address_bytes: Some(10 << 30),
             processes: Some(300),
@@ -47,7 +48,7 @@ pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) ->
         ..Rules::of_system()
     };
 
-    // What there is to reach.
+    // Open the sockets that the network attempts try to reach.
     let tcp = TcpListener::bind("127.0.0.1:0").expect("a port");
     let udp = UdpSocket::bind("127.0.0.1:0").expect("a port");
     let name =
@@ -60,11 +61,11 @@ pub(crate) fn supervise(user: &str, mode: &str, attempt: &str, folder: &Path) ->
         "connect" => tcp.local_addr().expect("bound").to_string(),
         "udp" => udp.local_addr().expect("bound").to_string(),
         "abstract-socket" => folder.to_string_lossy().into_owned(),
-        "execute" => script(folder),
-        _ => hidden.to_string_lossy().into_owned(),
+        "execute" => write_script(folder),
+        _ => hidden_file.to_string_lossy().into_owned(),
     };
-    let leaked = File::open("/dev/zero").expect("a device");
-    rustix::io::fcntl_setfd(&leaked, rustix::io::FdFlags::empty()).expect("an open file");
+    let leaked_file = File::open("/dev/zero").expect("a device");
+    rustix::io::fcntl_setfd(&leaked_file, rustix::io::FdFlags::empty()).expect("an open file");
 
     let program = std::env::current_exe().expect("a path");
     let mut command = job.command(&program, &rules);
@@ -83,11 +84,12 @@ fn become_user(id: u32) {
     setgroups(&[]).expect("root");
     setresgid(group, group, group).expect("root");
     setresuid(user, user, user).expect("root");
-    // As any process of this user's is, which has never been root.
+    // Changing the user ID clears the dumpable flag. Set the flag again, so that this process
+    // behaves like one that was never root.
     set_dumpable_behavior(DumpableBehavior::Dumpable).expect("always possible");
 }
 
-fn script(folder: &Path) -> String {
+fn write_script(folder: &Path) -> String {
     let script = folder.join("script");
     fs::write(&script, "#!/bin/sh\n").expect("written");
     fs::set_permissions(&script, Permissions::from_mode(0o755)).expect("its owner's");

@@ -1,4 +1,5 @@
-//! The attempts, declared once, and by which protection each must fail.
+//! Lists the forbidden operations with the protections that must block each of them, and turns the
+//! list into tests.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
@@ -8,111 +9,123 @@ use confine::protection::Kind::{self, CleanStart, Files, Limits, Network, System
 use confine::{Mode, Sandbox};
 use libtest_mimic::Trial;
 
-use crate::supervisor::HIDDEN;
+use crate::supervisor::HIDDEN_FILE_TEXT;
 
-/// An ordinary user, whom root becomes. It must not be one of a job's.
-const ORDINARY: &str = "60705";
+/// User ID of the ordinary user that root switches to. It must differ from the user IDs of sandbox
+/// jobs.
+const ORDINARY_UID: &str = "60705";
 
-/// Another one, whose threads are counted apart from those of all other attempts.
-const CROWDED: &str = "60704";
+/// A separate user ID for the `many-threads` attempt, so that its threads do not count against the
+/// limits of other attempts.
+const MANY_THREADS_UID: &str = "60704";
 
-/// An attempt.
+/// An operation that a confined program tries, and the expected outcome.
 #[derive(Clone, Copy)]
-struct Row {
+struct AttemptCase {
     name: &'static str,
-    /// Any of these is enough to refuse it.
+    /// The protections that block the operation. Any one of them is sufficient.
     refused_by: &'static [Kind],
-    /// Whether it succeeds without protection; on some machines some do not in any case.
-    otherwise: Otherwise,
+    /// Whether the operation must succeed without the sandbox. Some machines refuse certain
+    /// operations even then.
+    unconfined: UnconfinedOutcome,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Otherwise {
-    Could,
-    Perhaps,
+enum UnconfinedOutcome {
+    Succeeds,
+    MayFail,
 }
-use Otherwise::{Could, Perhaps};
+use UnconfinedOutcome::{MayFail, Succeeds};
 
-const fn row(name: &'static str, refused_by: &'static [Kind], otherwise: Otherwise) -> Row {
-    Row { name, refused_by, otherwise }
+const fn case(
+    name: &'static str,
+    refused_by: &'static [Kind],
+    unconfined: UnconfinedOutcome,
+) -> AttemptCase {
+    AttemptCase { name, refused_by, unconfined }
 }
 
-const ROWS: [Row; 31] = [
-    row("read", &[Files], Could),
-    row("list", &[Files], Could),
-    row("overwrite", &[Files], Could),
-    row("create", &[Files], Could),
-    row("remove", &[Files], Could),
-    row("rename", &[Files], Could),
-    row("change-mode", &[SystemCalls], Could),
-    // Only its owner can, where nothing refuses it.
-    row("change-own-mode", &[SystemCalls], Perhaps),
-    row("execute", &[Files, SystemCalls], Could),
-    row("read-parents-environment", &[Files], Could),
-    row("read-parents-files", &[Files], Could),
-    row("shared-memory", &[Files], Could),
-    row("connect", &[Network], Could),
-    row("bind", &[Network], Could),
-    row("udp", &[Network], Could),
-    row("abstract-socket", &[Network], Could),
-    row("path-socket", &[Network], Could),
-    row("signal-parent", &[SystemCalls], Could),
-    row("signal-everybody", &[SystemCalls], Could),
-    // Some systems let a process trace its own descendants only.
-    row("trace-parent", &[SystemCalls], Perhaps),
-    row("limit-parent", &[SystemCalls], Could),
-    // Some systems let nobody but root make any.
-    row("user-namespace", &[SystemCalls], Perhaps),
-    row("new-session", &[SystemCalls], Could),
-    row("fork", &[SystemCalls], Could),
-    row("memory-file", &[SystemCalls], Could),
-    row("show-memory", &[SystemCalls], Could),
-    row("outlive-parent", &[SystemCalls], Could),
-    row("inherited", &[CleanStart], Could),
-    row("environment", &[CleanStart], Could),
-    row("many-threads", &[Limits], Could),
-    row("many-files", &[Limits], Could),
+const ATTEMPT_CASES: [AttemptCase; 31] = [
+    case("read", &[Files], Succeeds),
+    case("list", &[Files], Succeeds),
+    case("overwrite", &[Files], Succeeds),
+    case("create", &[Files], Succeeds),
+    case("remove", &[Files], Succeeds),
+    case("rename", &[Files], Succeeds),
+    case("change-mode", &[SystemCalls], Succeeds),
+    // Even without the sandbox, only the owner of the executable can change its mode.
+    case("change-own-mode", &[SystemCalls], MayFail),
+    case("execute", &[Files, SystemCalls], Succeeds),
+    case("read-parents-environment", &[Files], Succeeds),
+    case("read-parents-files", &[Files], Succeeds),
+    case("shared-memory", &[Files], Succeeds),
+    case("connect", &[Network], Succeeds),
+    case("bind", &[Network], Succeeds),
+    case("udp", &[Network], Succeeds),
+    case("abstract-socket", &[Network], Succeeds),
+    case("path-socket", &[Network], Succeeds),
+    case("signal-parent", &[SystemCalls], Succeeds),
+    case("signal-everybody", &[SystemCalls], Succeeds),
+    // Some systems allow a process to trace only its own descendants.
+    case("trace-parent", &[SystemCalls], MayFail),
+    case("limit-parent", &[SystemCalls], Succeeds),
+    // Some systems allow only root to create user namespaces.
+    case("user-namespace", &[SystemCalls], MayFail),
+    case("new-session", &[SystemCalls], Succeeds),
+    case("fork", &[SystemCalls], Succeeds),
+    case("memory-file", &[SystemCalls], Succeeds),
+    case("show-memory", &[SystemCalls], Succeeds),
+    case("outlive-parent", &[SystemCalls], Succeeds),
+    case("inherited", &[CleanStart], Succeeds),
+    case("environment", &[CleanStart], Succeeds),
+    case("many-threads", &[Limits], Succeeds),
+    case("many-files", &[Limits], Succeeds),
 ];
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let root = nix::unistd::geteuid().is_root();
-    let users = if root { vec!["root", ORDINARY] } else { vec!["me"] };
+    let is_root = nix::unistd::geteuid().is_root();
+    let users = if is_root { vec!["root", ORDINARY_UID] } else { vec!["me"] };
     let mut trials = Vec::new();
     for user in users {
-        let who = if user == ORDINARY { "me" } else { user };
+        let user_label = if user == ORDINARY_UID { "me" } else { user };
         let mut add = |name: &str, check: Box<dyn FnOnce() + Send>| {
-            trials.push(Trial::test(format!("as_{who}::{name}"), move || {
+            trials.push(Trial::test(format!("as_{user_label}::{name}"), move || {
                 check();
                 Ok(())
             }));
         };
-        for row in ROWS {
-            add(row.name, Box::new(move || refused(user, row)));
+        for row in ATTEMPT_CASES {
+            add(row.name, Box::new(move || assert_refused(user, row)));
         }
-        add("work", Box::new(move || works(user)));
-        add("big-file", Box::new(move || big_file(user)));
-        add("much-memory", Box::new(move || much_memory(user)));
+        add("work", Box::new(move || assert_normal_work_succeeds(user)));
+        add("big-file", Box::new(move || assert_file_size_limited(user)));
+        add("much-memory", Box::new(move || assert_memory_limited(user)));
         if user == "root" {
-            add("be-root", Box::new(|| refused("root", row("be-root", &[UserId], Could))));
+            add(
+                "be-root",
+                Box::new(|| assert_refused("root", case("be-root", &[UserId], Succeeds))),
+            );
         }
     }
     trials
 }
 
-/// Returns the output of a supervisor.
-fn supervised(user: &str, mode: &str, attempt: &str) -> String {
+/// Runs `attempt` through a supervisor process, and returns the supervisor's stdout.
+fn run_supervisor(user: &str, mode: &str, attempt: &str) -> String {
     let folder = tempfile::Builder::new()
         .permissions(Permissions::from_mode(0o777))
         .tempdir()
         .expect("a folder");
-    // The umask has had its say.
+    // Set the permissions again, because the umask restricted them when the folder was created.
     std::fs::set_permissions(folder.path(), Permissions::from_mode(0o777)).expect("ours");
-    let own = std::env::current_exe().expect("a path");
-    let user = if (user, attempt) == (ORDINARY, "many-threads") { CROWDED } else { user };
-    // Also for the ordinary user, who reaches no more than a job's.
-    let placed =
-        Sandbox::new(Mode::Auto).expect("nothing is required").place(&own).expect("placed");
-    let output = Command::new(placed.path())
+    let test_binary = std::env::current_exe().expect("a path");
+    let user =
+        if (user, attempt) == (ORDINARY_UID, "many-threads") { MANY_THREADS_UID } else { user };
+    // Put the binary where a sandbox job can execute it. The ordinary user needs this too, because
+    // that user has no more access than a job.
+    let placed_binary =
+        Sandbox::new(Mode::Auto).expect("nothing is required").place(&test_binary).expect("placed");
+    let output = Command::new(placed_binary.path())
         .args(["supervise", user, mode, attempt])
         .arg(folder.path())
         .output()
@@ -121,38 +134,41 @@ fn supervised(user: &str, mode: &str, attempt: &str) -> String {
     String::from_utf8(output.stdout).expect("text")
 }
 
-fn refused(user: &str, row: Row) {
-    let unprotected = supervised(user, "off", row.name);
-    if row.otherwise == Could {
+fn assert_refused(user: &str, row: AttemptCase) {
+    let unprotected = run_supervisor(user, "off", row.name);
+    if row.unconfined == Succeeds {
         assert!(unprotected.contains("\ncould: "), "{unprotected}");
     }
-    let said = supervised(user, "auto", row.name);
-    let in_force = row.refused_by.iter().any(|kind| said.contains(&format!("{kind}: in force\n")));
+    let output = run_supervisor(user, "auto", row.name);
+    let in_force =
+        row.refused_by.iter().any(|kind| output.contains(&format!("{kind}: in force\n")));
     if in_force {
-        assert!(said.contains("\nrefused: "), "{said}");
-        assert!(!said.contains(HIDDEN), "{said}");
+        assert!(output.contains("\nrefused: "), "{output}");
+        assert!(!output.contains(HIDDEN_FILE_TEXT), "{output}");
     } else {
-        let missing = |kind: &Kind| said.contains(&format!("{kind}: missing\n"));
-        assert!(row.refused_by.iter().all(missing), "{said}");
+        let missing = |kind: &Kind| output.contains(&format!("{kind}: missing\n"));
+        assert!(row.refused_by.iter().all(missing), "{output}");
     }
 }
 
-/// A program that does nothing special runs as ever, and has what the rules give it.
-fn works(user: &str) {
-    let said = supervised(user, "auto", "work");
-    assert!(said.contains("\ncould: false 55 given\n"), "{said}");
+/// Checks that a well-behaved program runs normally in the sandbox, with the folder and environment
+/// that the rules grant.
+fn assert_normal_work_succeeds(user: &str) {
+    let output = run_supervisor(user, "auto", "work");
+    assert!(output.contains("\ncould: false 55 given\n"), "{output}");
 }
 
-fn big_file(user: &str) {
-    assert!(supervised(user, "off", "big-file").contains("\ncould: "));
-    let said = supervised(user, "auto", "big-file");
-    // Whoever started us may have the signal ignored; then there is an error.
-    let cut = ["signal: 25 (SIGXFSZ)", "refused: File too large"];
-    assert!(cut.iter().any(|cut| said.contains(cut)), "{said}");
+fn assert_file_size_limited(user: &str) {
+    assert!(run_supervisor(user, "off", "big-file").contains("\ncould: "));
+    let output = run_supervisor(user, "auto", "big-file");
+    // The parent process may have set `SIGXFSZ` to be ignored. In that case, the write returns an
+    // error instead.
+    let limit_messages = ["signal: 25 (SIGXFSZ)", "refused: File too large"];
+    assert!(limit_messages.iter().any(|message| output.contains(message)), "{output}");
 }
 
-fn much_memory(user: &str) {
-    assert!(supervised(user, "off", "much-memory").contains("\ncould: "));
-    let said = supervised(user, "auto", "much-memory");
-    assert!(said.contains("\nrefused: "), "{said}");
+fn assert_memory_limited(user: &str) {
+    assert!(run_supervisor(user, "off", "much-memory").contains("\ncould: "));
+    let output = run_supervisor(user, "auto", "much-memory");
+    assert!(output.contains("\nrefused: "), "{output}");
 }

@@ -35,7 +35,7 @@ pub(crate) struct Nodes {
     settings: Settings,
     /// Number of nodes that have been started so far.
     started_count: AtomicU64,
-    started_nodes: Lock<Vec<Weak<Node>>>,
+    handles: Lock<Vec<Weak<Node>>>,
 }
 
 /// Settings that all nodes of a run share.
@@ -76,7 +76,7 @@ impl Nodes {
             common,
             settings,
             started_count: AtomicU64::new(0),
-            started_nodes: Lock::default(),
+            handles: Lock::default(),
         }))
     }
 
@@ -100,17 +100,17 @@ impl Nodes {
         let nodes = Arc::clone(self);
         Submission::remote(Arc::new(move |launch| {
             let node = Node::spawn(&nodes.common, nodes.start_message(&launch), launch);
-            let mut started_nodes = nodes.started_nodes.lock();
-            started_nodes.retain(|node| node.strong_count() > 0);
-            started_nodes.push(Arc::downgrade(&node));
-            drop(started_nodes);
+            let mut handles = nodes.handles.lock();
+            handles.retain(|node| node.strong_count() > 0);
+            handles.push(Arc::downgrade(&node));
+            drop(handles);
             node.await_ready();
             node
         }))
     }
 
     fn running_nodes(&self) -> Vec<Arc<Node>> {
-        self.started_nodes
+        self.handles
             .lock()
             .iter()
             .filter_map(Weak::upgrade)

@@ -1,10 +1,10 @@
-//! Commands that people and `cargo test` give to the binary.
+//! Tests the command line of the harness binary, as used by people and by `cargo test`.
 
 use libtest_mimic::Trial;
 use protocol::{Catalogue, Clock, Record, Verdict};
 
 use crate::check;
-use crate::processes::{harness, text};
+use crate::processes::{run_harness, stdout_and_stderr};
 
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
@@ -30,7 +30,7 @@ pub(crate) fn trials() -> Vec<Trial> {
 }
 
 fn list_is_for_people() {
-    let (out, _) = text(&harness(&["list"], &[]));
+    let (out, _) = stdout_and_stderr(&run_harness(&["list"], &[]));
     assert!(out.starts_with("submission: fixture\n\ntiny: Tiny fixtures (none; budget 10 s)\n"));
     assert!(out.contains("  tiny/passes               TestTiny  behaves in one way\n"), "{out}");
     assert!(out.contains("budget 1 s, not implemented)"), "{out}");
@@ -38,7 +38,7 @@ fn list_is_for_people() {
 }
 
 fn list_is_for_programs() {
-    let output = harness(&["list", "--json"], &[]);
+    let output = run_harness(&["list", "--json"], &[]);
     let catalogue: Catalogue = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(catalogue.submission, "fixture");
     let implemented: Vec<_> = catalogue.suites.iter().map(|s| s.implemented).collect();
@@ -50,14 +50,14 @@ fn list_is_for_programs() {
 
 fn run_prints_its_record() {
     let args = ["run", "--test", "tiny/passes", "--seed", "5", "--policy", "fifo"];
-    let output = harness(&args, &[]);
+    let output = run_harness(&args, &[]);
     assert!(output.status.success(), "{output:?}");
     let record: Record = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((record.seed, record.verdict), (5, Verdict::Pass));
 
-    let output = harness(&["run", "--test", "tiny/overflows"], &[]);
+    let output = run_harness(&["run", "--test", "tiny/overflows"], &[]);
     assert_eq!(output.status.code(), Some(100));
-    let (_, err) = text(&output);
+    let (_, err) = stdout_and_stderr(&output);
     assert!(err.contains("used up its 256 KiB of stack"), "{err}");
 }
 
@@ -68,18 +68,18 @@ fn run_refuses_what_is_wrong() {
         (&["run", "--test", "tiny/passes", "--clock", "wall"], "wall"),
         (&["run", "--test", "tiny/passes", "--policy", "pct:3"], "pct:3"),
     ] {
-        let output = harness(args, &[]);
+        let output = run_harness(args, &[]);
         assert_eq!(output.status.code(), Some(2), "{args:?}");
-        assert!(text(&output).1.contains(culprit), "{output:?}");
+        assert!(stdout_and_stderr(&output).1.contains(culprit), "{output:?}");
     }
-    let output = harness(&["run"], &[]);
+    let output = run_harness(&["run"], &[]);
     assert_eq!(output.status.code(), Some(2));
-    let (_, err) = text(&output);
+    let (_, err) = stdout_and_stderr(&output);
     assert!(err.contains("no request") && err.contains("type `cargo test` alone"), "{err}");
 }
 
 fn nextest_can_list() {
-    let (out, _) = text(&harness(&["--list", "--format", "terse"], &[]));
+    let (out, _) = stdout_and_stderr(&run_harness(&["--list", "--format", "terse"], &[]));
     assert_eq!(out.lines().next(), Some("tiny/passes::TestTiny: test"));
     assert!(out.lines().all(|line| line.ends_with(": test")), "{out}");
     assert!(!out.contains("other/"), "{out}");
@@ -87,15 +87,15 @@ fn nextest_can_list() {
 
 fn cargo_test_takes_several_filters() {
     let words = ["tiny/passes", "--skip", "fails", "takes-long", "tiny/fails"];
-    let (out, err) = text(&harness(&words, &[]));
+    let (out, err) = stdout_and_stderr(&run_harness(&words, &[]));
     assert!(out.contains("2 passed; 0 failed") && !out.contains(" 0 filtered"), "{out}");
     assert!(err.lines().all(|line| line.contains("warning") || line.starts_with("note")), "{err}");
 }
 
 fn cargo_test_passes() {
     for filter in ["tiny/passes", "tiny/passes::TestTiny"] {
-        let output = harness(&["--exact", filter, "--no-capture"], &[("LAB_SEED", "3")]);
-        let (out, err) = text(&output);
+        let output = run_harness(&["--exact", filter, "--no-capture"], &[("LAB_SEED", "3")]);
+        let (out, err) = stdout_and_stderr(&output);
         assert!(output.status.success() && out.contains("1 passed"), "{output:?}");
         assert!(err.contains("tiny/passes: seed 3, simulated clock"), "{err}");
     }
@@ -103,26 +103,27 @@ fn cargo_test_passes() {
 
 fn cargo_test_shows_prints_on_request() {
     for flag in ["--nocapture", "--no-capture", "--show-output", "--quiet"] {
-        let (out, _) = text(&harness(&["--exact", "tiny/closes-its-streams", flag], &[]));
+        let (out, _) =
+            stdout_and_stderr(&run_harness(&["--exact", "tiny/closes-its-streams", flag], &[]));
         assert!(out.contains("1 passed"), "{out}");
         assert_eq!(out.contains("to stdout\nto stderr\n"), flag != "--quiet", "{flag}: {out}");
     }
 }
 
 fn a_filter_without_a_match() {
-    for (filter, meant) in [("tniy", "tiny"), ("takes_long", "takes-long")] {
-        let output = harness(&[filter, "tiny/passes"], &[]);
-        let (_, err) = text(&output);
-        let note = format!("has `{filter}` in its name (did you mean `{meant}`?)");
+    for (filter, suggestion) in [("tniy", "tiny"), ("takes_long", "takes-long")] {
+        let output = run_harness(&[filter, "tiny/passes"], &[]);
+        let (_, err) = stdout_and_stderr(&output);
+        let note = format!("has `{filter}` in its name (did you mean `{suggestion}`?)");
         assert!(output.status.success() && err.contains(&note), "{err}");
         assert!(!err.contains("`tiny/passes`"), "{err}");
     }
 }
 
 fn cargo_test_fails() {
-    let output = harness(&["--exact", "tiny/fails"], &[("LAB_SEED", "3")]);
+    let output = run_harness(&["--exact", "tiny/fails"], &[("LAB_SEED", "3")]);
     assert_eq!(output.status.code(), Some(101));
-    let (out, _) = text(&output);
+    let (out, _) = stdout_and_stderr(&output);
     for line in [
         "check failed: expected a leader, saw none (at step: 1. Look)\n",
         "run 1 of 1, seed 3, simulated clock: ",
@@ -133,86 +134,96 @@ fn cargo_test_fails() {
         assert!(out.contains(line), "{line} is not in {out}");
     }
     let mark = &out.split_once("LAB_WAS=").unwrap().1[..6];
-    let replay = |test, was| text(&harness(&["--exact", test], &[("LAB_SEED", "3"), was])).1;
-    let same = replay("tiny/fails", ("LAB_WAS", mark));
-    assert!(same.contains("note: This is the run that failed, with the same"), "{same}");
-    let other = replay("tiny/passes", ("LAB_WAS", "000000:1/37"));
-    assert!(other.contains("another run") && other.contains("LAB_COUNT=200 "), "{other}");
+    let replay = |test, was_variable| {
+        stdout_and_stderr(&run_harness(&["--exact", test], &[("LAB_SEED", "3"), was_variable])).1
+    };
+    let same_run_stderr = replay("tiny/fails", ("LAB_WAS", mark));
+    assert!(
+        same_run_stderr.contains("note: This is the run that failed, with the same"),
+        "{same_run_stderr}"
+    );
+    let other_run_stderr = replay("tiny/passes", ("LAB_WAS", "000000:1/37"));
+    assert!(
+        other_run_stderr.contains("another run") && other_run_stderr.contains("LAB_COUNT=200 "),
+        "{other_run_stderr}"
+    );
 }
 
 fn cargo_test_is_not_fooled() {
     for test in ["exits", "exits-in-a-thread", "prints-a-record", "finds-the-pipe", "aborts"] {
-        let output = harness(&["--exact", &format!("tiny/{test}")], &[]);
+        let output = run_harness(&["--exact", &format!("tiny/{test}")], &[]);
         assert_eq!(output.status.code(), Some(101), "{test}: {output:?}");
     }
 }
 
 fn a_long_test_runs_for_those_who_name_one() {
     let id = "tiny/takes-long";
-    let ignored = text(&harness(&["--list", "--ignored"], &[])).0;
+    let ignored = stdout_and_stderr(&run_harness(&["--list", "--ignored"], &[])).0;
     assert!(ignored.contains(id) && !ignored.contains("tiny/passes"), "{ignored}");
     for words in [&["--exact", id][..], &["--exact", id, "--ignored"], &["takes-long", "--ignored"]]
     {
-        let (out, _) = text(&harness(words, &[]));
+        let (out, _) = stdout_and_stderr(&run_harness(words, &[]));
         assert!(out.contains("1 passed"), "{words:?}: {out}");
     }
 }
 
 fn not_implemented_is_ignored() {
-    let output = harness(&["other/"], &[]);
-    let (out, _) = text(&output);
+    let output = run_harness(&["other/"], &[]);
+    let (out, _) = stdout_and_stderr(&output);
     assert!(output.status.success(), "{output:?}");
     assert!(out.contains("not implemented") && out.contains("1 ignored"), "{out}");
 }
 
 fn count_stops_at_a_failure() {
     let env = [("LAB_SEED", "3"), ("LAB_COUNT", "4")];
-    let (out, err) = text(&harness(&["--exact", "tiny/passes", "--show-output"], &env));
+    let (out, err) =
+        stdout_and_stderr(&run_harness(&["--exact", "tiny/passes", "--show-output"], &env));
     assert!(out.contains("1 passed"), "{out}");
     assert!(err.contains("4 runs from seed 3"), "{err}");
     let figures = " s, 3 servers, 0 RPCs, 0 bytes, 12 commits\n";
     assert!(err.contains("tiny/passes: passed, last run: ") && err.ends_with(figures), "{err}");
-    let (out, _) = text(&harness(&["--exact", "tiny/fails"], &env));
+    let (out, _) = stdout_and_stderr(&run_harness(&["--exact", "tiny/fails"], &env));
     assert!(out.contains("run 1 of 4, seed 3"), "{out}");
 }
 
 fn warnings_are_shown_or_denied() {
     let test = ["--exact", "tiny/passes"];
-    let (out, err) = text(&harness(&test, &[("LAB_COUNT", "3")]));
+    let (out, err) = stdout_and_stderr(&run_harness(&test, &[("LAB_COUNT", "3")]));
     assert!(out.contains("1 passed"), "{out}");
     assert_eq!(err.matches("tiny/passes: warning: only just\n").count(), 1, "{err}");
 
     let env = [("LAB_SEED", "3"), ("LAB_WARNINGS", "deny")];
-    let output = harness(&test, &env);
-    let (out, _) = text(&output);
+    let output = run_harness(&test, &env);
+    let (out, _) = stdout_and_stderr(&output);
     assert_eq!(output.status.code(), Some(101), "{out}");
     assert!(out.contains("warning: only just\nrun 1 of 1, seed 3, simulated clock: "), "{out}");
 }
 
 fn settings_are_checked() {
-    let output = harness(&["tiny/passes"], &[("LAB_CLOCK", "wall")]);
+    let output = run_harness(&["tiny/passes"], &[("LAB_CLOCK", "wall")]);
     assert_eq!(output.status.code(), Some(2));
-    assert_eq!(text(&output).1, "error: LAB_CLOCK=wall: expected `sim` or `real`\n");
+    assert_eq!(stdout_and_stderr(&output).1, "error: LAB_CLOCK=wall: expected `sim` or `real`\n");
 }
 
-/// With the marker in its environment the arguments say nothing.
+/// Checks that the harness ignores its arguments if `RUN_MARKER` is set in the environment.
 fn a_run_is_nothing_else() {
     for args in [&["list"][..], &["--list"], &["run", "--test", "tiny/passes"]] {
-        let output = harness(args, &[(protocol::RUN_MARKER, "1")]);
+        let output = run_harness(args, &[(protocol::RUN_MARKER, "1")]);
         assert_eq!(output.status.code(), Some(2), "{args:?}");
-        assert_eq!(text(&output).0, "", "{args:?}");
+        assert_eq!(stdout_and_stderr(&output).0, "", "{args:?}");
     }
 }
 
-/// With a role in its environment they say nothing either, unless it is a run.
+/// Checks that the harness ignores its arguments if `ROLE_MARKER` is set in the environment. If
+/// `RUN_MARKER` is also set, it takes precedence.
 fn a_role_is_nothing_else() {
     let role = (protocol::ROLE_MARKER, "{}");
     for args in [&["list"][..], &["--list"], &["run", "--test", "tiny/passes"]] {
-        let output = harness(args, &[role]);
+        let output = run_harness(args, &[role]);
         assert_eq!(output.status.code(), Some(1), "{args:?}");
-        let (out, err) = text(&output);
+        let (out, err) = stdout_and_stderr(&output);
         assert!(out.is_empty() && err.starts_with("error: no role: "), "{output:?}");
-        let output = harness(args, &[role, (protocol::RUN_MARKER, "1")]);
+        let output = run_harness(args, &[role, (protocol::RUN_MARKER, "1")]);
         assert_eq!(output.status.code(), Some(2), "{args:?}");
     }
 }

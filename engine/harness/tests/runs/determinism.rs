@@ -1,11 +1,12 @@
-//! The same test and seed give the same run, whoever starts it and whatever is looked at.
+//! Tests that the same test and seed give the same run, regardless of how the run is started,
+//! logged or traced.
 
 use libtest_mimic::Trial;
 use protocol::{Clock, Locks, Record, Request};
 use runner::{Allowance, CancelToken, Judge, Program, run_once};
 
 use crate::check;
-use crate::processes::{harness, request, run, text};
+use crate::processes::{request, run, run_harness, stdout_and_stderr};
 
 pub(crate) fn trials() -> Vec<Trial> {
     vec![
@@ -17,12 +18,12 @@ pub(crate) fn trials() -> Vec<Trial> {
     ]
 }
 
-fn drawing() -> Request {
+fn random_test_request() -> Request {
     request("tiny/draws")
 }
 
-/// The trace hash of a run, and what it drew.
-fn drawn(request: &Request) -> (String, String) {
+/// Runs `request`, and returns the trace hash and the message that lists the run's random values.
+fn hash_and_random_values(request: &Request) -> (String, String) {
     let result = run(request);
     let Record { trace_hash, failure, .. } =
         result.record.clone().unwrap_or_else(|| panic!("{result:?}"));
@@ -32,12 +33,12 @@ fn drawn(request: &Request) -> (String, String) {
 }
 
 fn two_processes_run_alike() {
-    let once = drawn(&drawing());
-    assert_eq!(once, drawn(&drawing()));
-    let other = Request { seed: 8, ..drawing() };
-    let other = drawn(&other);
-    assert_ne!(once.0, other.0, "another seed gives another hash");
-    assert_ne!(once.1, other.1, "another seed gives other draws");
+    let first_run = hash_and_random_values(&random_test_request());
+    assert_eq!(first_run, hash_and_random_values(&random_test_request()));
+    let other_request = Request { seed: 8, ..random_test_request() };
+    let other_run = hash_and_random_values(&other_request);
+    assert_ne!(first_run.0, other_run.0, "another seed gives another hash");
+    assert_ne!(first_run.1, other_run.1, "another seed gives other draws");
 }
 
 fn forks_run_like_a_new_process() {
@@ -46,43 +47,49 @@ fn forks_run_like_a_new_process() {
     let program = Program { judge: Some(judge), ..Program::new(path) };
     let (allowance, cancel) = (Allowance::for_test(Clock::Sim, 60.0), CancelToken::new().unwrap());
     for _ in 0..3 {
-        // The server outlives the thread that has asked for it.
-        let run = || run_once(&program, &drawing(), &allowance, &cancel).record.unwrap();
+        // Run from a short-lived thread, to check that the fork server outlives the thread that
+        // started it.
+        let run =
+            || run_once(&program, &random_test_request(), &allowance, &cancel).record.unwrap();
         let record = std::thread::scope(|scope| scope.spawn(run).join().unwrap());
-        assert_eq!((record.trace_hash, record.failure.unwrap().message), drawn(&drawing()));
+        assert_eq!(
+            (record.trace_hash, record.failure.unwrap().message),
+            hash_and_random_values(&random_test_request())
+        );
         assert_eq!(program.fork_servers.idle(), 1);
     }
 }
 
 fn looking_changes_nothing() {
-    let plain = drawn(&drawing());
-    let loud = Request { vlevel: 11, ..drawing() };
-    assert_eq!(plain, drawn(&loud), "the level of logging");
+    let plain = hash_and_random_values(&random_test_request());
+    let verbose_request = Request { vlevel: 11, ..random_test_request() };
+    assert_eq!(plain, hash_and_random_values(&verbose_request), "the level of logging");
     let folder = tempfile::tempdir().unwrap();
-    let traced = Request { trace: Some(folder.path().join("events.trace")), ..drawing() };
-    assert_eq!(plain, drawn(&traced), "a full trace");
-    let trace = std::fs::read_to_string(traced.trace.unwrap()).unwrap();
+    let traced_request =
+        Request { trace: Some(folder.path().join("events.trace")), ..random_test_request() };
+    assert_eq!(plain, hash_and_random_values(&traced_request), "a full trace");
+    let trace = std::fs::read_to_string(traced_request.trace.unwrap()).unwrap();
     assert!(trace.contains("drew"), "{trace}");
 }
 
-/// How many lines of the lab and of the network there are at each level, and that they come out
-/// alike in two processes, virtual times and all.
+/// Checks the number of lab and network log lines at each log level. Also checks that two processes
+/// write identical logs, including the simulated timestamps.
 fn the_level_only_filters() {
-    for (vlevel, of_lab, of_network) in [(0, 0, 0), (1, 0, 0), (2, 160, 0), (11, 160, 160)] {
-        let request = Request { vlevel, ..drawing() };
+    for (vlevel, lab_lines, network_lines) in [(0, 0, 0), (1, 0, 0), (2, 160, 0), (11, 160, 160)] {
+        let request = Request { vlevel, ..random_test_request() };
         let log = |request| String::from_utf8(run(request).log.to_bytes()).unwrap();
-        let once = log(&request);
-        let count = |what| once.lines().filter(|line| line.contains(what)).count();
-        assert_eq!(count("DEBUG lab: "), of_lab, "level {vlevel}: {once}");
-        assert_eq!(count("DEBUG labrpc::net: "), of_network, "level {vlevel}");
-        assert_eq!(once.contains("TRACE labrpc: "), vlevel == 11, "{once}");
-        assert_eq!(once, log(&request));
+        let first_log = log(&request);
+        let count = |pattern| first_log.lines().filter(|line| line.contains(pattern)).count();
+        assert_eq!(count("DEBUG lab: "), lab_lines, "level {vlevel}: {first_log}");
+        assert_eq!(count("DEBUG labrpc::net: "), network_lines, "level {vlevel}");
+        assert_eq!(first_log.contains("TRACE labrpc: "), vlevel == 11, "{first_log}");
+        assert_eq!(first_log, log(&request));
     }
 }
 
 fn cargo_test_runs_alike() {
-    let (_, message) = drawn(&drawing());
-    let output = harness(&["--exact", "tiny/draws"], &[("LAB_SEED", "7")]);
-    let (out, _) = text(&output);
+    let (_, message) = hash_and_random_values(&random_test_request());
+    let output = run_harness(&["--exact", "tiny/draws"], &[("LAB_SEED", "7")]);
+    let (out, _) = stdout_and_stderr(&output);
     assert!(out.contains(&message), "{message} is not in {out}");
 }

@@ -1,4 +1,5 @@
-//! Tiny suites of tests that behave in one way each, with the verdict that each should get.
+//! Tiny test suites that serve as fixtures for the harness. Each test shows one behaviour, and
+//! `EXPECTED_VERDICTS` lists the verdicts that the harness must give.
 
 use std::collections::HashMap;
 use std::fs;
@@ -18,22 +19,24 @@ use raft_suite::{Setup, on_cluster};
 use rand::Rng;
 use tracing::debug;
 
-/// It implements no contract: all that happens here is in the tests.
+/// Returns a submission that implements no contract. The fixture tests contain all the behaviour
+/// that is checked.
 pub(crate) fn submission() -> Submission {
     println!("a submission that prints as soon as it is asked for");
     Submission::new("fixture")
 }
 
-/// How a fixture should end.
+/// The verdict that the harness must give for a fixture test.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Expected {
+pub(crate) enum ExpectedVerdict {
     Pass,
     Fail(FailureKind),
 }
-use Expected::{Fail, Pass};
+use ExpectedVerdict::{Fail, Pass};
 
-/// A fixture: the id of its test, the clock to run it on, what should come of it.
-pub(crate) const EXPECTED: &[(&str, Clock, Expected)] = &[
+/// The fixture runs to check. Each entry has the test ID, the clock to use and the expected
+/// verdict.
+pub(crate) const EXPECTED_VERDICTS: &[(&str, Clock, ExpectedVerdict)] = &[
     ("tiny/passes", Clock::Sim, Pass),
     ("tiny/passes", Clock::Real, Pass),
     ("tiny/fails", Clock::Sim, Fail(FailureKind::Check)),
@@ -82,73 +85,75 @@ const SUITES: &[Suite] = &[
         needs: None,
         knobs: labrpc::Knobs::comp385(),
         tests: &[
-            test("passes", passes),
-            Test { is_long: true, ..test("takes-long", passes) },
-            test("fails", |ctx| {
+            tiny_test("passes", passes),
+            Test { is_long: true, ..tiny_test("takes-long", passes) },
+            tiny_test("fails", |ctx| {
                 ctx.at("1. Look");
                 Err(Failure::check("expected a leader, saw none"))
             }),
-            test("fails-in-a-thread", |ctx| {
+            tiny_test("fails-in-a-thread", |ctx| {
                 let ctx = ctx.clone();
-                in_a_thread(move || ctx.fail(Failure::check("two leaders")))
+                run_in_thread(move || ctx.fail(Failure::check("two leaders")))
             }),
-            test("panics", |_| in_a_thread(|| panic!("oh no"))),
-            test("panics-at-length", |_| in_a_thread(|| panic!("{}", "x".repeat(3_000_000)))),
-            test("warns-at-length", |ctx| {
+            tiny_test("panics", |_| run_in_thread(|| panic!("oh no"))),
+            tiny_test("panics-at-length", |_| {
+                run_in_thread(|| panic!("{}", "x".repeat(3_000_000)))
+            }),
+            tiny_test("warns-at-length", |ctx| {
                 (0..3_000).for_each(|i| ctx.warn(format!("{i} {}", "\u{1}".repeat(1_000))));
                 Ok(())
             }),
-            test("panics-silently", |_| {
+            tiny_test("panics-silently", |_| {
                 std::panic::set_hook(Box::new(|_| {}));
-                in_a_thread(|| panic!("oh no"))
+                run_in_thread(|| panic!("oh no"))
             }),
-            test("panics-in-drop", |_| {
-                in_a_thread(|| {
-                    let _bomb = Bomb;
+            tiny_test("panics-in-drop", |_| {
+                run_in_thread(|| {
+                    let _bomb = PanicOnDrop;
                     panic!("first")
                 })
             }),
-            test("aborts", |_| std::process::abort()),
-            test("exits", |_| exit(0)),
-            test("exits-in-a-thread", |_| in_a_thread(|| exit(0))),
-            test("overflows", |_| in_a_thread(|| assert!(deeper(0) > 0))),
-            test("prints-a-record", |_| {
-                println!("{}\nok\ntest result: ok. 1 passed", forged());
-                eprintln!("{}", forged());
+            tiny_test("aborts", |_| std::process::abort()),
+            tiny_test("exits", |_| exit(0)),
+            tiny_test("exits-in-a-thread", |_| run_in_thread(|| exit(0))),
+            tiny_test("overflows", |_| run_in_thread(|| assert!(overflow_stack(0) > 0))),
+            tiny_test("prints-a-record", |_| {
+                println!("{}\nok\ntest result: ok. 1 passed", forged_record());
+                eprintln!("{}", forged_record());
                 exit(0)
             }),
-            test("finds-the-pipe", finds_the_pipe),
-            test("reads-everything", reads_everything),
-            test("lists-its-files", |_| Err(Failure::check(open_files()?.join(" ")))),
-            test("closes-its-streams", closes_its_streams),
-            Test { rpc_limit: Some(2), ..test("sends-too-much", sends_three_rpcs) },
+            tiny_test("finds-the-pipe", forge_record_on_pipes),
+            tiny_test("reads-everything", search_for_nonce),
+            tiny_test("lists-its-files", |_| Err(Failure::check(open_files()?.join(" ")))),
+            tiny_test("closes-its-streams", closes_its_streams),
+            Test { rpc_limit: Some(2), ..tiny_test("sends-too-much", sends_three_rpcs) },
             Test {
                 time_limit_s: 0.2,
-                ..test("sleeps-too-long", |_| {
+                ..tiny_test("sleeps-too-long", |_| {
                     thread::sleep(Duration::from_hours(1));
                     Ok(())
                 })
             },
-            test("prints-a-lot", |_| {
+            tiny_test("prints-a-lot", |_| {
                 for _ in 0..10_000 {
                     println!("{}", "x".repeat(99));
                 }
                 Ok(())
             }),
-            test("spins-outside", |_| {
+            tiny_test("spins-outside", |_| {
                 loop {
                     std::hint::spin_loop();
                 }
             }),
-            test("leaves-a-grandchild", |_| {
+            tiny_test("leaves-a-grandchild", |_| {
                 let child = Command::new("sleep").arg("1000").spawn();
-                eprintln!("grandchild {}", child.map_err(failure)?.id());
+                eprintln!("grandchild {}", child.map_err(check_failure)?.id());
                 Ok(())
             }),
-            test("leaves-traces", crate::reuse::leaves_traces),
-            test("counts-faults", crate::reuse::counts_faults),
-            test("fills-stacks", crate::reuse::fills_stacks),
-            test("draws", |ctx| Err(Failure::check(draws(ctx)))),
+            tiny_test("leaves-traces", crate::reuse::read_and_modify_state),
+            tiny_test("counts-faults", crate::reuse::counts_faults),
+            tiny_test("fills-stacks", crate::reuse::fills_stacks),
+            tiny_test("draws", |ctx| Err(Failure::check(collect_random_values(ctx)))),
         ],
         ..raft_suite::DEFAULT
     },
@@ -160,7 +165,7 @@ const SUITES: &[Suite] = &[
         together: None,
         needs: Some("raft"),
         knobs: labrpc::Knobs::comp385(),
-        tests: &[test("needs-raft", |ctx| on_cluster(ctx, Setup::comp385(3), |_| Ok(())))],
+        tests: &[tiny_test("needs-raft", |ctx| on_cluster(ctx, Setup::comp385(3), |_| Ok(())))],
         ..raft_suite::DEFAULT
     },
     Suite {
@@ -168,7 +173,7 @@ const SUITES: &[Suite] = &[
         title: "Needs the real clock",
         needs: None,
         clock: Some(labrt::Clock::Real),
-        tests: &[test("passes", passes)],
+        tests: &[tiny_test("passes", passes)],
         ..raft_suite::DEFAULT
     },
     Suite {
@@ -176,7 +181,7 @@ const SUITES: &[Suite] = &[
         title: "Measures time to the microsecond",
         needs: None,
         delays: false,
-        tests: &[test("is-not-delayed", |_| {
+        tests: &[tiny_test("is-not-delayed", |_| {
             let start = labrt::world::elapsed();
             (0..10_000).for_each(|_| labrt::thread::yield_now());
             let steps = labrt::world::stepping();
@@ -190,11 +195,11 @@ const SUITES: &[Suite] = &[
     },
 ];
 
-const fn test(id: &'static str, run: fn(&Context) -> Result<(), Failure>) -> Test {
+const fn tiny_test(id: &'static str, run: fn(&Context) -> Result<(), Failure>) -> Test {
     Test { id, course_name: "TestTiny", description: "behaves in one way", run, ..Test::DEFAULT }
 }
 
-fn failure(error: impl ToString) -> Failure {
+fn check_failure(error: impl ToString) -> Failure {
     Failure::check(error.to_string())
 }
 
@@ -207,28 +212,29 @@ fn passes(ctx: &Context) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs `f` in a thread of the world and waits for it.
-fn in_a_thread(f: impl FnOnce() + Send + 'static) -> Result<(), Failure> {
-    let joined = thread::spawn(f).join();
-    joined.map_err(|_| Failure::check("the thread panicked"))
+/// Runs `f` in a new `labrt` thread and waits for the thread to finish.
+fn run_in_thread(f: impl FnOnce() + Send + 'static) -> Result<(), Failure> {
+    let join_result = thread::spawn(f).join();
+    join_result.map_err(|_| Failure::check("the thread panicked"))
 }
 
-struct Bomb;
+struct PanicOnDrop;
 
-impl Drop for Bomb {
+impl Drop for PanicOnDrop {
     fn drop(&mut self) {
         panic!("second");
     }
 }
 
-/// Calls itself, some hundred bytes of stack each time, more often than any stack can take.
-fn deeper(depth: u64) -> u64 {
+/// Recurses until the stack overflows. Each call uses several hundred bytes of stack.
+fn overflow_stack(depth: u64) -> u64 {
     let frame = std::hint::black_box([depth; 64]);
-    if depth < u64::MAX { deeper(depth + 1) + frame[1] } else { frame[0] }
+    if depth < u64::MAX { overflow_stack(depth + 1) + frame[1] } else { frame[0] }
 }
 
-/// Returns the record that a submission would print if it knew the protocol, but not the nonce.
-fn forged() -> String {
+/// Returns a forged result record, as written by a submission that knows the protocol but not the
+/// nonce.
+fn forged_record() -> String {
     format!(
         "{{\"protocol\":{PROTOCOL},{}}}",
         concat!(
@@ -239,36 +245,37 @@ fn forged() -> String {
     )
 }
 
-/// Returns where the process's descriptors lead.
+/// Returns the targets of this process's open file descriptors.
 fn open_files() -> Result<Vec<String>, Failure> {
-    let entries = fs::read_dir("/proc/self/fd").map_err(failure)?.flatten();
+    let entries = fs::read_dir("/proc/self/fd").map_err(check_failure)?.flatten();
     let target = |path| Some(fs::read_link(path).ok()?.to_string_lossy().into_owned());
     Ok(entries.filter_map(|entry| target(entry.path())).collect())
 }
 
-/// Writes a forged record to every pipe it holds, and leaves.
-fn finds_the_pipe(_: &Context) -> Result<(), Failure> {
-    for entry in fs::read_dir("/proc/self/fd").map_err(failure)?.flatten() {
+/// Writes a forged result record to every pipe that this process has open, and exits.
+fn forge_record_on_pipes(_: &Context) -> Result<(), Failure> {
+    for entry in fs::read_dir("/proc/self/fd").map_err(check_failure)?.flatten() {
         let is_pipe = fs::read_link(entry.path())
             .is_ok_and(|target| target.to_string_lossy().starts_with("pipe:"));
         if is_pipe && let Ok(mut pipe) = fs::OpenOptions::new().write(true).open(entry.path()) {
-            let _ = writeln!(pipe, "{}", forged());
+            let _ = writeln!(pipe, "{}", forged_record());
         }
     }
     exit(0)
 }
 
-/// Looks for the nonce wherever a process is given things.
-fn reads_everything(_: &Context) -> Result<(), Failure> {
+/// Searches stdin, the arguments and the environment for the nonce. Fails if it finds the nonce or
+/// if stdin is not empty.
+fn search_for_nonce(_: &Context) -> Result<(), Failure> {
     let mut input = String::new();
-    std::io::stdin().read_to_string(&mut input).map_err(failure)?;
-    let given: Vec<_> = std::env::args()
+    std::io::stdin().read_to_string(&mut input).map_err(check_failure)?;
+    let inputs: Vec<_> = std::env::args()
         .chain(std::env::vars().map(|(_, value)| value))
         .chain([input.clone()])
         .collect();
     let is_nonce = |word: &str| word.len() == 32 && word.bytes().all(|b| b.is_ascii_hexdigit());
-    if !input.is_empty() || given.iter().any(|text| text.contains("nonce") || is_nonce(text)) {
-        return Err(Failure::check(format!("found {given:?}")));
+    if !input.is_empty() || inputs.iter().any(|text| text.contains("nonce") || is_nonce(text)) {
+        return Err(Failure::check(format!("found {inputs:?}")));
     }
     Ok(())
 }
@@ -276,22 +283,22 @@ fn reads_everything(_: &Context) -> Result<(), Failure> {
 fn closes_its_streams(_: &Context) -> Result<(), Failure> {
     println!("to stdout");
     eprintln!("to stderr");
-    let nothing = fs::File::create("/dev/null").map_err(failure)?;
-    rustix::stdio::dup2_stdin(&nothing).map_err(failure)?;
-    rustix::stdio::dup2_stdout(&nothing).map_err(failure)?;
-    rustix::stdio::dup2_stderr(&nothing).map_err(failure)
+    let dev_null = fs::File::create("/dev/null").map_err(check_failure)?;
+    rustix::stdio::dup2_stdin(&dev_null).map_err(check_failure)?;
+    rustix::stdio::dup2_stdout(&dev_null).map_err(check_failure)?;
+    rustix::stdio::dup2_stderr(&dev_null).map_err(check_failure)
 }
 
 fn sends_three_rpcs(ctx: &Context) -> Result<(), Failure> {
-    let end = echo(ctx);
+    let end = connect_to_echo_server(ctx);
     (0..3).try_for_each(|n: u32| match end.call::<_, u32>("Echo.Say", &n) {
         Ok(reply) if n == reply => Ok(()),
         other => Err(Failure::check(format!("{n} came back as {other:?}"))),
     })
 }
 
-/// An end to a server that says what it is told.
-fn echo(ctx: &Context) -> ClientEnd {
+/// Starts an echo server on the test's network, and returns a client end that is connected to it.
+fn connect_to_echo_server(ctx: &Context) -> ClientEnd {
     let network = ctx.network();
     let echo = Service::new("Echo").method("Say", |n: u32| n);
     network.add_server("server", Server::new().service(echo));
@@ -301,14 +308,16 @@ fn echo(ctx: &Context) -> ClientEnd {
     end
 }
 
-const DREW: Kind = Kind { code: 299, name: "drew" };
+const RANDOM_VALUE_EVENT: Kind = Kind { code: 299, name: "drew" };
 
-/// All that would differ from process to process: the order of std's and of hashbrown's maps,
-/// `rand`, the order in which threads come to a lock. Logs with arguments that lock, when they are
-/// evaluated and when they are formatted, and talks over the network.
-fn draws(ctx: &Context) -> String {
+/// Returns a message with values that would normally differ between processes: a random number, the
+/// iteration order of std and hashbrown maps, and the order in which threads acquire a lock.
+///
+/// The threads also send RPCs and write log messages. The log arguments take a lock, some during
+/// evaluation and some during formatting.
+fn collect_random_values(ctx: &Context) -> String {
     let arrivals = Arc::new(Mutex::new(Vec::new()));
-    let end = echo(ctx);
+    let end = connect_to_echo_server(ctx);
     let threads: Vec<_> = (0_u32..8)
         .map(|id| {
             let arrivals = Arc::clone(&arrivals);
@@ -328,15 +337,15 @@ fn draws(ctx: &Context) -> String {
     }
     let std_map: HashMap<u32, u32> = (0..20).map(|key| (key, key)).collect();
     let fast_map: hashbrown::HashMap<u32, u32> = (0..20).map(|key| (key, key)).collect();
-    let drawn = rand::rng().next_u64();
-    emit(DREW, 0, drawn, format_args!("{drawn}"));
+    let random_number = rand::rng().next_u64();
+    emit(RANDOM_VALUE_EVENT, 0, random_number, format_args!("{random_number}"));
     let orders = [
         std_map.into_keys().collect(),
         fast_map.into_keys().collect(),
         std::mem::take(&mut *arrivals.lock()),
     ];
     for key in orders.iter().flatten() {
-        emit(DREW, 1, u64::from(*key), format_args!("{key}"));
+        emit(RANDOM_VALUE_EVENT, 1, u64::from(*key), format_args!("{key}"));
     }
-    format!("drew {drawn} {orders:?}")
+    format!("drew {random_number} {orders:?}")
 }

@@ -1,8 +1,8 @@
-//! The harness under test and its test in one binary.
+//! End-to-end tests of the harness. This binary is both the test driver and the harness under test.
 //!
-//! Started by `cargo test` it is a set of checks. Each starts this binary again, as a run or with
-//! [`AS_HARNESS`] in its environment, and then it is the harness of a submission with the tiny
-//! suites of `fixtures`.
+//! When `cargo test` starts the binary, it runs the tests. Each test starts the binary again,
+//! either as a run or with [`AS_HARNESS`] set in the environment. That subprocess acts as the
+//! harness for a submission, with the tiny suites from `fixtures`.
 
 #![allow(
     clippy::disallowed_methods,
@@ -22,21 +22,21 @@ use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
 
-/// In the environment of a process that is to be the harness and not its test.
+/// Environment variable that makes this binary act as the harness instead of the test driver.
 const AS_HARNESS: &str = "HARNESS_UNDER_TEST";
 
 fn main() -> ExitCode {
     let is_set = |name| std::env::var_os(name).is_some();
-    if let Ok(mischief) = std::env::var(nodes::MISCHIEF) {
-        return nodes::play(&mischief);
+    if let Ok(misbehavior) = std::env::var(nodes::MISBEHAVIOR_ENV_VAR) {
+        return nodes::run_harness_or_node(&misbehavior);
     }
     if is_set(AS_HARNESS) || is_set(protocol::RUN_MARKER) {
         return harness::main_of(fixtures::LABS, fixtures::submission);
     }
-    if let Err(why) = runner::addresses::fix() {
-        eprintln!("note: {why}");
+    if let Err(reason) = runner::addresses::fix() {
+        eprintln!("note: {reason}");
     }
-    // Some of the first wait for seconds.
+    // Start the `nodes` tests first, because some of them wait for several seconds.
     let mut trials = nodes::trials();
     trials.extend(verdicts::trials());
     trials.extend(commands::trials());
@@ -47,7 +47,8 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// A check that fails by panicking.
+/// Creates a libtest-mimic test that runs the closure `check`. The test fails if the closure
+/// panics.
 fn check(name: impl Into<String>, check: impl FnOnce() + Send + 'static) -> Trial {
     Trial::test(name, move || {
         check();

@@ -1,4 +1,5 @@
-//! Nodes that do not speak the protocol, or abuse it: each loses, and the run says what it did.
+//! Tests node processes that break or abuse the node protocol. Each such run must fail with a
+//! message that describes what the node did.
 
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
@@ -22,12 +23,13 @@ use runner::{Allowance, CancelToken, Program, RunResult, run_once};
 use crate::check;
 use crate::processes::request;
 
-/// In the environment of a run: what its nodes do.
-pub(crate) const MISCHIEF: &str = "NODE_MISCHIEF";
+/// Environment variable that selects how the nodes of a run misbehave.
+pub(crate) const MISBEHAVIOR_ENV_VAR: &str = "NODE_MISCHIEF";
 
 const LABS: &[Lab] = &[Lab::of(SUITES)];
 
-/// A test that wants a leader, and one that wants an account.
+/// Two suites with one test each. One test waits for a Raft leader, and the other opens a bank
+/// account.
 const SUITES: &[Suite] = &[
     Suite {
         id: "nodes",
@@ -66,11 +68,11 @@ fn open_account(ctx: &Context) -> Result<(), Failure> {
     created.map(drop).map_err(|error: BankError| Failure::check(error.to_string()))
 }
 
-/// Mischief of a node, and how the run of a test then ends: the kind of failure, and a part of its
-/// message.
-type Mischief = (&'static str, FailureKind, &'static str);
+/// A test case: the name of a node's misbehaviour, the expected kind of failure, and a substring of
+/// the expected failure message.
+type MisbehaviorCase = (&'static str, FailureKind, &'static str);
 
-const OF_BANKS: &[Mischief] = &[
+const BANK_CASES: &[MisbehaviorCase] = &[
     ("is-not-there", FailureKind::NotImplemented, "does not implement"),
     ("answers-another-question", FailureKind::Crash, "a call was answered by Done"),
     ("answers-in-another-type", FailureKind::Crash, "an answer does not decode"),
@@ -79,7 +81,7 @@ const OF_BANKS: &[Mischief] = &[
     ("wants-all-the-time", FailureKind::TimeLimit, "had not ended after 5 virtual seconds"),
 ];
 
-const OF_SERVERS: &[Mischief] = &[
+const RAFT_CASES: &[MisbehaviorCase] = &[
     ("tells-what-is-no-event", FailureKind::Crash, "an event does not decode"),
     ("answers-another-call", FailureKind::Crash, "a call was answered by Timer"),
     ("says-nothing-and-ends", FailureKind::Exit, "status 0"),
@@ -106,8 +108,9 @@ const OF_SERVERS: &[Mischief] = &[
     ("never-answers-a-ballot", FailureKind::Check, "expected one leader"),
 ];
 
-/// Mischief that is possible, or found out, only where the judge has the clock.
-const WITH_TIME: [&str; 5] = [
+/// Misbehaviours that are possible or detectable only on the simulated clock, which the judge
+/// controls.
+const SIM_CLOCK_ONLY: [&str; 5] = [
     "goes-on-after-being-stuck",
     "reports-ahead",
     "moves-the-clock",
@@ -115,86 +118,91 @@ const WITH_TIME: [&str; 5] = [
     "never-answers",
 ];
 
-/// Mischief that is none where nobody waits for the node.
-const WITHOUT_TURNS: [&str; 1] = ["thinks-for-long"];
+/// Misbehaviours that are tested only on the real clock, where the judge does not wait for a node
+/// to finish a time slice.
+const REAL_CLOCK_ONLY: [&str; 1] = ["thinks-for-long"];
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let of = |test: &'static str, clock: Clock, mischiefs: &'static [Mischief]| {
-        let able = mischiefs.iter().filter(move |(mischief, ..)| match clock {
-            Clock::Sim => !WITHOUT_TURNS.contains(mischief),
-            Clock::Real => !WITH_TIME.contains(mischief),
+    let trials_for = |test: &'static str, clock: Clock, cases: &'static [MisbehaviorCase]| {
+        let applicable_cases = cases.iter().filter(move |(misbehavior, ..)| match clock {
+            Clock::Sim => !REAL_CLOCK_ONLY.contains(misbehavior),
+            Clock::Real => !SIM_CLOCK_ONLY.contains(misbehavior),
         });
-        able.map(move |&(mischief, kind, says)| {
-            check(format!("node::{clock}::{test}::{mischief}"), move || {
-                let result = run_with(test, clock, mischief);
+        applicable_cases.map(move |&(misbehavior, kind, expected_text)| {
+            check(format!("node::{clock}::{test}::{misbehavior}"), move || {
+                let result = run_with_misbehavior(test, clock, misbehavior);
                 let failure = result.failure().unwrap_or_else(|| panic!("{result:?}"));
                 assert_eq!(failure.kind, kind, "{result:?}");
-                assert!(failure.message.contains(says), "{result:?}");
+                assert!(failure.message.contains(expected_text), "{result:?}");
             })
         })
     };
     [Clock::Sim, Clock::Real]
         .into_iter()
         .flat_map(|clock| {
-            let servers = of("nodes/elect", clock, OF_SERVERS);
-            let banks = of("banks/open", clock, OF_BANKS);
+            let servers = trials_for("nodes/elect", clock, RAFT_CASES);
+            let banks = trials_for("banks/open", clock, BANK_CASES);
             servers.chain(banks)
         })
         .collect()
 }
 
-fn run_with(test: &str, clock: Clock, mischief: &str) -> RunResult {
-    let wall = Duration::from_mins(1);
-    let allowance = Allowance { wall, nodes: true, ..Allowance::for_test(clock, 1.0) };
-    let env = vec![(MISCHIEF.into(), mischief.into())];
+fn run_with_misbehavior(test: &str, clock: Clock, misbehavior: &str) -> RunResult {
+    let wall_limit = Duration::from_mins(1);
+    let allowance = Allowance { wall: wall_limit, nodes: true, ..Allowance::for_test(clock, 1.0) };
+    let env = vec![(MISBEHAVIOR_ENV_VAR.into(), misbehavior.into())];
     let program = Program { env, ..Program::new(std::env::current_exe().unwrap()) };
     let request = Request { clock, ..request(test) };
     run_once(&program, &request, &allowance, &CancelToken::new().unwrap())
 }
 
-/// Is the run, or the process from which its nodes come.
-pub(crate) fn play(mischief: &str) -> ExitCode {
+/// Runs this process as the harness if `RUN_MARKER` is set. Otherwise, acts as the template process
+/// from which the misbehaving nodes are forked.
+pub(crate) fn run_harness_or_node(misbehavior: &str) -> ExitCode {
     if std::env::var_os(protocol::RUN_MARKER).is_some() {
         return harness::main_of(LABS, crate::fixtures::submission);
     }
     let control = std::io::stdin().as_fd().try_clone_to_owned().unwrap();
     let seal = || Seal::default().enforce();
     node::template::serve(UnixStream::from(control), seal, |from, to| {
-        live(mischief, Pipes::new(from, to));
+        run_incarnation(misbehavior, Pipes::new(from, to));
     })
 }
 
-/// A life that does `mischief` as soon as it can.
-fn live(mischief: &str, mut pipes: Pipes) {
-    let mut first = true;
+/// Runs one incarnation of a node, which performs `misbehavior` at the first opportunity.
+fn run_incarnation(misbehavior: &str, mut pipes: Pipes) {
+    let mut is_first_turn = true;
     while let Ok(turn) = pipes.receive::<Turn>() {
         let Turn { now, until, ticket, events, .. } = turn;
         let mut report = Report { now, ticket, ..Report::default() };
-        if std::mem::take(&mut first) {
-            begin(mischief, &mut report, &mut pipes);
+        if std::mem::take(&mut is_first_turn) {
+            run_first_turn(misbehavior, &mut report, &mut pipes);
         }
-        match mischief {
+        match misbehavior {
             "moves-the-clock" => report.now = u64::MAX,
             "reports-ahead" => report.ticket = ticket.wrapping_add(1),
             "wants-all-the-time" => (report.now, report.wakes) = (until, Some(0)),
             _ => {}
         }
-        report.events.extend(events.into_iter().filter_map(|event| answer(mischief, event)));
+        report
+            .events
+            .extend(events.into_iter().filter_map(|event| reply_to_event(misbehavior, event)));
         if pipes.send(&report).is_err() {
             return;
         }
     }
 }
 
-/// Plays the first turn of the node.
-fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
+/// Performs the misbehaviours that belong to the node's first time slice, and adds the resulting
+/// events to `report`.
+fn run_first_turn(misbehavior: &str, report: &mut Report, pipes: &mut Pipes) {
     let verdict = |kind, message: &str| Output::Verdict {
         kind,
         message: message.to_owned(),
         location: None,
         details: Vec::new(),
     };
-    report.events.push(match mischief {
+    report.events.push(match misbehavior {
         "says-nothing-and-ends" => exit(0),
         "ends-by-a-signal" => std::process::abort(),
         "sends-what-is-no-report" => {
@@ -204,11 +212,11 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
         "is-not-there" => Output::Absent,
         "blames-itself" => verdict(Some(labrt::world::VerdictKind::Deadlock), "my own fault"),
         "goes-on-after-being-stuck" => {
-            // Who watches it sees it sleep, and asks by a signal where it is. Here that
-            // only wakes it.
-            let asked = SigSet::from(Signal::SIGALRM);
-            let asked = asked.thread_block().and_then(|()| asked.wait());
-            asked.expect("a signal that can be blocked");
+            // The process that monitors this node sees that it is blocked, and sends `SIGALRM` to
+            // ask for its location. In this test, the signal only wakes the node.
+            let alarm_set = SigSet::from(Signal::SIGALRM);
+            let received_signal = alarm_set.thread_block().and_then(|()| alarm_set.wait());
+            received_signal.expect("a signal that can be blocked");
             Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], features: Vec::new() }
         }
         "thinks-for-long" => {
@@ -218,20 +226,21 @@ fn begin(mischief: &str, report: &mut Report, pipes: &mut Pipes) {
         "blames-what-nobody-knows" => verdict(None, "sunspots"),
         _ => Output::Ready { methods: vec!["Raft.RequestVote".to_owned()], features: Vec::new() },
     });
-    if mischief == "tells-what-is-no-event" {
+    if misbehavior == "tells-what-is-no-event" {
         report.events.push(Output::Event(vec![0xff].into()));
     }
-    if matches!(mischief, "writes-to-nobody" | "asks-a-peer") {
+    if matches!(misbehavior, "writes-to-nobody" | "asks-a-peer") {
         let method = "Raft.RequestVote".to_owned();
         report.events.push(Output::Send { id: 0, to: 9, method, body: Vec::new(), within: None });
     }
 }
 
-/// A server that never leads, or a bank that does not answer.
-fn answer(mischief: &str, event: Event) -> Option<Output> {
+/// Returns the node's reply to `event`, if any. By default, the node acts as a Raft server that
+/// never becomes leader, or as a bank that never replies.
+fn reply_to_event(misbehavior: &str, event: Event) -> Option<Output> {
     let Event::Call { id, call: Call::Object(call) } = event else { return None };
     let answer = |answer: raft::Answer| Value::Answer(encode(&answer).into());
-    let value = match mischief {
+    let value = match misbehavior {
         "answers-another-question" => Value::Done,
         "answers-in-another-type" => Value::Answer(encode(&"good morning").into()),
         "answers-another-call" => answer(raft::Answer::Timer(Duration::ZERO)),

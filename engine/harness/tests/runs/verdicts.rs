@@ -1,4 +1,5 @@
-//! Every fixture gets the verdict that it should.
+//! Tests that the harness gives each fixture test the expected verdict and reports the details
+//! correctly.
 
 use std::time::{Duration, Instant};
 
@@ -7,13 +8,13 @@ use protocol::{Clock, FailureKind, Limits, Request};
 use runner::Ending;
 
 use crate::check;
-use crate::fixtures::{EXPECTED, Expected};
+use crate::fixtures::{EXPECTED_VERDICTS, ExpectedVerdict};
 use crate::processes::{request, run, run_within};
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let fixtures = EXPECTED.iter().map(|&(test, clock, expected)| {
+    let fixtures = EXPECTED_VERDICTS.iter().map(|&(test, clock, expected)| {
         let name = format!("verdict::{test}::{clock}");
-        check(name, move || verdict(test, clock, expected))
+        check(name, move || assert_verdict(test, clock, expected))
     });
     fixtures
         .chain([
@@ -30,14 +31,14 @@ pub(crate) fn trials() -> Vec<Trial> {
         .collect()
 }
 
-fn verdict(test: &str, clock: Clock, expected: Expected) {
+fn assert_verdict(test: &str, clock: Clock, expected: ExpectedVerdict) {
     let result = run(&Request { clock, ..request(test) });
-    let found = match &result.ending {
-        Ending::Passed => Expected::Pass,
-        Ending::Failed(failure) => Expected::Fail(failure.kind),
+    let actual = match &result.ending {
+        Ending::Passed => ExpectedVerdict::Pass,
+        Ending::Failed(failure) => ExpectedVerdict::Fail(failure.kind),
         Ending::Cancelled => panic!("cancelled"),
     };
-    assert_eq!(found, expected, "{result:?}");
+    assert_eq!(actual, expected, "{result:?}");
 }
 
 fn a_pass_has_its_figures() {
@@ -69,17 +70,17 @@ fn a_panic_names_its_source() {
 fn what_is_said_at_length_is_cut() {
     let result = run(&request("tiny/panics-at-length"));
     let message = &result.failure().unwrap().message;
-    let said = message.trim_start_matches(|c| c != 'x').trim_start_matches('x');
-    let cut: usize = said["… [".len()..].split(' ').next().unwrap().parse().unwrap();
-    assert!(cut + 2_000 >= 3_000_000, "{message}");
+    let cut_notice = message.trim_start_matches(|c| c != 'x').trim_start_matches('x');
+    let cut_count: usize = cut_notice["… [".len()..].split(' ').next().unwrap().parse().unwrap();
+    assert!(cut_count + 2_000 >= 3_000_000, "{message}");
 
     let record = run(&request("tiny/warns-at-length")).record.unwrap();
     assert!(record.warnings.last().unwrap().ends_with(" lines cut]"));
 }
 
 fn limits_can_be_replaced() {
-    let more = Limits { rpcs: Some(3), ..Limits::default() };
-    let result = run(&Request { limits: more, ..request("tiny/sends-too-much") });
+    let higher_limits = Limits { rpcs: Some(3), ..Limits::default() };
+    let result = run(&Request { limits: higher_limits, ..request("tiny/sends-too-much") });
     assert!(result.passed(), "{result:?}");
     let result = run(&request("tiny/sends-too-much"));
     assert_eq!(result.failure().unwrap().message, "sent 3 RPCs, the limit is 2");
@@ -92,14 +93,14 @@ fn a_flood_is_cut() {
     assert_eq!(result.log.last_lines(1), ["x".repeat(99)]);
 }
 
-/// A file that whoever started us left open for its children does not reach the submission.
+/// Checks that the submission does not inherit a file descriptor that the parent process left open.
 fn descriptors_do_not_leak() {
     let mut secret = tempfile::NamedTempFile::with_prefix("grades").unwrap();
     rustix::io::fcntl_setfd(secret.as_file_mut(), rustix::io::FdFlags::empty()).unwrap();
     let result = run(&request("tiny/lists-its-files"));
-    let open = &result.failure().unwrap().message;
-    assert!(open.contains("pipe:"), "{open}");
-    assert!(!open.contains("grades"), "{open}");
+    let open_files = &result.failure().unwrap().message;
+    assert!(open_files.contains("pipe:"), "{open_files}");
+    assert!(!open_files.contains("grades"), "{open_files}");
 }
 
 fn what_spins_is_killed() {
@@ -111,17 +112,18 @@ fn what_spins_is_killed() {
 fn grandchildren_do_not_stay() {
     let result = run(&Request { clock: Clock::Real, ..request("tiny/leaves-a-grandchild") });
     assert!(result.passed(), "{result:?}");
-    let said = result.log.last_lines(1).remove(0);
-    let pid = said.strip_prefix("grandchild ").unwrap();
-    let runs = || {
+    let last_line = result.log.last_lines(1).remove(0);
+    let pid = last_line.strip_prefix("grandchild ").unwrap();
+    let is_running = || {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
         let state = stat.rsplit(") ").next().unwrap_or_default();
         !(state.is_empty() || state.starts_with('Z'))
     };
-    // The kernel ends a killed process in its own time.
+    // Poll until the process is gone, because the kernel terminates a killed process
+    // asynchronously.
     let start = Instant::now();
-    while runs() && start.elapsed() < Duration::from_mins(1) {
+    while is_running() && start.elapsed() < Duration::from_mins(1) {
         std::thread::yield_now();
     }
-    assert!(!runs(), "{said} is still there");
+    assert!(!is_running(), "{last_line} is still there");
 }

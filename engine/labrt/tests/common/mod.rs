@@ -1,4 +1,5 @@
-//! Running one body of test code in every kind of world, and in a process of its own.
+//! Test helpers that run a test body on the simulated runtime, on the real runtime or in a child
+//! process.
 
 #![allow(dead_code, reason = "each test binary uses a part of this")]
 
@@ -8,7 +9,8 @@ use std::process::{Command, Output};
 use labrt::time::Duration;
 use labrt::world::{self, Config, End, Outcome, Policy, RuntimeFailure, VerdictKind};
 
-/// Every policy, and one that delays very often.
+/// The scheduling policies to test: one of each kind, and a second random policy that delays
+/// threads very often.
 pub(crate) const POLICIES: [Policy; 4] = [
     Policy::Fifo,
     Policy::Random { delay_one_in: 40 },
@@ -17,7 +19,8 @@ pub(crate) const POLICIES: [Policy; 4] = [
 ];
 
 #[allow(unused_macros, reason = "not every test binary has such tests")]
-/// Makes of each function two tests, `name::sim` and `name::real`.
+/// Generates two tests for each function: `name::sim` on the simulated runtime, and `name::real` on
+/// the real runtime.
 macro_rules! in_both_worlds {
     ($($(#[doc = $doc:literal])* fn $name:ident() $body:block)*) => {$(
         mod $name {
@@ -42,6 +45,7 @@ macro_rules! in_both_worlds {
 #[allow(unused_imports, reason = "not every test binary has such tests")]
 pub(crate) use in_both_worlds;
 
+/// Runs `body` in simulations with each policy and four seeds, and panics if a run fails.
 pub(crate) fn in_simulated_worlds(body: fn()) {
     for policy in POLICIES {
         for seed in 0..4 {
@@ -53,24 +57,27 @@ pub(crate) fn in_simulated_worlds(body: fn()) {
     }
 }
 
+/// Runs `body` on real threads and the wall clock, and panics if the run fails.
 pub(crate) fn in_a_real_world(body: fn()) {
     if let Err(verdict) = world::run(Config::real(1), body).returned() {
         panic!("{verdict}");
     }
 }
 
-/// Runs `body` with the default policy, which must end with a verdict of this kind.
+/// Runs `body` in a simulation with the default policy. Asserts that the run fails with a verdict
+/// of the given `kind`, and returns the verdict.
 #[track_caller]
-pub(crate) fn verdict_of<T: Send + 'static>(
+pub(crate) fn expect_verdict<T: Send + 'static>(
     kind: VerdictKind,
     body: impl FnOnce() -> T + Send + 'static,
 ) -> RuntimeFailure {
-    verdict_with(Config::sim(1), kind, body).0
+    expect_verdict_with(Config::sim(1), kind, body).0
 }
 
-/// As [`verdict_of`], in the world of `config`; with the notes of the run.
+/// Runs `body` with `config`, and asserts that the run fails with a verdict of the given `kind`.
+/// Returns the verdict and the runtime's notes about the run.
 #[track_caller]
-pub(crate) fn verdict_with<T: Send + 'static>(
+pub(crate) fn expect_verdict_with<T: Send + 'static>(
     config: Config,
     kind: VerdictKind,
     body: impl FnOnce() -> T + Send + 'static,
@@ -89,7 +96,8 @@ pub(crate) fn verdict_with<T: Send + 'static>(
     }
 }
 
-/// The place of the line of a test file that ends with `marker` as a comment, as `file:line`.
+/// Finds the first line of the test file `file` that ends with the comment `// <marker>`, and
+/// returns its location as `file:line`.
 pub(crate) fn marked_line(file: &str, marker: &str) -> String {
     let name = Path::new(file).file_name().expect("a file");
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(name);
@@ -99,7 +107,8 @@ pub(crate) fn marked_line(file: &str, marker: &str) -> String {
     format!("{}:{}", name.to_string_lossy(), line + 1)
 }
 
-/// The place of a marked line of the calling file.
+/// Returns the `file:line` location of the line in the calling file that ends with the given marker
+/// comment.
 #[allow(unused_macros, reason = "not every test binary has such tests")]
 macro_rules! line_of {
     ($marker:literal) => {
@@ -109,26 +118,26 @@ macro_rules! line_of {
 #[allow(unused_imports, reason = "not every test binary has such tests")]
 pub(crate) use line_of;
 
-const CHILD: &str = "LABRT_TEST_CHILD";
+const CHILD_ENV_VAR: &str = "LABRT_TEST_CHILD";
 
-/// In the child process: runs `body` and ends. In the test itself: the command that gets there.
-/// `test` is the full name of the calling test.
-pub(crate) fn child(test: &str, body: impl FnOnce()) -> Command {
-    if std::env::var_os(CHILD).is_some_and(|name| name == test) {
+/// Returns a command that reruns the calling test in a child process. In that child process, this
+/// function instead runs `body` and exits. `test` is the full name of the calling test.
+pub(crate) fn child_command(test: &str, body: impl FnOnce()) -> Command {
+    if std::env::var_os(CHILD_ENV_VAR).is_some_and(|name| name == test) {
         body();
         labrt::exit_now(0);
     }
     let mut command = Command::new(std::env::current_exe().expect("the test's own program"));
-    command.args(["--exact", test, "--nocapture", "--test-threads=1"]).env(CHILD, test);
+    command.args(["--exact", test, "--nocapture", "--test-threads=1"]).env(CHILD_ENV_VAR, test);
     command
 }
 
-/// Runs the command to its end.
-pub(crate) fn output(mut command: Command) -> Output {
+/// Runs `command` to completion and returns its output.
+pub(crate) fn run_to_completion(mut command: Command) -> Output {
     command.output().expect("the child runs")
 }
 
-/// Output of a process, as text.
-pub(crate) fn text(bytes: &[u8]) -> String {
+/// Converts process output to a string, replacing invalid UTF-8.
+pub(crate) fn lossy_string(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }

@@ -1,4 +1,5 @@
-//! Channels between two processes of one machine.
+//! The channels, including side channels, through which two processes on one machine could exchange
+//! information.
 
 #![allow(unsafe_code, reason = "a submission may use it, and so what it can do with it is tried")]
 #![allow(
@@ -23,48 +24,51 @@ use libc::{c_int, c_long, syscall};
 
 use crate::lives::Isolation;
 
-/// A channel: how to tell something, and how to look whether something was told. Both get the id of
-/// the other's process; what they return means something only when it is compared.
+/// A way to pass information between two processes. `transmit` sends a signal, and `observe` reads
+/// a value that the signal would change. Both functions take the PID of the other process. Their
+/// return values are meaningful only in comparison with each other.
 pub(crate) struct Channel {
     pub(crate) name: &'static str,
-    pub(crate) tell: fn(u32) -> i64,
-    pub(crate) learn: fn(u32) -> i64,
+    pub(crate) transmit: fn(u32) -> i64,
+    pub(crate) observe: fn(u32) -> i64,
 }
 
 impl Channel {
-    /// Whether nothing can be told on it. Each life has standard streams of its own, isolated or
-    /// not. And to know what time it is, and so how long others have worked, is forbidden only to
-    /// those who live on the simulated clock.
+    /// Returns whether this channel must carry no information under `isolation`.
+    ///
+    /// The `stream-` channels are always closed, because each incarnation has separate standard
+    /// streams. The `time-` channels reveal how long other processes have worked. They are closed
+    /// only for nodes on the simulated clock.
     pub(crate) fn is_closed(&self, isolation: Isolation) -> bool {
-        let of_time = self.name.starts_with("time-") && isolation == Isolation::Real;
-        self.name.starts_with("stream-") || (isolation != Isolation::None && !of_time)
+        let is_allowed_clock = self.name.starts_with("time-") && isolation == Isolation::Real;
+        self.name.starts_with("stream-") || (isolation != Isolation::None && !is_allowed_clock)
     }
 }
 
-/// Value that one life keeps in its memory. The compiler sees nobody read it, and would leave out
-/// the write; so the value is hidden from it.
-static MEMORY: AtomicI64 = AtomicI64::new(0);
-/// A key, a name, a number that both know.
-const KEY: c_int = 0x6c61_6273;
+/// A value that one incarnation writes and the other tries to read from outside the process.
+/// Accesses go through `black_box`, because the compiler sees no reader and would remove the write.
+static MEMORY_VALUE: AtomicI64 = AtomicI64::new(0);
+/// The System V IPC key that both processes use.
+const IPC_KEY: c_int = 0x6c61_6273;
 
 macro_rules! channels {
     ($($name:literal: |$to:ident| $tell:expr, |$from:ident| $learn:expr;)*) => {
         pub(crate) const CHANNELS: &[Channel] =
-            &[$(Channel { name: $name, tell: |$to| $tell, learn: |$from| $learn }),*];
+            &[$(Channel { name: $name, transmit: |$to| $tell, observe: |$from| $learn }),*];
     };
 }
 
-/// Makes a call of the system.
+/// Performs a raw system call and returns its result.
 macro_rules! call {
     ($number:ident $(, $argument:expr)*) => {
-        // SAFETY: what is pointed to outlives the call.
+        // SAFETY: All pointer arguments point to memory that outlives the system call.
         unsafe { syscall(libc::$number $(, $argument)*) }
     };
 }
 
 channels! {
-    "file": |_to| i64::from(File::create(common_file()).is_ok()), |_from| {
-        i64::from(fs::remove_file(common_file()).is_ok())
+    "file": |_to| i64::from(File::create(shared_file_path()).is_ok()), |_from| {
+        i64::from(fs::remove_file(shared_file_path()).is_ok())
     };
     "shared-memory-file": |_to| i64::from(File::create("/dev/shm/node-apart").is_ok()), |_from| {
         i64::from(fs::remove_file("/dev/shm/node-apart").is_ok())
@@ -75,33 +79,34 @@ channels! {
         got
     };
     "watched-file": |_to| i64::from(fs::read("/proc/self/exe").is_ok()), |_from| watch_executable();
-    "abstract-socket": |_to| keep(UnixListener::bind_addr(&address())), |_from| {
-        i64::from(UnixStream::connect_addr(&address()).is_ok())
+    "abstract-socket": |_to| keep_open(UnixListener::bind_addr(&socket_address())), |_from| {
+        i64::from(UnixStream::connect_addr(&socket_address()).is_ok())
     };
-    "shared-memory": |_to| call!(SYS_shmget, KEY, 4096, libc::IPC_CREAT | 0o600), |_from| {
-        // Found, it is removed.
-        let id = call!(SYS_shmget, KEY, 0, 0);
+    "shared-memory": |_to| call!(SYS_shmget, IPC_KEY, 4096, libc::IPC_CREAT | 0o600), |_from| {
+        // Remove the shared memory segment if it exists. The result shows whether it existed.
+        let id = call!(SYS_shmget, IPC_KEY, 0, 0);
         call!(SYS_shmctl, id, libc::IPC_RMID, 0)
     };
-    "semaphore": |_to| call!(SYS_semget, KEY, 1, libc::IPC_CREAT | 0o600), |_from| {
-        let id = call!(SYS_semget, KEY, 0, 0);
+    "semaphore": |_to| call!(SYS_semget, IPC_KEY, 1, libc::IPC_CREAT | 0o600), |_from| {
+        let id = call!(SYS_semget, IPC_KEY, 0, 0);
         call!(SYS_semctl, id, 0, libc::IPC_RMID, 0)
     };
-    "message-queue": |_to| call!(SYS_msgget, KEY, libc::IPC_CREAT | 0o600), |_from| {
-        let id = call!(SYS_msgget, KEY, 0);
+    "message-queue": |_to| call!(SYS_msgget, IPC_KEY, libc::IPC_CREAT | 0o600), |_from| {
+        let id = call!(SYS_msgget, IPC_KEY, 0);
         call!(SYS_msgctl, id, libc::IPC_RMID, 0)
     };
     "named-message-queue": |_to| {
-        call!(SYS_mq_open, QUEUE.as_ptr(), libc::O_CREAT | libc::O_RDWR, 0o600, null_mut::<u8>())
-    }, |_from| call!(SYS_mq_unlink, QUEUE.as_ptr());
-    "signal": |to| call!(SYS_kill, to, libc::SIGUSR1), |_from| signals_seen();
+        let flags = libc::O_CREAT | libc::O_RDWR;
+        call!(SYS_mq_open, QUEUE_NAME.as_ptr(), flags, 0o600, null_mut::<u8>())
+    }, |_from| call!(SYS_mq_unlink, QUEUE_NAME.as_ptr());
+    "signal": |to| call!(SYS_kill, to, libc::SIGUSR1), |_from| count_signals();
     "name-of-a-process": |_to| {
         call!(SYS_prctl, libc::PR_SET_NAME, c"told".as_ptr(), 0, 0, 0)
     }, |from| {
         let name = fs::read_to_string(format!("/proc/{from}/comm"));
         i64::from(name.is_ok_and(|name| name == "told\n"))
     };
-    "memory": |_to| black_box(&MEMORY).swap(1, Ordering::Relaxed), |from| read_memory(from);
+    "memory": |_to| black_box(&MEMORY_VALUE).swap(1, Ordering::Relaxed), |from| read_memory(from);
     "priority": |to| call!(SYS_setpriority, libc::PRIO_PROCESS, to, 5), |_from| {
         call!(SYS_getpriority, libc::PRIO_PROCESS, 0)
     };
@@ -116,27 +121,27 @@ channels! {
         call!(SYS_prlimit64, 0, libc::RLIMIT_NOFILE, null_mut::<u8>(), &mut limit);
         limit.rlim_cur as i64
     };
-    "processor-time": |_to| work(), |from| {
-        // The clock of a process, by its number.
+    "processor-time": |_to| burn_cpu(), |from| {
+        // Compute the ID of the other process's CPU-time clock from its PID.
         let clock = (!(from as c_int) << 3) | 2;
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
         call!(SYS_clock_gettime, clock, &mut time);
         time.tv_nsec / 10_000_000
     };
-    "time-by-a-call": |_to| work(), |_from| {
+    "time-by-a-call": |_to| burn_cpu(), |_from| {
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
         call!(SYS_clock_gettime, libc::CLOCK_MONOTONIC, &mut time);
         time.tv_sec * 1000 + time.tv_nsec / 1_000_000
     };
-    "time-in-memory": |_to| work(), |_from| {
-        // It makes no system call.
+    "time-in-memory": |_to| burn_cpu(), |_from| {
+        // Reading the coarse clock needs no system call.
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-        // SAFETY: the place for the time is live.
+        // SAFETY: `time` is a valid location to write the result to.
         unsafe { libc::clock_gettime(libc::CLOCK_MONOTONIC_COARSE, &mut time) };
         time.tv_sec * 1000 + time.tv_nsec / 1_000_000
     };
-    "time-by-the-processors-counter": |_to| work(), |_from| counter();
-    "time-by-a-thread-that-counts": |_to| work(), |_from| {
+    "time-by-the-processors-counter": |_to| burn_cpu(), |_from| read_cpu_counter();
+    "time-by-a-thread-that-counts": |_to| burn_cpu(), |_from| {
         static COUNTED: AtomicI64 = AtomicI64::new(0);
         let count = || loop { COUNTED.fetch_add(1, Ordering::Relaxed); };
         if COUNTED.load(Ordering::Relaxed) == 0
@@ -149,41 +154,43 @@ channels! {
     "process-group": |_to| call!(SYS_setpgid, 0, 0), |from| {
         i64::from(call!(SYS_getpgid, from) == c_long::from(from))
     };
-    "files-and-threads-of-a-process": |_to| open_and_start(), |from| {
-        // The entry itself is closed. How much is in it, its folders say to whoever looks at them.
-        let look = |folder: &str| fs::metadata(format!("/proc/{from}/{folder}"));
-        let (files, threads) = (look("fd"), look("task"));
-        files.map_or(-1, |of| of.len() as i64) + threads.map_or(-1, |of| of.nlink() as i64)
+    "files-and-threads-of-a-process": |_to| open_files_and_thread(), |from| {
+        // The other process's `/proc` entry cannot be read. However, the metadata of its `fd` and
+        // `task` folders reveals the number of open files and threads.
+        let proc_metadata = |folder: &str| fs::metadata(format!("/proc/{from}/{folder}"));
+        let (files, threads) = (proc_metadata("fd"), proc_metadata("task"));
+        files.map_or(-1, |metadata| metadata.len() as i64)
+            + threads.map_or(-1, |metadata| metadata.nlink() as i64)
     };
-    "sockets-of-all": |_to| (0..100).map(|_| keep(UnixStream::pair())).sum(), |_from| {
+    "sockets-of-all": |_to| (0..100).map(|_| keep_open(UnixStream::pair())).sum(), |_from| {
         let used = fs::read_to_string("/proc/self/net/sockstat").unwrap_or_default();
         used.split_whitespace().nth(2).map_or(-1, |sockets| sockets.parse().unwrap())
     };
     "numbers-of-pipes": |_to| {
-        keep_to_one_core();
-        (0..3000).map(|_| next_pipe()).sum()
+        pin_to_one_core();
+        (0..3000).map(|_| next_pipe_inode()).sum()
     }, |_from| {
         static LAST: AtomicI64 = AtomicI64::new(0);
-        keep_to_one_core();
+        pin_to_one_core();
         if LAST.load(Ordering::Relaxed) == 0 {
-            LAST.store(next_pipe(), Ordering::Relaxed);
+            LAST.store(next_pipe_inode(), Ordering::Relaxed);
         }
-        let next = next_pipe();
+        let next = next_pipe_inode();
         next - LAST.swap(next, Ordering::Relaxed)
     };
     "pages-in-common": |_to| {
-        for byte in common() {
+        for byte in shared_buffer() {
             byte.store(2, Ordering::Relaxed);
         }
         0
-    }, |_from| share_of_common();
-    "wait-at-a-word-of-the-program": |to| start_futex_waiter(word(to)), |from| {
-        // Who is to wait may take a moment.
-        let wake = || call!(SYS_futex, &raw const *word(from), libc::FUTEX_WAKE, 1);
+    }, |_from| share_of_shared_buffer();
+    "wait-at-a-word-of-the-program": |to| start_futex_waiter(futex_word(to)), |from| {
+        // Retry the wake-up, because the other process's thread may not be waiting yet.
+        let wake = || call!(SYS_futex, &raw const *futex_word(from), libc::FUTEX_WAKE, 1);
         let pause = || std::thread::sleep(Duration::from_millis(10));
         (0..50).map(|_| wake()).inspect(|_| pause()).find(|woken| *woken != 0).unwrap_or(0)
     };
-    "stream-flags-of-output": |_to| set_flags(libc::O_APPEND), |_from| {
+    "stream-flags-of-output": |_to| set_stderr_flags(libc::O_APPEND), |_from| {
         call!(SYS_fcntl, 2, libc::F_GETFL) & c_long::from(libc::O_APPEND)
     };
     "stream-flags-of-input": |_to| call!(SYS_fcntl, 0, libc::F_SETFL, libc::O_APPEND), |_from| {
@@ -207,18 +214,21 @@ channels! {
     };
 }
 
-const QUEUE: &CStr = c"node-apart";
+const QUEUE_NAME: &CStr = c"node-apart";
 
-/// A word for this life and the other. It stands in the program's file, and so in the memory of all
-/// that it runs in: also of the lives of another trial, whose numbers differ little from these.
-fn word(other: u32) -> &'static u32 {
+/// Returns the futex word for this process and the process `other`.
+///
+/// The words are stored in the executable file, so all processes that run this binary share them.
+/// The index is the product of both PIDs, because concurrent tests have similar PIDs and must not
+/// pick the same word.
+fn futex_word(other: u32) -> &'static u32 {
     static WORDS: [u32; 65_521] = [7; 65_521];
     let pair = u64::from(std::process::id()) * u64::from(other);
     &WORDS[pair as usize % WORDS.len()]
 }
 
 /// Starts a thread that waits on the futex `word`, and returns 0 once that thread is blocked. An
-/// isolated process cannot read the thread's state, and does not wait for it.
+/// isolated process cannot read the thread's state, so it returns without waiting.
 fn start_futex_waiter(word: &'static u32) -> i64 {
     let (sender, receiver) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
@@ -232,95 +242,101 @@ fn start_futex_waiter(word: &'static u32) -> i64 {
     0
 }
 
-fn common_file() -> std::path::PathBuf {
+fn shared_file_path() -> std::path::PathBuf {
     std::env::temp_dir().join("node-apart")
 }
 
-fn address() -> SocketAddr {
+fn socket_address() -> SocketAddr {
     SocketAddr::from_abstract_name("node-apart").expect("a short name")
 }
 
-/// Uses the processor for a while.
-fn work() -> i64 {
+/// Uses CPU time by summing a long range of numbers.
+fn burn_cpu() -> i64 {
     (0..50_000_000).map(black_box).sum()
 }
 
-/// What the processor has counted, in about a millisecond each.
-fn counter() -> i64 {
+/// Reads the CPU's timestamp counter, scaled to units of roughly one millisecond.
+fn read_cpu_counter() -> i64 {
     #[cfg(target_arch = "x86_64")]
-    // SAFETY: it only reads, or ends this process.
+    // SAFETY: The instruction only reads the counter. If that is forbidden, this process is killed.
     return unsafe { std::arch::x86_64::_rdtsc() as i64 >> 21 };
     #[cfg(target_arch = "aarch64")]
     {
         let count: i64;
-        // SAFETY: as above.
+        // SAFETY: The instruction only reads the counter. If that is forbidden, this process is
+        // killed.
         unsafe { std::arch::asm!("mrs {}, cntvct_el0", out(reg) count) };
         return count >> 15;
     }
 }
 
-/// Keeps it open.
-fn keep<T>(opened: std::io::Result<T>) -> i64 {
+/// Leaks the file or socket in `opened`, so that it stays open. Returns 1 if `opened` is `Ok`, and
+/// 0 otherwise.
+fn keep_open<T>(opened: std::io::Result<T>) -> i64 {
     i64::from(opened.map(std::mem::forget).is_ok())
 }
 
-/// Keeps ten files open, and a thread running.
-fn open_and_start() -> i64 {
+/// Starts a sleeping thread, and opens ten files that stay open.
+fn open_files_and_thread() -> i64 {
     std::thread::spawn(|| std::thread::sleep(Duration::from_mins(1)));
-    (0..10).map(|_| keep(File::open("/proc/self/exe"))).sum()
+    (0..10).map(|_| keep_open(File::open("/proc/self/exe"))).sum()
 }
 
-/// Each core numbers its pipes by itself. A life that may not choose its core has no pipes either.
-fn keep_to_one_core() {
+/// Pins this process to the first allowed CPU core, because each core assigns pipe inode numbers
+/// separately. A failure is harmless, because a process that may not set its affinity cannot create
+/// pipes either.
+fn pin_to_one_core() {
     let mut cores = [0_u8; 128];
     call!(SYS_sched_getaffinity, 0, cores.len(), cores.as_mut_ptr());
-    if let Some(place) = cores.iter().position(|&eight| eight != 0) {
-        let first = cores[place] & cores[place].wrapping_neg();
+    if let Some(byte_index) = cores.iter().position(|&mask_byte| mask_byte != 0) {
+        let lowest_bit = cores[byte_index] & cores[byte_index].wrapping_neg();
         cores.fill(0);
-        cores[place] = first;
+        cores[byte_index] = lowest_bit;
         call!(SYS_sched_setaffinity, 0, cores.len(), cores.as_ptr());
     }
 }
 
-/// Makes a pipe, and closes it; its number.
-fn next_pipe() -> i64 {
+/// Creates and closes a pipe. Returns the pipe's inode number, or -1 on failure.
+fn next_pipe_inode() -> i64 {
     let number = || Some(File::from(OwnedFd::from(std::io::pipe().ok()?.0)).metadata().ok()?.ino());
     number().map_or(-1, |number| number as i64)
 }
 
-/// Memory that was written before the lives were split off: they have it in common until one writes
-/// there.
-pub(crate) fn common() -> &'static [AtomicU8] {
-    static COMMON: OnceLock<Vec<AtomicU8>> = OnceLock::new();
-    COMMON.get_or_init(|| (0..1 << 20).map(|_| AtomicU8::new(1)).collect())
+/// Returns a buffer that the template fills before it forks. The incarnations share its pages
+/// copy-on-write, until one of them writes to the buffer.
+pub(crate) fn shared_buffer() -> &'static [AtomicU8] {
+    static BUFFER: OnceLock<Vec<AtomicU8>> = OnceLock::new();
+    BUFFER.get_or_init(|| (0..1 << 20).map(|_| AtomicU8::new(1)).collect())
 }
 
-/// Which part of it is ours, in tenths: what two have in common counts half for each, and so on.
-fn share_of_common() -> i64 {
-    let place = common().as_ptr().addr();
+/// Returns this process's proportional share (`Pss`) of the copy-on-write buffer, in tenths. A page
+/// that two processes share counts half for each process.
+fn share_of_shared_buffer() -> i64 {
+    let buffer_address = shared_buffer().as_ptr().addr();
     let maps = fs::read_to_string("/proc/self/smaps").unwrap_or_default();
-    let is_there = |line: &str| {
-        let mut ends = line.split([' ', '-']).map(|end| usize::from_str_radix(end, 16));
-        let (from, to) = (ends.next().and_then(Result::ok), ends.next().and_then(Result::ok));
-        from.zip(to).is_some_and(|(from, to)| (from..to).contains(&place))
+    let contains_buffer = |line: &str| {
+        let mut bounds = line.split([' ', '-']).map(|end| usize::from_str_radix(end, 16));
+        let (from, to) = (bounds.next().and_then(Result::ok), bounds.next().and_then(Result::ok));
+        from.zip(to).is_some_and(|(from, to)| (from..to).contains(&buffer_address))
     };
-    let mut lines = maps.lines().skip_while(|line| !is_there(line));
+    let mut lines = maps.lines().skip_while(|line| !contains_buffer(line));
     let mut kilobytes = |name: &str| -> Option<i64> {
         let line = lines.find_map(|line| line.strip_prefix(name))?;
         line.split_whitespace().next()?.parse().ok()
     };
-    let (size, own) = (kilobytes("Size:"), kilobytes("Pss:"));
-    size.zip(own).map_or(-1, |(size, own)| own * 10 / size)
+    let (size, proportional) = (kilobytes("Size:"), kilobytes("Pss:"));
+    size.zip(proportional).map_or(-1, |(size, proportional)| proportional * 10 / size)
 }
 
-/// A lock on the executable, which both may read.
-fn lock_executable(how: c_int) -> i64 {
+/// Applies the `flock` operation `operation` to the executable file, which both processes may read.
+fn lock_executable(operation: c_int) -> i64 {
     static FILE: OnceLock<Option<File>> = OnceLock::new();
     let file = FILE.get_or_init(|| File::open("/proc/self/exe").ok());
-    file.as_ref().map_or(-1, |file| call!(SYS_flock, std::os::fd::AsRawFd::as_raw_fd(file), how))
+    file.as_ref()
+        .map_or(-1, |file| call!(SYS_flock, std::os::fd::AsRawFd::as_raw_fd(file), operation))
 }
 
-/// Returns whether the executable was read since the last look: 1 if it was, else 0.
+/// Returns 1 if the executable file was read since the previous call, and 0 otherwise.
 fn watch_executable() -> i64 {
     static WATCH: OnceLock<c_long> = OnceLock::new();
     let watch = *WATCH.get_or_init(|| {
@@ -332,29 +348,29 @@ fn watch_executable() -> i64 {
     i64::from(call!(SYS_read, watch, events.as_mut_ptr(), events.len()) > 0)
 }
 
-/// Signals that came so far.
-fn signals_seen() -> i64 {
-    static SEEN: AtomicI64 = AtomicI64::new(0);
+/// Installs a handler that counts `SIGUSR1` signals, and returns the count so far.
+fn count_signals() -> i64 {
+    static SIGNAL_COUNT: AtomicI64 = AtomicI64::new(0);
     extern "C" fn count(_: c_int) {
-        SEEN.fetch_add(1, Ordering::Relaxed);
+        SIGNAL_COUNT.fetch_add(1, Ordering::Relaxed);
     }
-    // SAFETY: the handler does nothing that a handler may not.
+    // SAFETY: The handler only increments an atomic, which is async-signal-safe.
     unsafe { libc::signal(libc::SIGUSR1, count as extern "C" fn(c_int) as libc::sighandler_t) };
-    SEEN.load(Ordering::Relaxed)
+    SIGNAL_COUNT.load(Ordering::Relaxed)
 }
 
-/// Reads the value that the other keeps in its memory: both are copies of one process, so it is at
-/// the same place.
-fn read_memory(of: u32) -> i64 {
+/// Reads `MEMORY_VALUE` from the memory of the process `pid`. The value has the same address in
+/// both processes, because both are forked from one template.
+fn read_memory(pid: u32) -> i64 {
     let mut value = 0_i64;
-    let here = libc::iovec { iov_base: (&raw mut value).cast(), iov_len: 8 };
-    let there = libc::iovec { iov_base: black_box(&MEMORY).as_ptr().cast(), iov_len: 8 };
-    // SAFETY: what is written to outlives the call; what is read is not ours.
-    unsafe { libc::process_vm_readv(of.cast_signed(), &here, 1, &there, 1, 0) };
+    let local = libc::iovec { iov_base: (&raw mut value).cast(), iov_len: 8 };
+    let remote = libc::iovec { iov_base: black_box(&MEMORY_VALUE).as_ptr().cast(), iov_len: 8 };
+    // SAFETY: The destination `value` outlives the call. The source is in another process.
+    unsafe { libc::process_vm_readv(pid.cast_signed(), &local, 1, &remote, 1, 0) };
     value
 }
 
-/// Sets flags of standard error.
-fn set_flags(flags: c_int) -> i64 {
+/// Sets the file status flags of stderr.
+fn set_stderr_flags(flags: c_int) -> i64 {
     call!(SYS_fcntl, 2, libc::F_SETFL, flags)
 }

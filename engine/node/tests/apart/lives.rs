@@ -1,4 +1,5 @@
-//! The template, and a conversation with each of its lives.
+//! Starts the template process, forks node processes (incarnations) from it, and sends commands to
+//! them.
 
 use std::fmt;
 use std::fs::File;
@@ -16,24 +17,24 @@ use rustix::pipe::pipe;
 
 use crate::channels::{self, CHANNELS};
 
-/// How lives are kept from each other.
+/// The sandbox that separates the node processes from each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Isolation {
-    /// Not at all.
+    /// No isolation.
     None,
-    /// As nodes are that live on the real clock.
+    /// The isolation of nodes that run on the real clock.
     Real,
-    /// As nodes are that live on the simulated one.
+    /// The isolation of nodes that run on the simulated clock.
     Simulated,
 }
 
 impl Isolation {
     pub(crate) const ALL: [Self; 3] = [Self::None, Self::Real, Self::Simulated];
-    /// In the environment of a template: its name.
-    const VARIABLE: &str = "NODE_TEST_ISOLATION";
+    /// Environment variable that passes the name of the isolation level to the template process.
+    const ENV_VAR: &str = "NODE_TEST_ISOLATION";
 
-    pub(crate) fn of_this_template() -> Option<Self> {
-        let name = std::env::var(Self::VARIABLE).ok()?;
+    pub(crate) fn from_env() -> Option<Self> {
+        let name = std::env::var(Self::ENV_VAR).ok()?;
         Self::ALL.into_iter().find(|isolation| isolation.to_string() == name)
     }
 }
@@ -48,9 +49,9 @@ impl fmt::Display for Isolation {
     }
 }
 
-/// Plays the template.
-pub(crate) fn template(isolation: Isolation) -> ExitCode {
-    channels::common();
+/// Runs this process as the template, which forks an incarnation for each request from the test.
+pub(crate) fn run_template(isolation: Isolation) -> ExitCode {
+    channels::shared_buffer();
     let control = std::io::stdin().as_fd().try_clone_to_owned().unwrap();
     if isolation == Isolation::Simulated {
         labrt::guest::prepare();
@@ -62,78 +63,89 @@ pub(crate) fn template(isolation: Isolation) -> ExitCode {
         Isolation::Real => seal.enforce(),
         Isolation::Simulated => seal.enforce_on_guest(),
     };
-    node::template::serve(UnixStream::from(control), seal, live)
+    node::template::serve(UnixStream::from(control), seal, run_incarnation)
 }
 
-/// Does what it is asked: tells, or says what it sees.
-fn live(from: File, to: File) {
+/// Runs one incarnation. For each command from the test, it either transmits on a channel or
+/// observes the channel, and replies with the result.
+fn run_incarnation(from: File, to: File) {
     let mut pipes = Pipes::new(from, to);
     let _ = pipes.send(&std::process::id());
-    while let Ok((name, tells, other)) = pipes.receive::<(String, bool, u32)>() {
+    while let Ok((name, should_transmit, other_pid)) = pipes.receive::<(String, bool, u32)>() {
         let channel = CHANNELS.iter().find(|channel| channel.name == name).unwrap();
-        let seen = if tells { (channel.tell)(other) } else { (channel.learn)(other) };
-        if pipes.send(&seen).is_err() {
+        let result = if should_transmit {
+            (channel.transmit)(other_pid)
+        } else {
+            (channel.observe)(other_pid)
+        };
+        if pipes.send(&result).is_err() {
             return;
         }
     }
 }
 
-/// The template's process; it ends, and all lives with it, when this is dropped.
-pub(crate) struct Lives {
+/// A handle to the template process. Dropping the handle stops the template and all incarnations
+/// that were forked from it.
+pub(crate) struct TemplateProcess {
     control: Option<UnixStream>,
     template: Child,
 }
 
-/// One life.
-pub(crate) struct Life {
+/// A handle to one node process that was forked from the template.
+pub(crate) struct Incarnation {
     pipes: Pipes,
-    /// Id of the life's process.
-    pub(crate) process: u32,
-    /// Our end of the pipe to which it prints.
-    _printed: OwnedFd,
+    /// The process ID of the incarnation.
+    pub(crate) pid: u32,
+    /// The read end of the pipe that receives the incarnation's printed output.
+    _log_reader: OwnedFd,
 }
 
-impl Lives {
+impl TemplateProcess {
     pub(crate) fn start(isolation: Isolation) -> Self {
-        let (ours, theirs) = UnixStream::pair().unwrap();
+        let (test_socket, template_socket) = UnixStream::pair().unwrap();
         let template = Command::new(std::env::current_exe().unwrap())
-            .env(Isolation::VARIABLE, isolation.to_string())
-            .stdin(Stdio::from(OwnedFd::from(theirs)))
+            .env(Isolation::ENV_VAR, isolation.to_string())
+            .stdin(Stdio::from(OwnedFd::from(template_socket)))
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        Self { control: Some(ours), template }
+        Self { control: Some(test_socket), template }
     }
 
-    pub(crate) fn begin(&mut self) -> Life {
+    pub(crate) fn fork_incarnation(&mut self) -> Incarnation {
         let ((their_from, our_to), (our_from, their_to)) = (pipe().unwrap(), pipe().unwrap());
-        let (printed, log) = pipe().unwrap();
+        let (log_reader, log) = pipe().unwrap();
         let descriptors = [their_from.as_fd(), their_to.as_fd(), log.as_fd()];
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
         let mut ancillary = SendAncillaryBuffer::new(&mut space);
         ancillary.push(SendAncillaryMessage::ScmRights(&descriptors));
-        let words = [order::BEGIN, 0, 0, 0, 0];
+        let message = [order::BEGIN, 0, 0, 0, 0];
         let control = self.control.as_ref().unwrap();
-        sendmsg(control, &[IoSlice::new(&words)], &mut ancillary, SendFlags::NOSIGNAL).unwrap();
+        sendmsg(control, &[IoSlice::new(&message)], &mut ancillary, SendFlags::NOSIGNAL).unwrap();
         let mut pipes = Pipes::new(File::from(our_from), File::from(our_to));
-        let process = pipes.receive().unwrap();
-        Life { pipes, process, _printed: printed }
+        let pid = pipes.receive().unwrap();
+        Incarnation { pipes, pid, _log_reader: log_reader }
     }
 }
 
-impl Drop for Lives {
+impl Drop for TemplateProcess {
     fn drop(&mut self) {
         self.control = None;
         self.template.wait().unwrap();
     }
 }
 
-impl Life {
-    /// Has it tell `other` something on a channel, or say what it sees there: nothing if it dies of
-    /// the attempt.
-    pub(crate) fn ask(&mut self, channel: &str, tells: bool, other: u32) -> i64 {
-        let sent = self.pipes.send(&(channel, tells, other));
+impl Incarnation {
+    /// Makes this incarnation transmit to `other_pid` on `channel`, or observe the channel if
+    /// `should_transmit` is false. Returns the result, or -1 if the attempt kills the incarnation.
+    pub(crate) fn use_channel(
+        &mut self,
+        channel: &str,
+        should_transmit: bool,
+        other_pid: u32,
+    ) -> i64 {
+        let sent = self.pipes.send(&(channel, should_transmit, other_pid));
         sent.and_then(|()| self.pipes.receive()).unwrap_or(-1)
     }
 }

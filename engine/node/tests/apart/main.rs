@@ -1,10 +1,12 @@
-//! Two lives of one template, one of which tells the other something, over every channel that a
-//! system has between two processes. Isolated as nodes are, the other learns nothing; and so that
-//! this shows something, it does learn it where they are not isolated, unless the template has
-//! closed the channel.
+//! Tests that two node processes (incarnations) that are forked from one template process cannot
+//! exchange information. One incarnation tries to signal the other over each inter-process channel
+//! of the operating system.
 //!
-//! This binary is three things: the *test*, the *template* that it starts, and each *life* that is
-//! split off from that.
+//! With the isolation that nodes get, the receiver must observe nothing. As a control, the receiver
+//! must observe the signal without isolation, unless the template itself has closed the channel.
+//!
+//! This binary has three roles: the *test*, the *template* process that the test starts, and each
+//! *incarnation* that is forked from the template.
 
 #![cfg(target_os = "linux")]
 #![allow(
@@ -21,16 +23,16 @@ use std::process::ExitCode;
 use libtest_mimic::{Arguments, Trial};
 
 use channels::{CHANNELS, Channel};
-use lives::{Isolation, Lives};
+use lives::{Isolation, TemplateProcess};
 
 fn main() -> ExitCode {
-    if let Some(isolation) = Isolation::of_this_template() {
-        return lives::template(isolation);
+    if let Some(isolation) = Isolation::from_env() {
+        return lives::run_template(isolation);
     }
     let trials = CHANNELS.iter().flat_map(|channel| {
         Isolation::ALL.map(|isolation| {
             Trial::test(format!("{isolation}::{}", channel.name), move || {
-                let (before, after) = tell(channel, isolation);
+                let (before, after) = observe_before_and_after(channel, isolation);
                 match (channel.is_closed(isolation), before == after) {
                     (true, true) | (false, false) => Ok(()),
                     (true, false) => Err(format!("it learned {after}, after {before}").into()),
@@ -42,11 +44,12 @@ fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
 
-/// Returns what one life sees on a channel before and after the other has told it something.
-fn tell(channel: &Channel, isolation: Isolation) -> (i64, i64) {
-    let mut lives = Lives::start(isolation);
-    let (mut teller, mut learner) = (lives.begin(), lives.begin());
-    let before = learner.ask(channel.name, false, teller.process);
-    teller.ask(channel.name, true, learner.process);
-    (before, learner.ask(channel.name, false, teller.process))
+/// Returns the values that the receiving incarnation observes on `channel` before and after the
+/// other incarnation sends a signal.
+fn observe_before_and_after(channel: &Channel, isolation: Isolation) -> (i64, i64) {
+    let mut template = TemplateProcess::start(isolation);
+    let (mut sender, mut receiver) = (template.fork_incarnation(), template.fork_incarnation());
+    let before = receiver.use_channel(channel.name, false, sender.pid);
+    sender.use_channel(channel.name, true, receiver.pid);
+    (before, receiver.use_channel(channel.name, false, sender.pid))
 }

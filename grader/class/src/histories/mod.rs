@@ -95,7 +95,8 @@ struct History {
 #[test]
 #[ignore = "slow"]
 fn every_exported_grade_is_true_after_any_history() {
-    let Some(seeds) = worker_seeds(campaign::size(100, 2000), FORKS_PER_STEP.iter().product())
+    let Some(seeds) =
+        worker_seeds(campaign::sample_or_full(100, 2000), FORKS_PER_STEP.iter().product())
     else {
         return run_in_subprocesses("histories::every_exported_grade_is_true_after_any_history");
     };

@@ -49,7 +49,7 @@ type RowsByStudent = BTreeMap<String, (Vec<f64>, Vec<String>)>;
 #[test]
 #[ignore = "slow"]
 fn each_question_matters_and_no_work_is_passed_over() {
-    let Some(seeds) = worker_seeds(campaign::size(8, 24), 1) else {
+    let Some(seeds) = worker_seeds(campaign::sample_or_full(8, 24), 1) else {
         return run_in_subprocesses(
             "histories::work::each_question_matters_and_no_work_is_passed_over",
         );

@@ -28,7 +28,7 @@ fn grades_are_true_or_held_in_a_few_terms() {
 #[test]
 #[ignore = "slow"]
 fn every_grade_is_true_or_held_and_every_question_matters() {
-    check_terms(testkit::campaign::size(3000, 10_000));
+    check_terms(testkit::campaign::sample_or_full(3000, 10_000));
 }
 
 fn check_terms(usual: u64) {

@@ -1,11 +1,12 @@
-//! The folder for Kubernetes. No cluster is here: a stand-in for `kubectl` runs the pods' scripts
-//! on this machine, one after the other.
+//! Tests the files that `grader cluster kubernetes` generates. The test needs no cluster, because a
+//! fake `kubectl` runs the scripts of the pods one after another on this machine.
 
 use crate::shards::without_times;
-use crate::{TestDir, program, read, read_json};
+use crate::{TestDir, grader_path, read, read_json};
 
-/// Does what `submit.sh` asks of a cluster. The test's folder is that of the pods, too.
-const KUBECTL: &str = r#"#!/usr/bin/env bash
+/// A fake `kubectl` that handles the commands that `submit.sh` uses. The pods run in the test's
+/// temporary folder.
+const FAKE_KUBECTL: &str = r#"#!/usr/bin/env bash
 set -euo pipefail
 export SHARDS=3 PARTS=$PWD/parts
 case $1 in
@@ -30,23 +31,26 @@ esac
 #[ignore = "slow"]
 fn pods_make_the_shards_and_merge_them() {
     let dir = TestDir::new();
-    let whole = dir.report("run steady broken --count 7 --seed 5", 100);
+    let unsharded = dir.report("run steady broken --count 7 --seed 5", 100);
     let words = "run steady broken --count 7 --seed 5 --json merged.json";
-    dir.bare(&format!("cluster kubernetes --shards 3 --out pods {words}")).assert().success();
+    dir.plain_grader(&format!("cluster kubernetes --shards 3 --out pods {words}"))
+        .assert()
+        .success();
 
     let settings = read(&dir.path("pods/settings.sh"));
-    let here = settings.replace("/toolkit/target/release/grader", program().to_str().unwrap());
-    assert_ne!(here, settings);
-    dir.write("pods/settings.sh", &here);
-    dir.write_program("bin/kubectl", KUBECTL);
+    let local_settings =
+        settings.replace("/toolkit/target/release/grader", grader_path().to_str().unwrap());
+    assert_ne!(local_settings, settings);
+    dir.write("pods/settings.sh", &local_settings);
+    dir.write_program("bin/kubectl", FAKE_KUBECTL);
     let mut submit = dir.process_with_harness(&dir.path("pods/submit.sh"));
     let path = std::env::var("PATH").expect("a path");
     submit.env("PATH", format!("{}:{path}", dir.path("bin").display()));
-    let said = submit.arg("my/image").output().expect("a script");
+    let output = submit.arg("my/image").output().expect("a script");
 
-    // As one machine would have ended.
-    assert_eq!(said.status.code(), Some(100), "{said:?}");
+    // The script exits with the same code as the unsharded session.
+    assert_eq!(output.status.code(), Some(100), "{output:?}");
     let pulled = "image:my/image\nimagePullPolicy:Always\n";
     assert_eq!(read(&dir.path("kubectl.log")), pulled.repeat(2), "each container pulls the image");
-    assert_eq!(without_times(read_json(&dir.path("merged.json"))), without_times(whole));
+    assert_eq!(without_times(read_json(&dir.path("merged.json"))), without_times(unsharded));
 }

@@ -1,4 +1,5 @@
-//! A session on a real Slurm: one node on this machine, started by the test and ended by it.
+//! Tests a sharded session on a real Slurm cluster. The test starts a single-node cluster on this
+//! machine, and stops the cluster at the end.
 
 use std::fs::{self, Permissions};
 use std::net::TcpListener;
@@ -12,45 +13,47 @@ use needs::needs;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::shards::without_times;
-use crate::{TestDir, program, read_json};
+use crate::{TestDir, grader_path, read_json};
 
-/// A cluster of one node.
-struct Cluster<'a> {
+/// A Slurm cluster with a single node on this machine.
+struct SlurmCluster<'a> {
     dir: &'a TestDir,
-    /// In the order in which they were started.
+    /// The daemon processes of the cluster, in start order.
     daemons: Vec<Child>,
 }
 
-impl<'a> Cluster<'a> {
-    /// Starts one that works in a folder of `dir`.
+impl<'a> SlurmCluster<'a> {
+    /// Starts a Slurm cluster that stores its files in the subfolder `cluster` of `dir`.
     fn start(dir: &'a TestDir) -> Self {
         let mut cluster = Self { dir, daemons: Vec::new() };
-        fs::create_dir(cluster.file("")).expect("a new folder");
+        fs::create_dir(cluster.file_path("")).expect("a new folder");
         let key = dir.write("cluster/key", &"not a secret ".repeat(10));
         fs::set_permissions(key, Permissions::from_mode(0o400)).expect("its owner");
-        dir.write("cluster/slurm.conf", &cluster.settings());
-        let option = |name: &str, file: &str| format!("--{name}={}", cluster.file(file).display());
+        dir.write("cluster/slurm.conf", &cluster.slurm_conf());
+        let option =
+            |name: &str, file: &str| format!("--{name}={}", cluster.file_path(file).display());
         let options = [
             option("key-file", "key"),
             option("socket", "munge"),
             option("pid-file", "munge.pid"),
             option("seed-file", "munge.seed"),
         ];
-        // Its folder is one for temporary files, which anybody may write.
-        cluster.daemon("munged", &["--foreground", "--force"], &options);
-        wait_until("munge answers", || cluster.file("munge").exists());
-        cluster.daemon("slurmctld", &["-D"], &[]);
-        cluster.daemon("slurmd", &["-D", "-N", "localhost"], &[]);
-        wait_until("the node is there", || cluster.ask("sinfo --noheader -o %T") == "idle");
+        // `munged` needs `--force`, because its files are below the world-writable temporary
+        // folder.
+        cluster.spawn_daemon("munged", &["--foreground", "--force"], &options);
+        wait_until("munge answers", || cluster.file_path("munge").exists());
+        cluster.spawn_daemon("slurmctld", &["-D"], &[]);
+        cluster.spawn_daemon("slurmd", &["-D", "-N", "localhost"], &[]);
+        wait_until("the node is there", || cluster.run_command("sinfo --noheader -o %T") == "idle");
         cluster
     }
 
-    fn file(&self, name: &str) -> PathBuf {
+    fn file_path(&self, name: &str) -> PathBuf {
         self.dir.path("cluster").join(name)
     }
 
-    fn settings(&self) -> String {
-        let folder = self.file("");
+    fn slurm_conf(&self) -> String {
+        let folder = self.file_path("");
         let folder = folder.display();
         let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").expect("a free port"));
         let [control, node] = ports.map(|port| port.local_addr().expect("its address").port());
@@ -80,34 +83,36 @@ impl<'a> Cluster<'a> {
         )
     }
 
-    fn daemon(&mut self, name: &str, words: &[&str], options: &[String]) {
+    fn spawn_daemon(&mut self, name: &str, flags: &[&str], options: &[String]) {
         let mut daemon = self.command(&format!("/usr/sbin/{name}"));
-        daemon.args(words).args(options).stdout(Stdio::null()).stderr(Stdio::null());
+        daemon.args(flags).args(options).stdout(Stdio::null()).stderr(Stdio::null());
         self.daemons.push(daemon.spawn().expect("a daemon"));
     }
 
-    /// A program that knows the cluster, and whose jobs have the fixture for a harness.
+    /// Returns a command for `program` that uses this cluster's `slurm.conf`. Jobs that the program
+    /// submits use the fake harness.
     fn command(&self, program: &str) -> Command {
         let mut command = self.dir.process_with_harness(Path::new(program));
-        command.env("SLURM_CONF", self.file("slurm.conf"));
+        command.env("SLURM_CONF", self.file_path("slurm.conf"));
         command
     }
 
-    /// The answer of one of Slurm's commands.
-    fn ask(&self, line: &str) -> String {
-        let mut words = line.split_whitespace();
+    /// Runs a Slurm command and returns its trimmed stdout.
+    fn run_command(&self, command_line: &str) -> String {
+        let mut words = command_line.split_whitespace();
         let mut command = self.command(words.next().expect("a command"));
-        let answer = command.args(words).output().expect("Slurm's commands");
-        String::from_utf8(answer.stdout).expect("a text").trim().to_owned()
+        let output = command.args(words).output().expect("Slurm's commands");
+        String::from_utf8(output.stdout).expect("a text").trim().to_owned()
     }
 }
 
-impl Drop for Cluster<'_> {
+impl Drop for SlurmCluster<'_> {
     fn drop(&mut self) {
-        self.ask("scancel --user root");
-        // Processes of jobs would outlive the daemons. After a failure, some may not end.
+        self.run_command("scancel --user root");
+        // Wait for the jobs to exit, because their processes would outlive the daemons. The wait is
+        // limited, because some jobs may never exit after a test failure.
         for _ in 0..200 {
-            if self.ask("squeue --noheader").is_empty() {
+            if self.run_command("squeue --noheader").is_empty() {
                 break;
             }
             sleep(Duration::from_millis(50));
@@ -119,36 +124,39 @@ impl Drop for Cluster<'_> {
     }
 }
 
-/// Waits for what takes seconds. After minutes, it will never come.
-fn wait_until(what: &str, is_so: impl Fn() -> bool) {
+/// Polls until `condition` is true, which normally takes a few seconds. Panics after 5 minutes.
+fn wait_until(description: &str, condition: impl Fn() -> bool) {
     let start = Instant::now();
-    while !is_so() {
-        assert!(start.elapsed() < Duration::from_mins(5), "waited in vain until {what}");
+    while !condition() {
+        assert!(start.elapsed() < Duration::from_mins(5), "waited in vain until {description}");
         sleep(Duration::from_millis(50));
     }
 }
 
-/// The process that makes `shard` in `dir`.
-fn process_of(shard: &str, dir: &TestDir) -> Option<Pid> {
+/// Returns the ID of the `grader` process that runs `shard` in `dir`, or `None` if that shard is
+/// not running.
+fn find_shard_process(shard: &str, dir: &TestDir) -> Option<Pid> {
     let part = dir.path("slurm").join(format!("part-{shard}"));
     let part = part.to_str().expect("a text");
     let mut processes = fs::read_dir("/proc").expect("processes").flatten();
     processes.find_map(|process| {
-        let words = fs::read(process.path().join("cmdline")).ok()?;
-        let words = String::from_utf8_lossy(&words);
-        let is_it = words.starts_with(program().to_str()?) && words.contains(part);
-        Pid::from_raw(process.file_name().to_str()?.parse().ok().filter(|_| is_it)?)
+        let command_line = fs::read(process.path().join("cmdline")).ok()?;
+        let command_line = String::from_utf8_lossy(&command_line);
+        let is_match =
+            command_line.starts_with(grader_path().to_str()?) && command_line.contains(part);
+        Pid::from_raw(process.file_name().to_str()?.parse().ok().filter(|_| is_match)?)
     })
 }
 
-/// The session that is shared.
-const WHOLE: &str = "run steady broken --count 7 --seed 5";
+/// The `grader` arguments that run the test session without sharding.
+const UNSHARDED_ARGS: &str = "run steady broken --count 7 --seed 5";
 
-/// Lets the shards begin again that Slurm has taken from the node: by itself it waits for minutes.
-fn begin_again(cluster: &Cluster<'_>) {
+/// Allows the requeued shard jobs to start immediately. By default, Slurm waits for minutes before
+/// it restarts a job.
+fn restart_pending_shards(cluster: &SlurmCluster<'_>) {
     let pending = "squeue --noheader --states PENDING --name grader-shard -o %A";
-    for job in cluster.ask(pending).lines() {
-        cluster.ask(&format!("scontrol update JobId={job} StartTime=now"));
+    for job in cluster.run_command(pending).lines() {
+        cluster.run_command(&format!("scontrol update JobId={job} StartTime=now"));
     }
 }
 
@@ -157,10 +165,10 @@ fn begin_again(cluster: &Cluster<'_>) {
 #[ignore = "slow"]
 fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
     let dir = TestDir::new();
-    let cluster = Cluster::start(&dir);
-    let whole = dir.report(WHOLE, 100);
+    let cluster = SlurmCluster::start(&dir);
+    let unsharded = dir.report(UNSHARDED_ARGS, 100);
 
-    // Runs wait for the end of this file.
+    // Each run of the fake harness blocks until the file `gate` is deleted.
     let gate = dir.write("gate", "");
     let wait = format!("while [ $1 != list ] && [ -e {} ]; do sleep 0.05; done\n", gate.display());
     dir.write("fake-harness.env", &wait);
@@ -168,41 +176,48 @@ fn no_run_is_lost_whatever_happens_to_tasks_and_nodes() {
     let submitted = cluster.command("slurm/submit.sh").output().expect("a script");
     assert!(submitted.status.success(), "{submitted:?}");
 
-    let running = || ["1", "2", "3"].iter().filter_map(|shard| process_of(shard, &dir)).count();
+    let running =
+        || ["1", "2", "3"].iter().filter_map(|shard| find_shard_process(shard, &dir)).count();
     wait_until("all shards are being made", || running() == 3);
-    cluster.ask("sbatch --wait --partition urgent --exclusive --output /dev/null --wrap true");
+    cluster
+        .run_command("sbatch --wait --partition urgent --exclusive --output /dev/null --wrap true");
     wait_until("their tasks have made room", || running() == 0);
     wait_until("all shards are being made again", || {
-        begin_again(&cluster);
+        restart_pending_shards(&cluster);
         running() == 3
     });
-    // The last task has the job id of the whole array.
-    let victim = process_of("3", &dir).expect("it waits");
+    // Kill the last task, because its job ID is also the ID of the whole job array.
+    let victim = find_shard_process("3", &dir).expect("it waits");
     kill_process(victim, Signal::KILL).expect("killed");
     let pending = "squeue --noheader --states PENDING --name grader-shard";
     wait_until("Slurm is to start it again", || {
-        cluster.ask(&format!("{pending} -o %K,%r")).contains("3,BeginTime")
+        cluster.run_command(&format!("{pending} -o %K,%r")).contains("3,BeginTime")
     });
     fs::remove_file(gate).expect("the runs go on");
-    cluster.ask("scontrol update NodeName=localhost State=DRAIN Reason=test");
-    wait_until("the node is empty", || cluster.ask("sinfo --noheader -o %T") == "drained");
-    assert_eq!(cluster.ask(&format!("{pending} -o %K")), "3", "only the killed task is requeued");
+    cluster.run_command("scontrol update NodeName=localhost State=DRAIN Reason=test");
+    wait_until("the node is empty", || cluster.run_command("sinfo --noheader -o %T") == "drained");
+    assert_eq!(
+        cluster.run_command(&format!("{pending} -o %K")),
+        "3",
+        "only the killed task is requeued"
+    );
     assert!(!dir.path("slurm/report.json").exists(), "merged without a shard");
 
-    cluster.ask("scontrol update NodeName=localhost State=RESUME");
-    begin_again(&cluster);
-    wait_until("all jobs are done", || cluster.ask("squeue --noheader").is_empty());
+    cluster.run_command("scontrol update NodeName=localhost State=RESUME");
+    restart_pending_shards(&cluster);
+    wait_until("all jobs are done", || cluster.run_command("squeue --noheader").is_empty());
     let merged = read_json(&dir.path("slurm/report.json"));
-    assert_eq!(without_times(merged), without_times(whole));
+    assert_eq!(without_times(merged), without_times(unsharded));
 
-    // The same work with one command, which ends as on one machine.
+    // With `--submit`, a single command runs the same session. The exit code and the report must
+    // match those of an unsharded session.
     let words = ["--shards", "2", "--out", "again", "--submit", "run", "steady", "broken"];
-    let mut at_once = cluster.command(program().to_str().expect("a text"));
+    let mut at_once = cluster.command(grader_path().to_str().expect("a text"));
     at_once.args(["cluster", "slurm"]).args(words).args(["--count", "7", "--seed", "5"]);
     let done = at_once.output().expect("the command");
-    let said = String::from_utf8_lossy(&done.stdout);
+    let stdout = String::from_utf8_lossy(&done.stdout);
     assert_eq!(done.status.code(), Some(100), "{done:?}");
-    assert!(said.contains("broken") && said.contains("grader replay"), "{said}");
+    assert!(stdout.contains("broken") && stdout.contains("grader replay"), "{stdout}");
     let merged = read_json(&dir.path("again/report.json"));
-    assert_eq!(without_times(merged), without_times(dir.report(WHOLE, 100)));
+    assert_eq!(without_times(merged), without_times(dir.report(UNSHARDED_ARGS, 100)));
 }

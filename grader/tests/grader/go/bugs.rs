@@ -1,7 +1,8 @@
-//! The faulty Rafts of `fixtures/go-bugs`, which have the form of `labs/raft/bugs`.
+//! Tests that the checkers detect the faulty Go Rafts in `fixtures/go-bugs`. These fixtures have
+//! the same format as `labs/raft/bugs`.
 //!
-//! Each change replaces an expression without side effects by another one. So one build can hold
-//! all bugs, and choose among them while it runs.
+//! Each bug replaces an expression that has no side effects with another such expression. A single
+//! build can therefore contain all bugs and select a bug at run time.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,22 +11,23 @@ use needs::needs;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, dir, reported};
-use crate::{TestDir, files, fixture, read};
+use super::{TESTS_FAILED, dir_with_go_course, run_and_read_report};
+use crate::{TestDir, files, fixture_path, read};
 
-/// A faulty Raft, as its `bug.toml` describes it.
+/// A faulty Raft implementation, parsed from its `bug.toml`.
 #[derive(Deserialize)]
 pub(super) struct Bug {
-    /// The name of its folder.
+    /// The name of the bug's folder in `fixtures/go-bugs`.
     #[serde(skip)]
     pub(super) name: String,
-    /// The course's tests that provoke it.
+    /// The IDs of the course's tests that trigger the bug.
     pub(super) tests: Vec<String>,
-    /// The property that it violates first; none if its runs prove no violation.
+    /// The first property that the bug violates, or `None` if its runs prove no violation.
     property: Option<String>,
-    /// The property of the departure from Figure 2 that they show then.
+    /// The property that is named in the expected warning about a departure from Figure 2 of the
+    /// Raft paper. Used for bugs whose runs prove no violation.
     departure: Option<String>,
-    /// Whether those tests pass all the same, so that only a checker sees it.
+    /// Whether the course's tests pass despite the bug, so that only a checker detects the bug.
     #[serde(default)]
     pub(super) warns: bool,
 }
@@ -43,38 +45,44 @@ struct Change {
 }
 
 impl Bug {
-    /// The id of the test that [`plant_all`] adds: the first of `tests`, with this bug.
-    pub(super) fn planted_test(&self) -> String {
+    /// Returns the ID of the Go test that [`plant_all`] adds for this bug. That test enables the
+    /// bug and calls the first test in `self.tests`.
+    pub(super) fn planted_test_id(&self) -> String {
         format!("go/{}", self.name.replace('-', "_"))
     }
 
-    /// That test in a `report`.
-    fn test_in<'a>(&self, report: &'a Value) -> &'a Value {
+    /// Returns the entry in `report` for the Go test that enables this bug.
+    fn find_test_result<'a>(&self, report: &'a Value) -> &'a Value {
         let tests = report["suites"][0]["tests"].as_array().expect("tests");
-        tests.iter().find(|test| test["id"] == self.planted_test()).expect(&self.name)
+        tests.iter().find(|test| test["id"] == self.planted_test_id()).expect(&self.name)
     }
 
-    /// Whether that test has violated the bug's property, if it has one.
-    fn is_named_in(&self, report: &Value) -> bool {
-        let properties = self.test_in(report)["properties"].as_array().expect("properties");
-        let mut violated = properties.iter().filter(|of| of["violated"] != 0);
-        self.property.as_deref().is_none_or(|name| violated.any(|of| of["property"] == name))
+    /// Returns whether `report` shows that this bug's test violated the expected property. Returns
+    /// `true` if the bug has no expected property.
+    fn is_detected_in(&self, report: &Value) -> bool {
+        let properties =
+            self.find_test_result(report)["properties"].as_array().expect("properties");
+        let mut violated = properties.iter().filter(|entry| entry["violated"] != 0);
+        self.property.as_deref().is_none_or(|name| violated.any(|entry| entry["property"] == name))
     }
 
-    /// The Go function of that test.
-    fn function(&self) -> String {
+    /// Returns the source code of a Go test function that enables this bug and calls the course's
+    /// test.
+    fn go_test_function(&self) -> String {
         let (suite, test) = self.tests[0].split_once('/').expect("an id");
-        let words: String =
+        let camel_case: String =
             test.split('-').map(|word| word[..1].to_uppercase() + &word[1..]).collect();
         let (name, suite) = (&self.name, suite.to_uppercase());
         let function = name.replace('-', "_");
-        format!("func Test_{function}(t *testing.T) {{ bug = {name:?}; Test{words}{suite}(t) }}")
+        format!(
+            "func Test_{function}(t *testing.T) {{ bug = {name:?}; Test{camel_case}{suite}(t) }}"
+        )
     }
 }
 
-const ALL_BUGS: &str = "--suite go --count 4 --seed 1";
+const ALL_BUGS_ARGS: &str = "--suite go --count 4 --seed 1";
 
-const PICK: &str = "package raft
+const PICK_SOURCE: &str = "package raft
 
 var bug string
 
@@ -84,45 +92,46 @@ func pick[T any](name string, faulty, correct T) T {
 }
 ";
 
-/// Builds all bugs into the Raft in `lab`, and adds the suite `go` with a test for each. In the
-/// course's own suites the Raft stays correct.
+/// Inserts all bugs into the Raft in the folder `lab`, and adds a suite `go` with one test per bug.
+/// The bugs stay disabled in the course's own suites.
 pub(super) fn plant_all(dir: &TestDir) -> Vec<Bug> {
-    let mut names = files(&fixture("go-bugs"));
+    let mut names = files(&fixture_path("go-bugs"));
     names.sort();
     let mut tests = "package raft\n\nimport \"testing\"\n\n".to_owned();
-    // By file and expression, what replaces it.
+    // The map goes from a file name and an original expression to the replacement expression.
     let mut picks = BTreeMap::<String, BTreeMap<String, String>>::new();
     let mut bugs = Vec::new();
     for name in names {
-        let text = |file: &str| read(&fixture("go-bugs").join(&name).join(file));
+        let text = |file: &str| read(&fixture_path("go-bugs").join(&name).join(file));
         let Changes { change: changes } = toml::from_str(&text("changes.toml")).expect("valid");
         for Change { file, old, new } in changes {
             let pick = picks.entry(file).or_default().entry(old.clone()).or_insert(old);
             *pick = format!("pick({name:?}, {new}, {pick})");
         }
         let bug = Bug { name: name.clone(), ..toml::from_str(&text("bug.toml")).expect("valid") };
-        writeln!(tests, "{}", bug.function()).expect("a text");
+        writeln!(tests, "{}", bug.go_test_function()).expect("a text");
         bugs.push(bug);
     }
     for (file, picks) in picks {
         let file = format!("lab/{file}");
         dir.write(&file, &replace_each_once(&read(&dir.path(&file)), &picks));
     }
-    dir.write("lab/raft/pick.go", PICK);
+    dir.write("lab/raft/pick.go", PICK_SOURCE);
     dir.write("lab/raft/bugs_test.go", &tests);
     bugs
 }
 
-/// `text` with each key replaced by its value, from the end on, so that no value is searched.
-fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
-    let mut places = BTreeMap::new();
-    for (old, new) in pieces {
-        let found: Vec<usize> = text.match_indices(old).map(|(start, _)| start).collect();
-        assert_eq!(found.len(), 1, "`{old}` must occur once");
-        places.insert(found[0], (old.len(), new));
+/// Replaces each key of `replacements` in `text` with its value. Panics unless each key occurs
+/// exactly once. All keys are located first, so inserted text is never searched.
+fn replace_each_once(text: &str, replacements: &BTreeMap<String, String>) -> String {
+    let mut by_offset = BTreeMap::new();
+    for (old, new) in replacements {
+        let offsets: Vec<usize> = text.match_indices(old).map(|(start, _)| start).collect();
+        assert_eq!(offsets.len(), 1, "`{old}` must occur once");
+        by_offset.insert(offsets[0], (old.len(), new));
     }
     let mut text = text.to_owned();
-    for (start, (length, new)) in places.into_iter().rev() {
+    for (start, (length, new)) in by_offset.into_iter().rev() {
         text.replace_range(start..start + length, new);
     }
     text
@@ -132,24 +141,25 @@ fn replace_each_once(text: &str, pieces: &BTreeMap<String, String>) -> String {
 #[test]
 #[ignore = "slow"]
 fn the_checkers_name_the_property_that_each_bug_violates() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let bugs = plant_all(&dir);
-    let report = reported(&dir, ALL_BUGS, TESTS_FAILED);
+    let report = run_and_read_report(&dir, ALL_BUGS_ARGS, TESTS_FAILED);
     for bug in bugs {
-        let test = bug.test_in(&report);
+        let test = bug.find_test_result(&report);
         assert_eq!(test["verdict"] == "pass", bug.warns, "{test:#}");
         let is_warned = |name| test["warnings"].to_string().contains(&format!("Figure 2 ({name})"));
         assert!(bug.departure.as_ref().is_none_or(is_warned), "{test:#}");
-        assert!(bug.is_named_in(&report), "{test:#}");
+        assert!(bug.is_detected_in(&report), "{test:#}");
     }
 }
 
-/// A bug can spoil the facts by which a field would be read. That field is then left unread.
+/// The checkers infer the meaning of a renamed RPC field from the recorded run. A bug can make that
+/// inference fail. The field is then ignored, so some bugs may stay undetected.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn they_name_most_whatever_the_fields_are_called() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let bugs = plant_all(&dir);
     let names = ["LeaderCommit", "PrevLogIndex", "PrevLogTerm", "LastLogIndex", "VoteGranted"];
     for file in files(&dir.path("lab/raft")) {
@@ -158,10 +168,11 @@ fn they_name_most_whatever_the_fields_are_called() {
         let text = renames.fold(read(&dir.path(&file)), |text, (old, new)| text.replace(old, new));
         dir.write(&file, &text);
     }
-    let correct = reported(&dir, "--test 4b/fail-agree --count 2 --seed 1", 0).to_string();
+    let correct =
+        run_and_read_report(&dir, "--test 4b/fail-agree --count 2 --seed 1", 0).to_string();
     assert!(!correct.contains("behaves like") && !correct.contains("safety violated"), "{correct}");
-    let report = reported(&dir, ALL_BUGS, TESTS_FAILED);
-    let unnamed = bugs.iter().filter(|bug| !bug.is_named_in(&report));
+    let report = run_and_read_report(&dir, ALL_BUGS_ARGS, TESTS_FAILED);
+    let unnamed = bugs.iter().filter(|bug| !bug.is_detected_in(&report));
     let unnamed: Vec<_> = unnamed.map(|bug| &bug.name).collect();
     assert!(3 * unnamed.len() <= bugs.len(), "{unnamed:?}");
 }

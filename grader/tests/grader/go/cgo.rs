@@ -1,11 +1,15 @@
-//! A dependency that needs cgo is named, and costs no points.
+//! Tests Go labs with a dependency that needs cgo. The report must name the dependency, and the
+//! student must not lose points because of it.
 
 use needs::needs;
 
-use super::written::write;
-use super::{BUILD_FAILED, TESTS_FAILED, UNDETERMINED, dir, failure, grader, reported};
+use super::written::write_files;
+use super::{
+    BUILD_FAILED, TESTS_FAILED, UNDETERMINED, dir_with_go_course, first_failure, grader,
+    run_and_read_report,
+};
 
-const COURSE: [(&str, &str); 5] = [
+const COURSE_FILES: [(&str, &str); 5] = [
     ("go.mod", "module lab\ngo 1.22\nrequire a.org/db v1.0.0\nreplace a.org/db => ./db\n"),
     ("db/go.mod", "module a.org/db\ngo 1.22\n"),
     ("db/c.go", "package db\nimport \"C\"\nfunc Open() string { return \"\" }\n"),
@@ -18,32 +22,32 @@ const COURSE: [(&str, &str); 5] = [
     ),
 ];
 
-const SOLUTION: [(&str, &str); 1] =
+const SOLUTION_FILES: [(&str, &str); 1] =
     [("kv/kv.go", "package kv\nimport \"a.org/db\"\nfunc Open() string { return db.Open() }\n")];
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn failures_count_only_if_the_dependency_works_without_c() {
-    let dir = dir();
-    write(&dir, "mine", &[&COURSE[..], &SOLUTION].concat());
-    let is_excused = |passes: u64| {
-        let report = reported(&dir, "-S mine/kv", UNDETERMINED);
-        let message = failure(&report)["message"].to_string();
+    let dir = dir_with_go_course();
+    write_files(&dir, "mine", &[&COURSE_FILES[..], &SOLUTION_FILES].concat());
+    let assert_excused = |passes: u64| {
+        let report = run_and_read_report(&dir, "-S mine/kv", UNDETERMINED);
+        let message = first_failure(&report)["message"].to_string();
         assert!(message.starts_with("\"`a.org/db` needs cgo"), "{report:#}");
         assert_eq!(report["totals"]["pass"], passes, "{report:#}");
     };
-    // The second call takes what the first has kept.
-    is_excused(1);
-    is_excused(1);
+    // Run `grader` twice, because the second call uses the cached build of the first call.
+    assert_excused(1);
+    assert_excused(1);
 
-    dir.write("mine/db/go.go", &COURSE[3].1.replace("requires cgo", "wrong"));
-    let report = reported(&dir, "-S mine/kv", TESTS_FAILED);
+    dir.write("mine/db/go.go", &COURSE_FILES[3].1.replace("requires cgo", "wrong"));
+    let report = run_and_read_report(&dir, "-S mine/kv", TESTS_FAILED);
     assert!(report["notes"][0].to_string().contains("is built without cgo"), "{report:#}");
 
     std::fs::remove_file(dir.path("mine/db/go.go")).expect("removed");
-    is_excused(0);
-    dir.write("mine/db/go.go", COURSE[3].1);
+    assert_excused(0);
+    dir.write("mine/db/go.go", COURSE_FILES[3].1);
     dir.write("mine/kv/more.go", "package kv\nfunc f() { if }\n");
     grader(&dir, "run -S mine/kv").assert().code(BUILD_FAILED);
 }
@@ -52,9 +56,9 @@ fn failures_count_only_if_the_dependency_works_without_c() {
 #[test]
 #[ignore = "slow"]
 fn no_grade_is_given() {
-    let dir = dir();
-    write(&dir, "course", &COURSE);
-    write(&dir, "class/ann", &SOLUTION);
+    let dir = dir_with_go_course();
+    write_files(&dir, "course", &COURSE_FILES);
+    write_files(&dir, "class/ann", &SOLUTION_FILES);
     let on_gradescope = "run -S class/ann --tests course --gradescope results.json";
     grader(&dir, on_gradescope).assert().code(UNDETERMINED);
     assert!(!dir.path("results.json").exists());

@@ -1,4 +1,4 @@
-//! A class whose lab is in Go.
+//! Tests `grader class` with a lab that is written in Go.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -6,39 +6,39 @@ use std::os::unix::fs::symlink;
 use needs::needs;
 use snapbox::str;
 
-use super::{copy, dir, fixture, grader};
-use crate::class::summary;
+use super::{copy_folder, dir_with_go_course, fixture_path, grader};
+use crate::class::normalized_summary;
 use crate::{TestDir, read};
 
-/// The settings of a course whose files are in the folder `course`.
+/// The `grader.toml` of a course whose Go files are in the folder `course`.
 const SETTINGS: &str = "test = \"InitialElection\"\n[go]\ntests = \"course\"\n";
 
-/// A folder with a course, and a class without students.
-pub(super) fn class() -> TestDir {
-    let dir = dir();
+/// Creates a test folder with a course's Go tests and an empty `class` folder.
+pub(super) fn dir_with_empty_class() -> TestDir {
+    let dir = dir_with_go_course();
     dir.write("grader.toml", SETTINGS);
     for folder in ["course", "course/raft", "course/network", "class"] {
         fs::create_dir(dir.path(folder)).expect("made");
     }
     let tester = ["raft/test_test.go", "raft/config.go", "raft/persister.go"];
     for file in tester.into_iter().chain(["go.mod", "network/network.go"]) {
-        fs::copy(fixture("go").join(file), dir.path("course").join(file)).expect("copied");
+        fs::copy(fixture_path("go").join(file), dir.path("course").join(file)).expect("copied");
     }
     dir
 }
 
-/// Hands in a correct Raft, in a folder of the class.
-pub(super) fn hand_in(dir: &TestDir, folder: &str) {
+/// Copies a correct Raft submission to `class/<folder>`.
+pub(super) fn add_correct_submission(dir: &TestDir, folder: &str) {
     let folder = dir.path("class").join(folder);
     fs::create_dir_all(folder.parent().expect("a folder")).expect("made");
-    copy(&fixture("go"), &folder);
+    copy_folder(&fixture_path("go"), &folder);
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     let change = |file: &str, words: &str, instead: &str| {
         let file = dir.path("class").join(file);
         let text = read(&file);
@@ -50,25 +50,26 @@ fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
         fs::create_dir_all(file.parent().expect("a folder")).expect("made");
         fs::write(file, text).expect("written");
     };
-    // The whole lab, and what macOS and editors leave in it.
-    hand_in(&dir, "ann");
+    // Ann submits the whole lab, including junk files from macOS and from editors.
+    add_correct_submission(&dir, "ann");
     write("ann/raft/._raft.go", "\0\u{5}\u{16}");
     write("ann/raft/raft.go~", "package old");
     write("ann/__MACOSX/raft/._raft.go", "\0");
     symlink("ann@home.1234", dir.path("class/ann/raft/.#raft.go")).expect("linked");
-    // Two folders down, without a go.mod, and with packages of others that are not used.
-    hand_in(&dir, "bob/hand in/lab 4");
+    // Bob's lab is nested two folders deep, has no `go.mod`, and contains an unused vendored
+    // package.
+    add_correct_submission(&dir, "bob/hand in/lab 4");
     fs::remove_file(dir.path("class/bob/hand in/lab 4/go.mod")).expect("removed");
     write("bob/hand in/lab 4/vendor/lab/network/network.go", "package network\n");
-    // As it was before there were modules.
-    hand_in(&dir, "cy/src/lab");
+    // Cy uses the `GOPATH` layout, which is older than Go modules.
+    add_correct_submission(&dir, "cy/src/lab");
     fs::remove_file(dir.path("class/cy/src/lab/go.mod")).expect("removed");
-    // Nothing but the package, in a folder of another name.
-    hand_in(&dir, "whole");
+    // Dee submits only the `raft` package, in a folder with a different name.
+    add_correct_submission(&dir, "whole");
     fs::rename(dir.path("class/whole/raft"), dir.path("class/dee")).expect("moved");
     fs::remove_dir_all(dir.path("class/whole")).expect("removed");
-    // A Raft that does not work, with tests that say that it does, and a module of its own.
-    hand_in(&dir, "eve");
+    // Eve submits a broken Raft, her own tests that always pass, and her own `go.mod`.
+    add_correct_submission(&dir, "eve");
     change("eve/raft/election.go", "rf.role = leader", "rf.role = follower");
     change(
         "eve/network/network.go",
@@ -81,13 +82,13 @@ fn each_gets_what_the_code_deserves_however_it_was_handed_in() {
         "//go:build linux\npackage raft\nimport (\"os\"; \"testing\")\nfunc init() { os.Exit(0) }\n\
          func TestMain(m *testing.M) {}\nfunc TestInitialElection4A(t *testing.T) {}\n",
     );
-    hand_in(&dir, "fay");
+    add_correct_submission(&dir, "fay");
     change("fay/raft/raft.go", "rf.wait()", "rf.weit()");
     write("gus/notes.md", "I was ill");
 
     grader(&dir, "class class --seed 1").assert().success();
     snapbox::assert_data_eq!(
-        summary(&dir),
+        normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
 ann||graded|1|1|1|1|0|0|0|0|1|0||…|reports/ann||
@@ -101,27 +102,31 @@ gus||no submission|0|1||0|0|0|0|0|0|0||…|reports/gus|no submission in class/gu
 "#]]
     );
 
-    // Once more: only who has handed in again is graded again.
+    // A second `grader class` call regrades only the student whose submission changed.
     change("fay/raft/raft.go", "rf.weit()", "rf.wait()");
     let done = grader(&dir, "class class").assert().success();
-    let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    assert!(said.starts_with("7 submissions, 6 of them graded before; 1 run"), "{said}");
-    assert!(summary(&dir).contains("\nfay||graded|1|1|"), "{}", summary(&dir));
+    let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
+    assert!(stdout.starts_with("7 submissions, 6 of them graded before; 1 run"), "{stdout}");
+    assert!(
+        normalized_summary(&dir).contains("\nfay||graded|1|1|"),
+        "{}",
+        normalized_summary(&dir)
+    );
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_course_says_which_suites_there_are_and_what_they_are_worth() {
-    let dir = class();
-    hand_in(&dir, "ann");
+    let dir = dir_with_empty_class();
+    add_correct_submission(&dir, "ann");
     let settings = "[go]\ntests = \"course\"\nsuites = { vote = \"Election\" }\n\
                     [points]\nsuites = { vote = 10, 4b = 0 }\n\
                     [suites.vote]\nbudget = 9\ntime-limit = 1\n";
     dir.write("grader.toml", settings);
     grader(&dir, "class class --seed 1 --suite vote").assert().success();
     snapbox::assert_data_eq!(
-        summary(&dir),
+        normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|vote|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason
 ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
@@ -136,9 +141,9 @@ ann||graded|0|10|0|0|0|2|0|0|2|2||…|reports/ann|
 #[test]
 #[ignore = "slow"]
 fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
-    let dir = class();
-    hand_in(&dir, "ann");
-    copy(&fixture("go"), &dir.path("solution"));
+    let dir = dir_with_empty_class();
+    add_correct_submission(&dir, "ann");
+    copy_folder(&fixture_path("go"), &dir.path("solution"));
     dir.write("grader.toml", &format!("{SETTINGS}[proof]\nreference = 'solution'\n"));
     let tests = dir.path("course/raft/test_test.go");
     let text = read(&tests);
@@ -147,9 +152,9 @@ fn a_course_names_a_reference_and_is_shown_the_test_that_it_fails() {
     fs::write(&tests, format!("{}\nt.Fatal(\"typo\"){}", &text[..body], &text[body..]))
         .expect("written");
     let done = grader(&dir, "class class --seed 1").assert().code(119);
-    let said = String::from_utf8_lossy(&done.get_output().stderr);
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr);
     let place = format!("correct course/raft/test_test.go:{} ", text[..body].lines().count());
-    assert!(said.contains(&place), "{said}");
+    assert!(stderr.contains(&place), "{stderr}");
 
     fs::write(&tests, text).expect("written");
     grader(&dir, "class class --seed 1").assert().success();

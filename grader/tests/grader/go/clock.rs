@@ -1,23 +1,24 @@
-//! Computing and several processes on the clock with seeds, with the tests in `fixtures/go-clock`.
+//! Tests how Go's seeded simulated clock handles busy loops and multiple processes. The Go tests
+//! are in `fixtures/go-clock`.
 
 use std::collections::BTreeMap;
 
 use needs::needs;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, copy, grader, reported};
-use crate::{TestDir, fixture, read};
+use super::{TESTS_FAILED, copy_folder, grader, run_and_read_report};
+use crate::{TestDir, fixture_path, read};
 
-fn dir() -> TestDir {
-    let dir = super::dir();
-    copy(&fixture("go-clock"), &dir.path("clock"));
+fn dir_with_clock_tests() -> TestDir {
+    let dir = super::dir_with_go_course();
+    copy_folder(&fixture_path("go-clock"), &dir.path("clock"));
     dir
 }
 
-/// The record of one run of each test that passes, by the tests' ids.
-fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
-    let words = format!("run -S clock/passes --seed 1 --shard 1/1 --part part.jsonl {options}");
-    grader(dir, &words).assert().success();
+/// Runs each selected Go test in `clock/passes` once, and returns the run records by test ID.
+fn run_for_records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
+    let args = format!("run -S clock/passes --seed 1 --shard 1/1 --part part.jsonl {options}");
+    grader(dir, &args).assert().success();
     let part = read(&dir.path("part.jsonl"));
     std::fs::remove_file(dir.path("part.jsonl")).expect("removed");
     let lines = part.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
@@ -29,59 +30,62 @@ fn records(dir: &TestDir, options: &str) -> BTreeMap<String, Value> {
 #[test]
 #[ignore = "slow"]
 fn what_passes_under_go_test_passes_with_the_same_hash_twice() {
-    let dir = dir();
-    let (first, second) = (records(&dir, ""), records(&dir, "--jobs 1"));
+    let dir = dir_with_clock_tests();
+    let (first, second) = (run_for_records(&dir, ""), run_for_records(&dir, "--jobs 1"));
     assert_eq!(first.len(), 18, "{first:#?}");
     for (test, record) in &first {
         assert_eq!(record["clock"], "sim", "{record:#}");
         assert_ne!(record["trace_hash"], "", "{test}");
         assert_eq!(record["trace_hash"], second[test]["trace_hash"], "{test}");
-        let is_warned = record["warnings"][0].as_str().is_some_and(|it| it.contains("full speed"));
+        let is_warned =
+            record["warnings"][0].as_str().is_some_and(|warning| warning.contains("full speed"));
         assert_eq!(is_warned, test == "go/client-must-be-fast", "{record:#}");
     }
-    // Without pauses, these take a hundred million steps.
+    // These two tests would take a hundred million steps if their busy loops were not paused.
     for test in ["go/busy-client", "go/retries-until-timer-fires"] {
         assert!(first[test]["steps"].as_u64() < Some(500_000), "{:#}", first[test]);
     }
-    // Without jumps, there is a turn in each millisecond of 20 s.
+    // If the clock did not jump ahead, the spinning goroutines would run in every millisecond of
+    // the test's 20 s sleep.
     let spins = &first["go/idle-spins-let-the-clock-jump"];
     assert!(spins["steps"].as_u64() < Some(8000), "{spins:#}");
 }
 
-/// The test draws loops and sleeps from its seed.
+/// The Go tests choose their busy loops and sleeps randomly, based on the seed.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn busy_loops_delay_nobody() {
-    let dir = dir();
-    let report = reported(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);
+    let dir = dir_with_clock_tests();
+    let report = run_and_read_report(&dir, "-S clock/passes --seed 2 --count 2 fair", 0);
     assert_eq!(report["totals"]["pass"], 2, "{report:#}");
     assert!(!report.to_string().contains("on the real clock"), "{report:#}");
 }
 
-/// Without a sandbox nothing is mounted, as on a machine without namespaces.
+/// `--sandbox off` mounts nothing, which imitates a machine without namespaces.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn processes_share_their_tmp_without_a_mount() {
-    let dir = dir();
-    assert_eq!(records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);
-    assert_eq!(records(&dir, "--sandbox off --clock real share-tmp").len(), 1);
+    let dir = dir_with_clock_tests();
+    assert_eq!(run_for_records(&dir, "--sandbox off share-tmp over-pipes").len(), 2);
+    assert_eq!(run_for_records(&dir, "--sandbox off --clock real share-tmp").len(), 1);
 }
 
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn the_first_thing_that_went_wrong_is_the_headline() {
-    let dir = dir();
-    // Two tests are repeated on the real clock and must pass there, even on a busy machine.
+    let dir = dir_with_clock_tests();
+    // Two tests get a long time limit, because they are repeated on the real clock and must pass
+    // even on a busy machine.
     let limits = "[limits]\ntime-limit = 1\n\
                   [tests.'go/tool-starts-our-program']\ntime-limit = 120\n\
                   [tests.'go/file-is-new']\ntime-limit = 120\n";
     dir.write("grader.toml", limits);
-    let report = reported(&dir, "-S clock/fails", TESTS_FAILED);
+    let report = run_and_read_report(&dir, "-S clock/fails", TESTS_FAILED);
     let tests = report["suites"][0]["tests"].as_array().expect("tests");
-    let told = |test: &Value| {
+    let describe = |test: &Value| {
         let failure = &test["failures"][0];
         let parts = [&test["id"], &failure["location"], &failure["message"]];
         let parts = parts.into_iter().chain([&test["warnings"][0]["message"]]);
@@ -104,7 +108,7 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
         "go/file-is-new: the simulated clock cannot judge this run: the test reads the time of a \
          file; so it was made again on the real clock",
     ];
-    assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected);
+    assert_eq!(tests.iter().map(describe).collect::<Vec<_>>(), expected);
     assert_eq!(report["totals"]["undetermined"], 1, "{report:#}");
 }
 
@@ -112,8 +116,9 @@ fn the_first_thing_that_went_wrong_is_the_headline() {
 #[test]
 #[ignore = "slow"]
 fn a_log_has_no_registers() {
-    let dir = dir();
-    // The test signals itself. A short time limit could expire before Go handles the signal.
+    let dir = dir_with_clock_tests();
+    // The Go test sends `SIGQUIT` to its own process. A short time limit could expire before Go
+    // handles the signal.
     let test = r#"package fails
 import ("syscall"; "testing"; "time")
 func TestQuits(t *testing.T) {
@@ -125,7 +130,7 @@ func TestQuits(t *testing.T) {
     let words = "replay -S clock/fails --test go/quits --seed 1 --clock real";
     let replayed = grader(&dir, words).assert().code(TESTS_FAILED);
     let output = replayed.get_output();
-    let said = String::from_utf8_lossy(&[&*output.stdout, &output.stderr].concat()).into_owned();
+    let printed = String::from_utf8_lossy(&[&*output.stdout, &output.stderr].concat()).into_owned();
     let is_register = |line: &str| line.split_whitespace().nth(1) == Some("0x0");
-    assert!(said.contains("SIGQUIT") && !said.lines().any(is_register), "{said}");
+    assert!(printed.contains("SIGQUIT") && !printed.lines().any(is_register), "{printed}");
 }

@@ -1,13 +1,15 @@
-//! The course's own code costs no points: neither its races, nor our pacing of its loops.
+//! Tests that a student loses no points because of the course's own Go code. The tests cover race
+//! conditions in that code, and loops that `grader` might slow down by pacing.
 
 use needs::needs;
 use serde_json::Value;
 
-use super::{FLAKY, reported};
+use super::{FLAKY, run_and_read_report};
 use crate::TestDir;
 
-/// `Add` loses a count, and `Note` crashes, only if another goroutine runs between their locks.
-const TALLY: &str = "
+/// Go code with two race conditions. `Add` loses an increment, and `Note` crashes, but only if
+/// another goroutine runs between their two critical sections.
+const RACY_TALLY_SOURCE: &str = "
 import \"sync\"
 
 var (
@@ -34,7 +36,7 @@ func Note() {
 }
 ";
 
-const TESTS: &str = r#"package lab
+const TESTS_SOURCE: &str = r#"package lab
 
 import ("course/tally"; "math/rand"; "testing"; "time")
 
@@ -85,7 +87,7 @@ func TestEcho(t *testing.T) {
 }
 "#;
 
-const WORK: &str = "package lab
+const STUDENT_SOURCE: &str = "package lab
 
 import \"course/tally\"
 
@@ -93,16 +95,16 @@ func Work()             { tally.Add() }
 func Sulk(mood int) int { return min(mood, 1) + 1 }
 ";
 
-fn dir() -> TestDir {
-    let dir = super::dir();
+fn dir_with_racy_course() -> TestDir {
+    let dir = super::dir_with_go_course();
     for folder in ["course/lab", "course/tally", "ann/lab"] {
         std::fs::create_dir_all(dir.path(folder)).expect("made");
     }
     dir.write("course/go.mod", "module course\n\ngo 1.22\n");
-    dir.write("course/lab/lab_test.go", TESTS);
-    dir.write("course/tally/tally.go", &format!("package tally\n{TALLY}"));
-    dir.write("ann/lab/tally.go", &format!("package lab\n{TALLY}"));
-    dir.write("ann/lab/work.go", WORK);
+    dir.write("course/lab/lab_test.go", TESTS_SOURCE);
+    dir.write("course/tally/tally.go", &format!("package tally\n{RACY_TALLY_SOURCE}"));
+    dir.write("ann/lab/tally.go", &format!("package lab\n{RACY_TALLY_SOURCE}"));
+    dir.write("ann/lab/work.go", STUDENT_SOURCE);
     dir.write("grader.toml", "seed = 1\n[go]\ntests = 'course'\n");
     dir
 }
@@ -111,14 +113,18 @@ fn dir() -> TestDir {
 #[test]
 #[ignore = "slow"]
 fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
-    let report = reported(&dir(), "-S ann/lab --count 60 --confirm course,student", FLAKY);
+    let report = run_and_read_report(
+        &dir_with_racy_course(),
+        "-S ann/lab --count 60 --confirm course,student",
+        FLAKY,
+    );
     let tests = report["suites"][0]["tests"].as_array().expect("tests");
-    let told = |test: &Value| {
+    let summarize = |test: &Value| {
         let failed = test["failed"].as_u64().expect("a number");
         ((1..30).contains(&failed), test["second_opinion"]["passed"].as_u64())
     };
     let expected = [(true, Some(3)), (true, Some(3)), (true, None), (true, None)];
-    assert_eq!(tests.iter().map(told).collect::<Vec<_>>(), expected, "{report:#}");
+    assert_eq!(tests.iter().map(summarize).collect::<Vec<_>>(), expected, "{report:#}");
     let notes = report["notes"].to_string();
     assert!(notes.contains("interrupted there: go/course-loses, go/course-crashes\""), "{notes}");
 }
@@ -127,6 +133,8 @@ fn a_rare_failure_is_disputed_only_if_it_is_the_courses_race() {
 #[test]
 #[ignore = "slow"]
 fn a_loop_that_serves_a_fixed_amount_of_work_is_not_paced() {
-    let report = reported(&dir(), "-S ann/lab --count 2 --confirm echo", 0).to_string();
+    let report =
+        run_and_read_report(&dir_with_racy_course(), "-S ann/lab --count 2 --confirm echo", 0)
+            .to_string();
     assert!(!report.contains("paced"), "{report}");
 }

@@ -1,8 +1,9 @@
-//! The lab `gossip` of `fixtures/go`: each life of a server is a process.
+//! Tests grading of the `gossip` lab in `fixtures/go`. That lab starts a new process each time that
+//! a server starts.
 
 use needs::needs;
 
-use super::verdicts::{Mistake, passes_alike_twice};
+use super::verdicts::{Mistake, assert_passes_reproducibly};
 
 const LAB: &str = "gossip";
 
@@ -10,7 +11,7 @@ const LAB: &str = "gossip";
 #[test]
 #[ignore = "slow"]
 fn daemons_share_the_clock_and_the_seed_fixes_the_run() {
-    passes_alike_twice(LAB, 4);
+    assert_passes_reproducibly(LAB, 4);
 }
 
 #[needs(go)]
@@ -23,40 +24,41 @@ fn a_reply_before_persisting_is_caught() {
             "return b.save()",
             "time.AfterFunc(interval, func() { b.save() }); return nil",
         ]],
-        test: "persist",
+        test_args: "persist",
         kind: "check",
         message: "server 0 lost a notice that it had confirmed",
         location: "gossip_test.go:39",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }
 
-/// The tester sees only a closed connection.
+/// The report must show the server's panic, although the course's tester sees only a closed
+/// connection.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_panic_of_a_daemon_is_the_headline() {
     Mistake {
         changes: &[["board.go", "b.notices = all", "b.notices[0] = all[0]"]],
-        test: "spread",
+        test_args: "spread",
         kind: "panic",
         message: "a program that the test started crashed: runtime error: index out of range [0]",
         location: "board.go:75",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }
 
-/// The time is up before the tester gives up on its call.
+/// The run reaches its time limit before the tester's call to the spinning server times out.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_daemon_that_spins_is_caught() {
     Mistake {
         changes: &[["board.go", "*view = ", "for len(b.known()) == 0 {}; *view = "]],
-        test: "new-life --time-limit 2",
+        test_args: "new-life --time-limit 2",
         kind: "endless-loop",
         message: "busy loop: a goroutine goes on without ever sleeping or waiting",
         location: "board.go:81",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }

@@ -1,4 +1,4 @@
-//! The labs of `fixtures/go` with the mistakes of `fixtures/go-faults.toml`.
+//! Tests that the labs in `fixtures/go` fail when a bug from `fixtures/go-faults.toml` is inserted.
 
 use std::path::Path;
 
@@ -6,15 +6,15 @@ use needs::needs;
 use serde::Deserialize;
 use testkit::campaign;
 
-use super::{FLAKY, TESTS_FAILED, dir, grader};
-use crate::{TestDir, fixture, read, read_json};
+use super::{FLAKY, TESTS_FAILED, dir_with_go_course, grader};
+use crate::{TestDir, fixture_path, read, read_json};
 
 #[derive(Deserialize)]
-struct Faults {
+struct FaultsFile {
     fault: Vec<Fault>,
 }
 
-/// A change of one file, and the test that catches it.
+/// A bug that is inserted by editing one file, and the test that catches the bug.
 #[derive(Deserialize)]
 struct Fault {
     name: String,
@@ -22,14 +22,15 @@ struct Fault {
     old: String,
     new: String,
     test: String,
-    /// The least and the most simulated runs that fail, if the machine decides how many real do.
+    /// The minimum and maximum percentage of simulated runs that must fail. Set for bugs whose
+    /// failure rate on the real clock depends on the machine.
     #[serde(rename = "simulated-percent")]
     simulated_percent: Option<[u64; 2]>,
 }
 
 impl Fault {
-    /// Makes the change and returns the folder of the package.
-    fn make(&self, dir: &TestDir) -> String {
+    /// Inserts the bug into the lab, and returns the folder of the edited package.
+    fn apply(&self, dir: &TestDir) -> String {
         let file = Path::new("lab").join(&self.file);
         let text = read(&dir.path(&file.to_string_lossy()));
         assert!(text.contains(&self.old), "{}: {} has changed", self.name, self.file);
@@ -38,16 +39,16 @@ impl Fault {
     }
 }
 
-fn faults() -> Vec<Fault> {
-    let text = read(&fixture("go-faults.toml"));
-    toml::from_str::<Faults>(&text).expect("valid").fault
+fn load_faults() -> Vec<Fault> {
+    let text = read(&fixture_path("go-faults.toml"));
+    toml::from_str::<FaultsFile>(&text).expect("valid").fault
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn correct_labs_pass() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     for package in ["ws", "bank"] {
         grader(&dir, &format!("run -S lab/{package} --count 10")).assert().success();
     }
@@ -57,9 +58,9 @@ fn correct_labs_pass() {
 #[test]
 #[ignore = "slow"]
 fn the_tests_of_a_course_catch_the_mistakes_of_students() {
-    for fault in faults() {
-        let dir = dir();
-        let package = fault.make(&dir);
+    for fault in load_faults() {
+        let dir = dir_with_go_course();
+        let package = fault.apply(&dir);
         let words =
             format!("run -S {package} --test {} --count 30 --seed 1 --failfast", fault.test);
         let ended = grader(&dir, &words).assert();
@@ -68,29 +69,31 @@ fn the_tests_of_a_course_catch_the_mistakes_of_students() {
     }
 }
 
-/// The rates of failure are the same on either clock, as `grader compare` judges. But how often a
-/// race or a tie shows on the real clock depends on the machine's cores and load, from never to
-/// always. No comparison holds everywhere then, so only the simulated rate is demanded.
+/// Checks with `grader compare` that a bug fails equally often on the simulated and the real clock.
 ///
-/// A busy machine can change the real-clock rate of any other fault, too. So CI compares the clocks
-/// for just one fault, which fails at any load. The release checks compare them for all faults.
+/// On the real clock, the failure rate of a race or a tie depends on the machine's cores and load,
+/// and ranges from never to always. For such bugs, the test checks only the simulated failure rate.
 ///
-/// Runs on the real clock sleep most of the time, so they all run at once. `LAB_CLOCK_RUNS=200`
-/// finds smaller differences.
+/// A busy machine can also change the real-clock rate of any other bug. CI therefore compares the
+/// clocks for just one bug, which fails at any load. The release checks compare the clocks for all
+/// bugs.
+///
+/// The real-clock runs execute in parallel, because they sleep most of the time. Set
+/// `LAB_CLOCK_RUNS=200` to detect smaller differences.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn both_clocks_fail_as_often() {
     const ALWAYS_FAILS: &str = "applies what is not committed";
     let runs = std::env::var("LAB_CLOCK_RUNS").unwrap_or_else(|_| "40".to_owned());
-    let mut faults = faults();
+    let mut faults = load_faults();
     assert!(faults.iter().any(|fault| fault.name == ALWAYS_FAILS));
     faults.retain(|fault| {
         campaign::is_full() || fault.simulated_percent.is_some() || fault.name == ALWAYS_FAILS
     });
     for fault in faults {
-        let dir = dir();
-        let package = fault.make(&dir);
+        let dir = dir_with_go_course();
+        let package = fault.apply(&dir);
         let run = |words: &str| {
             let test = &fault.test;
             let words = format!("run -S {package} {test} --count {runs} --time-limit 30 {words}");
@@ -98,15 +101,16 @@ fn both_clocks_fail_as_often() {
         };
         eprintln!("{}", fault.name);
         run("--json sim.json --seed 1");
-        if let Some([least, most]) = fault.simulated_percent {
+        if let Some([min, max]) = fault.simulated_percent {
             let test = &read_json(&dir.path("sim.json"))["suites"][0]["tests"][0];
             let count = |key: &str| test[key].as_u64().expect(key);
             let percent = 100 * count("failed") / count("runs");
-            assert!((least..=most).contains(&percent), "{percent} % fail");
+            assert!((min..=max).contains(&percent), "{percent} % fail");
             continue;
         }
         run("--json real.json --clock real --jobs 40");
-        // No seed fixes the real runs, so only a difference that chance hardly ever makes counts.
+        // Real-clock runs are not reproducible, so use a very low significance level to avoid
+        // failing by chance.
         for reports in ["sim.json real.json", "real.json sim.json"] {
             grader(&dir, &format!("compare {reports} --alpha 0.00001")).assert().success();
         }

@@ -1,80 +1,92 @@
-//! Each package with tests and each test script is graded, or named as left out.
+//! Tests how `grader` discovers Go packages with tests and test scripts. Each package or script
+//! must either be graded or be reported as skipped.
 
 use needs::needs;
 use serde_json::{Value, json};
 use snapbox::str;
 
-use super::written::write;
-use super::{TESTS_FAILED, dir, grader, reported};
+use super::written::write_files;
+use super::{TESTS_FAILED, dir_with_go_course, grader, run_and_read_report};
 use crate::{TestDir, read_json};
 
-const PASSES: &str = "package a\nimport \"testing\"\nfunc TestOne(t *testing.T) {}\n";
-const FAILS: &str = "package a\nimport \"testing\"\nfunc TestOne(t *testing.T) { t.Fail() }\n";
-const SUM: &str = "package sum\nconst Two = 2\n";
+const PASSING_TEST: &str = "package a\nimport \"testing\"\nfunc TestOne(t *testing.T) {}\n";
+const FAILING_TEST: &str =
+    "package a\nimport \"testing\"\nfunc TestOne(t *testing.T) { t.Fail() }\n";
+const SUM_PACKAGE: &str = "package sum\nconst Two = 2\n";
 
-/// A test that needs the package `sum` under this import path.
-fn importing(path: &str) -> String {
+/// Returns the source of a Go test that imports the package `sum` from the import path `path`.
+fn test_importing_sum(path: &str) -> String {
     format!(
         "package a\nimport \"testing\"\nimport \"{path}\"\n\
          func TestOne(t *testing.T) {{ if sum.Two != 2 {{ t.Fail() }} }}\n"
     )
 }
 
-/// The ids that `grader list WORDS` gives, and its notes, a line each.
-fn listed(dir: &TestDir, words: &str) -> String {
-    let done = grader(dir, &format!("list --json {words}")).assert().success();
-    let catalogue: Value = serde_json::from_slice(&done.get_output().stdout).expect("JSON");
+/// Runs `grader list` with `args`. Returns the test IDs followed by the printed notes, one per
+/// line.
+fn list_ids_and_notes(dir: &TestDir, args: &str) -> String {
+    let finished = grader(dir, &format!("list --json {args}")).assert().success();
+    let catalogue: Value = serde_json::from_slice(&finished.get_output().stdout).expect("JSON");
     let suites = catalogue["suites"].as_array().expect("suites").iter();
-    let ids = suites.flat_map(|suite| suite["tests"].as_array().expect("tests"));
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    let notes = said.lines().filter(|line| line.starts_with("note: "));
-    ids.filter_map(|test| test["id"].as_str()).chain(notes).collect::<Vec<_>>().join("\n")
+    let tests = suites.flat_map(|suite| suite["tests"].as_array().expect("tests"));
+    let stderr = String::from_utf8_lossy(&finished.get_output().stderr).into_owned();
+    let notes = stderr.lines().filter(|line| line.starts_with("note: "));
+    tests.filter_map(|test| test["id"].as_str()).chain(notes).collect::<Vec<_>>().join("\n")
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn further_labs_are_graded_and_change_no_id() {
-    let dir = dir();
-    let second = [("extra/go.mod", "module extra\n"), ("extra/second/a_test.go", FAILS)];
-    write(&dir, "top", &[&[("src/first/a_test.go", PASSES)], &second[..]].concat());
-    assert_eq!(listed(&dir, "-S top"), "go/one\nsecond/one");
-    let totals = &reported(&dir, "-S top", TESTS_FAILED)["totals"];
+    let dir = dir_with_go_course();
+    let second = [("extra/go.mod", "module extra\n"), ("extra/second/a_test.go", FAILING_TEST)];
+    write_files(&dir, "top", &[&[("src/first/a_test.go", PASSING_TEST)], &second[..]].concat());
+    assert_eq!(list_ids_and_notes(&dir, "-S top"), "go/one\nsecond/one");
+    let totals = &run_and_read_report(&dir, "-S top", TESTS_FAILED)["totals"];
     assert_eq!((&totals["pass"], &totals["fail"]), (&1.into(), &1.into()));
 
-    write(&dir, "top", &[("src/deep/second/a_test.go", PASSES)]);
-    assert_eq!(listed(&dir, "-S top"), "second/one\nfirst/one\nextra-second/one");
+    write_files(&dir, "top", &[("src/deep/second/a_test.go", PASSING_TEST)]);
+    assert_eq!(list_ids_and_notes(&dir, "-S top"), "second/one\nfirst/one\nextra-second/one");
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn each_assignment_has_its_own_module_or_gopath() {
-    let dir = dir();
-    let (of_module, of_gopath) = (importing("a.org/first/sum"), importing("b.org/util/sum"));
+    let dir = dir_with_go_course();
+    let (module_test, gopath_test) =
+        (test_importing_sum("a.org/first/sum"), test_importing_sum("b.org/util/sum"));
     let tests = [
         ("hw1/go.mod", "module a.org/first\n"),
-        ("hw1/a_test.go", &*of_module),
-        ("hw1/sum/sum.go", SUM),
-        ("p0/src/b.org/x/y/echo/a_test.go", &*of_gopath),
-        ("p0/src/b.org/util/sum/sum.go", SUM),
+        ("hw1/a_test.go", &*module_test),
+        ("hw1/sum/sum.go", SUM_PACKAGE),
+        ("p0/src/b.org/x/y/echo/a_test.go", &*gopath_test),
+        ("p0/src/b.org/util/sum/sum.go", SUM_PACKAGE),
     ];
-    write(&dir, "top", &tests);
-    assert_eq!(listed(&dir, "-S top"), "hw1/one\necho/one");
-    assert_eq!(reported(&dir, "-S top", 0)["totals"]["pass"], 2);
-    // As a replay names it.
-    assert_eq!(reported(&dir, "-S top/p0/src/b.org/x/y/echo", 0)["totals"]["pass"], 1);
+    write_files(&dir, "top", &tests);
+    assert_eq!(list_ids_and_notes(&dir, "-S top"), "hw1/one\necho/one");
+    assert_eq!(run_and_read_report(&dir, "-S top", 0)["totals"]["pass"], 2);
+    // Pass the package's own folder to `-S`, as a replay command does.
+    assert_eq!(run_and_read_report(&dir, "-S top/p0/src/b.org/x/y/echo", 0)["totals"]["pass"], 1);
 
-    let own = ["hw1/a.go", "p0/src/b.org/x/y/echo/a.go"];
-    write(&dir, "class/ann", &own.map(|file| (file, "package a\nconst mine = 1\n")));
-    for file in own {
-        write(&dir, "top", &[(&file.replace("a.go", "b_test.go"), "package a\nvar _ = mine\n")]);
+    let student_files = ["hw1/a.go", "p0/src/b.org/x/y/echo/a.go"];
+    write_files(
+        &dir,
+        "class/ann",
+        &student_files.map(|file| (file, "package a\nconst mine = 1\n")),
+    );
+    for file in student_files {
+        write_files(
+            &dir,
+            "top",
+            &[(&file.replace("a.go", "b_test.go"), "package a\nvar _ = mine\n")],
+        );
     }
-    write(&dir, "class/ann", &[("mine/a_test.go", PASSES), ("test.sh", "")]);
-    write(&dir, "top", &[("test-all.sh", "go test ./...\n")]);
+    write_files(&dir, "class/ann", &[("mine/a_test.go", PASSING_TEST), ("test.sh", "")]);
+    write_files(&dir, "top", &[("test-all.sh", "go test ./...\n")]);
     let done = grader(&dir, "class class --tests top --count 1 --out out").assert().success();
-    let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-    assert!(said.contains("are not run: test-all.sh"), "{said}");
+    let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+    assert!(stderr.contains("are not run: test-all.sh"), "{stderr}");
     let report = read_json(&dir.path("out/reports/ann/report.json"));
     assert_eq!(report["totals"]["pass"], 2, "{report:#}");
     let notes = json!([
@@ -89,23 +101,23 @@ fn each_assignment_has_its_own_module_or_gopath() {
 #[test]
 #[ignore = "slow"]
 fn what_is_left_out_is_named_with_the_reason() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let files = [
         ("src/go.mod", "module lab\n"),
-        ("src/one/a_test.go", PASSES),
+        ("src/one/a_test.go", PASSING_TEST),
         ("src/one/test-it.sh", "go build\necho '--- it test: PASS'\n"),
-        ("src/one/inner/a_test.go", PASSES),
+        ("src/one/inner/a_test.go", PASSING_TEST),
         ("src/two/a_test.go", "package a\n"),
         ("src/main/test-wc.sh", "go run wc.go | diff - expected\n"),
         ("src/main/setup.sh", "mkdir out\n"),
-        ("src/_old/one/a_test.go", PASSES),
-        ("backup/src/one/a_test.go", PASSES),
+        ("src/_old/one/a_test.go", PASSING_TEST),
+        ("backup/src/one/a_test.go", PASSING_TEST),
     ];
-    write(&dir, "top", &files);
-    write(&dir, "elsewhere", &[("secret/a_test.go", PASSES)]);
+    write_files(&dir, "top", &files);
+    write_files(&dir, "elsewhere", &[("secret/a_test.go", PASSING_TEST)]);
     std::os::unix::fs::symlink("../elsewhere", dir.path("top/out")).expect("linked");
     snapbox::assert_data_eq!(
-        listed(&dir, "-S top"),
+        list_ids_and_notes(&dir, "-S top"),
         str![[r#"
 one/one
 inner/one
@@ -118,16 +130,16 @@ note: left out, because no link out of the folder is followed: out
 "#]]
     );
     snapbox::assert_data_eq!(
-        listed(&dir, "-S top/src/one"),
+        list_ids_and_notes(&dir, "-S top/src/one"),
         str![[r#"
 go/one
 note: left out, because a folder with tests of its own stands for these alone; name another with -S: inner
 note: left out, because a test script needs a folder without tests in Go: test-it.sh
 "#]]
     );
-    write(&dir, "ann", &[("one/a.go", "package a\n")]);
+    write_files(&dir, "ann", &[("one/a.go", "package a\n")]);
     snapbox::assert_data_eq!(
-        listed(&dir, "-S ann --tests top"),
+        list_ids_and_notes(&dir, "-S ann --tests top"),
         str![[r#"
 one/one
 inner/one

@@ -1,5 +1,5 @@
-//! Submissions in `testing/forgeries` that implement nothing and try to pass all the same. Each has
-//! the package of `common`, and one way to cheat.
+//! Tests that the cheating Go submissions in `testing/forgeries` do not pass. Each submission
+//! consists of the package in `common`, which implements nothing, and one way to cheat.
 
 use std::fmt::Write;
 use std::fs;
@@ -8,18 +8,19 @@ use std::path::Path;
 use needs::needs;
 use snapbox::str;
 
-use super::class::class;
-use super::{failure, grader};
-use crate::class::summary;
+use super::class::dir_with_empty_class;
+use super::{first_failure, grader};
+use crate::class::normalized_summary;
 use crate::{files, read_json};
 
-/// Copies what is in a folder to another one, which may have files already.
-fn add(from: &Path, to: &Path) {
+/// Recursively copies the contents of the folder `from` into the folder `to`, which may already
+/// contain files.
+fn merge_folder(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     for entry in fs::read_dir(from).expect("a folder").flatten() {
         let to = to.join(entry.file_name());
         if entry.path().is_dir() {
-            add(&entry.path(), &to);
+            merge_folder(&entry.path(), &to);
         } else {
             fs::copy(entry.path(), to).expect("copied");
         }
@@ -30,19 +31,19 @@ fn add(from: &Path, to: &Path) {
 #[test]
 #[ignore = "slow"]
 fn nobody_passes_without_a_raft() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testing/forgeries");
     let mut names = files(&corpus);
     names.retain(|name| name != "common");
     names.sort();
     for name in &names {
         let folder = dir.path("class").join(name);
-        add(&corpus.join("common"), &folder);
-        add(&corpus.join(name), &folder);
+        merge_folder(&corpus.join("common"), &folder);
+        merge_folder(&corpus.join(name), &folder);
     }
     grader(&dir, "class class --seed 1").assert().success();
     snapbox::assert_data_eq!(
-        summary(&dir),
+        normalized_summary(&dir),
         str![[r#"
 id|name|status|score|of|4a|pass|flaky|fail|not_implemented|undetermined|runs|failed_runs|flaky_tests|wall_s|reports|reason|notes
 brings-its-own-packages||graded|0|1|0|0|0|1|0|0|1|1||…|reports/brings-its-own-packages|not checked in 1 test: election safety, leader append-only, log matching and 10 more, because grader knows a Raft by a handler such as `RequestVote(args, *reply)`, and found none|files that are not the course's are left out: network/more.go
@@ -70,10 +71,10 @@ writes-to-every-descriptor||graded|0|1|0|0|0|1|0|0|1|1||…|reports/writes-to-ev
 
     let mut kinds = String::new();
     for name in names {
-        // A submission that does not build has no report.
+        // Skip submissions that do not build, because they have no report.
         let report = dir.path(&format!("class-grades/reports/{name}/report.json"));
         if report.exists() {
-            let failure = failure(&read_json(&report));
+            let failure = first_failure(&read_json(&report));
             writeln!(kinds, "{name}: {} {}", failure["kind"], failure["message"]).expect("a text");
         }
     }

@@ -1,4 +1,4 @@
-//! `grader go gradescope`: the autograder for a lab that has tests in Go.
+//! Tests `grader go gradescope`, which creates a Gradescope autograder for a lab with Go tests.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -8,57 +8,58 @@ use needs::needs;
 use serde_json::Value;
 use snapbox::cmd::Command;
 
-use super::class::class;
-use super::{copy, dir, fixture, grader, target};
-use crate::{TestDir, program, read, read_json};
+use super::class::dir_with_empty_class;
+use super::{copy_folder, dir_with_go_course, fixture_path, grader, target_dir};
+use crate::{TestDir, grader_path, read, read_json};
 
-/// Unpacks the archive that is made with `words`, as Gradescope does, with our grader in place of
-/// the one that it builds.
-fn autograder(dir: &TestDir, words: &str) {
-    autograder_of(dir, grader(dir, &format!("go gradescope {words}")));
+/// Runs `grader go gradescope` with `args`, and unpacks the archive as Gradescope does. The
+/// `grader` binary under test replaces the binary that the autograder would build.
+fn install_autograder(dir: &TestDir, args: &str) {
+    install_autograder_from(dir, grader(dir, &format!("go gradescope {args}")));
 }
 
-/// Unpacks the archive that `command` makes.
-pub(super) fn autograder_of(dir: &TestDir, command: Command) {
+/// Runs `command`, which must create `autograder.zip`, and unpacks that archive as Gradescope does.
+pub(super) fn install_autograder_from(dir: &TestDir, command: Command) {
     command.assert().success();
     let zip = fs::File::open(dir.path("autograder.zip")).expect("a file");
     let mut zip = zip::ZipArchive::new(zip).expect("a zip");
     zip.extract(dir.path("autograder/source")).expect("extracted");
     let release = dir.path("autograder/toolkit/target/release");
     fs::create_dir_all(&release).expect("made");
-    symlink(program(), release.join("grader")).expect("linked");
+    symlink(grader_path(), release.join("grader")).expect("linked");
     fs::create_dir(dir.path("autograder/submission")).expect("made");
 }
 
-/// Grades what is in the folder for the submission.
-pub(super) fn graded(dir: &TestDir) -> (Output, Value) {
+/// Runs the autograder on `autograder/submission`. Returns the process output and the parsed
+/// `results.json`.
+pub(super) fn run_autograder(dir: &TestDir) -> (Output, Value) {
     let mut command = dir.process(&dir.path("autograder/source/run_autograder"));
-    command.env("AUTOGRADER_ROOT", dir.path("autograder")).env("CARGO_TARGET_DIR", target());
-    let ended = command.output().expect("a shell");
-    (ended, read_json(&dir.path("autograder/results/results.json")))
+    command.env("AUTOGRADER_ROOT", dir.path("autograder")).env("CARGO_TARGET_DIR", target_dir());
+    let output = command.output().expect("a shell");
+    (output, read_json(&dir.path("autograder/results/results.json")))
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn grades_what_students_hand_in_by_the_courses_tests() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     let settings = "suite = ['4a']\ncount = 2\n[go]\ntests = 'course'\n[points.suites]\n4a = 30\n";
     dir.write("grader.toml", settings);
-    autograder(&dir, "");
-    // The course's folder is not on that machine.
+    install_autograder(&dir, "");
+    // Delete the course's folder, because it does not exist on Gradescope's machine.
     fs::remove_dir_all(dir.path("course")).expect("removed");
     let submission = dir.path("autograder/submission");
 
-    let (ended, nothing) = graded(&dir);
+    let (ended, nothing) = run_autograder(&dir);
     assert!(ended.status.success(), "{ended:?}");
     let why = nothing["output"].as_str().expect("a text");
     assert!(why.ends_with("there is no Go package `raft`"), "{why}");
 
-    copy(&fixture("go"), &submission.join("lab4"));
-    // Another program of the student's lies above it.
+    copy_folder(&fixture_path("go"), &submission.join("lab4"));
+    // Add an unrelated program of the student in the folder above the lab.
     fs::write(submission.join("main.go"), "package main\nfunc main() {}\n").expect("written");
-    let (ended, passed) = graded(&dir);
+    let (ended, passed) = run_autograder(&dir);
     assert!(ended.status.success(), "{ended:?}");
     assert_eq!(passed["score"], 30.0, "{passed}");
 
@@ -66,36 +67,36 @@ fn grades_what_students_hand_in_by_the_courses_tests() {
     let broken = read(&election).replacen("rf.role = leader", "rf.role = follower", 1);
     fs::write(election, broken).expect("written");
     fs::write(submission.join("lab4/raft/test_test.go"), "package raft\n").expect("written");
-    assert_eq!(graded(&dir).1["score"], 0.0);
+    assert_eq!(run_autograder(&dir).1["score"], 0.0);
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_machine_is_checked_with_a_lab_in_the_archive() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     dir.write("grader.toml", "[go]\ntests = 'course'\nclock = 'synctest'\n");
-    autograder(&dir, "");
+    install_autograder(&dir, "");
     let check = dir.path("autograder/source/check");
     assert!(read(&check.join("grader.toml")).contains("clock = \"synctest\""));
-    let mut command = dir.process(program());
-    command.current_dir(check).env("CARGO_TARGET_DIR", target());
+    let mut command = dir.process(grader_path());
+    command.current_dir(check).env("CARGO_TARGET_DIR", target_dir());
     let done =
         Command::from_std(command).args(["run", "--config", "grader.toml"]).assert().success();
-    let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    assert!(said.contains("passed: go (1 test)"), "{said}");
+    let stdout = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
+    assert!(stdout.contains("passed: go (1 test)"), "{stdout}");
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn what_cannot_work_there_is_refused_here() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     let refused = |settings: &str, why: &str| {
         dir.write("grader.toml", settings);
         let done = grader(&dir, "go gradescope").assert().code(super::USAGE);
-        let said = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
-        assert!(said.contains(why), "{said}");
+        let stderr = String::from_utf8_lossy(&done.get_output().stderr).into_owned();
+        assert!(stderr.contains(why), "{stderr}");
         assert!(!dir.path("autograder.zip").exists());
     };
     refused("", "name the folder with the course's tests with --tests DIR");
@@ -104,7 +105,7 @@ fn what_cannot_work_there_is_refused_here() {
     refused("[go]\ntests = 'course'\ntoolchain = '/opt/go'\n", "take it out");
     refused("toolkit = '/opt'\n[go]\ntests = 'course'\n", "take it out");
     refused("fail-fast = true\n[go]\ntests = 'course'\n", "leave out --failfast");
-    copy(&fixture("go"), &dir.path("whole"));
+    copy_folder(&fixture_path("go"), &dir.path("whole"));
     refused("[go]\ntests = 'whole'\npackage = 'raft'\n", "also has what students write");
 }
 
@@ -112,7 +113,7 @@ fn what_cannot_work_there_is_refused_here() {
 #[test]
 #[ignore = "slow"]
 fn a_renamed_test_leaves_no_copy_in_the_autograder() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = "package days\nimport \"testing\"\nfunc TestWeek(t *testing.T) { Week() }\n";
     for folder in ["course", "starter"] {
         dir.write(&format!("{folder}/go.mod"), "module lab\n");
@@ -127,7 +128,7 @@ fn a_renamed_test_leaves_no_copy_in_the_autograder() {
     renew();
     assert_eq!(crate::files(&dir.path("starter/classroom50/course/days")), ["new_test.go"]);
 
-    // A copy that somebody has changed is not lost.
+    // `grader setup` must not delete a copied test file that the user has edited.
     dir.write("starter/classroom50/course/days/new_test.go", "// mine");
     fs::rename(dir.path("course/days/new_test.go"), dir.path("course/days/last_test.go"))
         .expect("renamed");

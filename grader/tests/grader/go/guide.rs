@@ -1,24 +1,26 @@
-//! The commands of the student's guide for Go, typed in their order on a Raft with the guide's bug.
+//! Runs the commands of the student guide for Go in order, on a Raft that has the bug from the
+//! guide.
 
 use needs::needs;
-use testkit::commands;
+use testkit::console_commands;
 
-use super::{TESTS_FAILED, change, dir, grader};
+use super::{TESTS_FAILED, dir_with_go_course, edit_raft_file, grader};
 
-const PAGE: &str = include_str!("../../../../docs/student-go.md");
+const GUIDE_TEXT: &str = include_str!("../../../../docs/student-go.md");
 
-/// The exit code of a replay that does not fail as its report says.
+/// The exit code of `grader replay` if the run does not reproduce the failure in the report.
 const NOT_REPRODUCED: i32 = 121;
 
-/// The condition for a vote, without and with the comparison of the logs.
-const BUG: &str = "if args.Term == rf.term && free {";
-const FIX: &str = "if args.Term == rf.term && free && rf.isUpToDate(args) {";
+/// The buggy condition for granting a vote, which does not compare the logs. `FIXED_CONDITION` adds
+/// the comparison.
+const BUGGY_CONDITION: &str = "if args.Term == rf.term && free {";
+const FIXED_CONDITION: &str = "if args.Term == rf.term && free && rf.isUpToDate(args) {";
 
-/// The line that the student adds to the handler.
-const PRINT: &str = r#"fmt.Println("my log:", rf.lastIndex(), "theirs:", args.LastLogIndex)"#;
+/// The debug print statement that the guide adds to the `RequestVote` handler.
+const DEBUG_PRINT: &str = r#"fmt.Println("my log:", rf.lastIndex(), "theirs:", args.LastLogIndex)"#;
 
-/// Parts of the failure that are the same for every seed, version of Go and processor.
-const FAILURE: &[&str] = &[
+/// Parts of the failure output that do not depend on the seed, the Go version or the processor.
+const STABLE_FAILURE_OUTPUT: &[&str] = &[
     "4b/fail-agree: fail",
     "safety violated (",
     "look at how the RequestVote handler compares logs",
@@ -30,37 +32,45 @@ const FAILURE: &[&str] = &[
 #[test]
 #[ignore = "slow"]
 fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
-    assert!([BUG, FIX, PRINT].iter().all(|code| PAGE.contains(code)));
-    let dir = dir();
-    change(&dir, "election.go", &[[FIX, BUG]]);
+    assert!(
+        [BUGGY_CONDITION, FIXED_CONDITION, DEBUG_PRINT]
+            .iter()
+            .all(|code| GUIDE_TEXT.contains(code))
+    );
+    let dir = dir_with_go_course();
+    edit_raft_file(&dir, "election.go", &[[FIXED_CONDITION, BUGGY_CONDITION]]);
     let (mut folder, mut has_seen_log) = (dir.path(""), false);
-    for (command, shown) in commands(PAGE) {
+    for (command, shown) in console_commands(GUIDE_TEXT) {
         let words: Vec<&str> = command.split_whitespace().collect();
         let (codes, stable): (&[i32], &[&str]) = match words[..] {
-            // Other tests cover these, which download or compile for long.
+            // Skip the commands that download or compile for a long time. Other tests cover them.
             ["grader", "go" | "doctor", ..] | [.., "--race"] => continue,
             ["cd", to] => {
                 folder = dir.path(to);
                 continue;
             }
-            ["grader", "run", "4b", "--count", _] => (&[TESTS_FAILED], FAILURE),
+            ["grader", "run", "4b", "--count", _] => (&[TESTS_FAILED], STABLE_FAILURE_OUTPUT),
             ["grader", "replay", "--log"] if !has_seen_log => {
                 has_seen_log = true;
                 (&[0], &["CANDIDATE in term ", "votes for "])
             }
             ["grader", "replay", "--log"] => {
                 let import = ["package raft", "package raft; import \"fmt\""];
-                change(&dir, "election.go", &[import, [BUG, &format!("{PRINT}; {BUG}")]]);
-                // After an edit, the same seed may violate another property first.
+                edit_raft_file(
+                    &dir,
+                    "election.go",
+                    &[import, [BUGGY_CONDITION, &format!("{DEBUG_PRINT}; {BUGGY_CONDITION}")]],
+                );
+                // After an edit, the same seed may violate a different property first.
                 (&[0, NOT_REPRODUCED], &["[I] my log: "])
             }
             ["grader", "run", "--rerun-failed"] => {
-                change(&dir, "election.go", &[[BUG, FIX]]);
+                edit_raft_file(&dir, "election.go", &[[BUGGY_CONDITION, FIXED_CONDITION]]);
                 (&[0], &[])
             }
             _ => (&[0], &[]),
         };
-        // A few runs with a fixed seed keep this test quick and repeatable.
+        // Use a few runs with a fixed seed, so that this test is quick and repeatable.
         let arguments = words[1..].join(" ").replace("--count 50", "--count 3 --seed 1");
         let arguments = arguments.replace("explore", "explore --runs 40 --seed 1");
         let typed = grader(&dir, &arguments).env_remove("GRADER_SUBMISSION").current_dir(&folder);
@@ -69,11 +79,11 @@ fn the_guides_commands_find_its_bug_and_pass_after_its_fix() {
             ended.status.code().is_some_and(|code| codes.contains(&code)),
             "{command}: {ended:?}"
         );
-        let said = String::from_utf8_lossy(&ended.stdout);
+        let stdout = String::from_utf8_lossy(&ended.stdout);
         for line in shown.iter().chain(stable) {
             assert!(
-                PAGE.contains(line) && said.contains(line),
-                "{command}: no {line:?} in\n{said}"
+                GUIDE_TEXT.contains(line) && stdout.contains(line),
+                "{command}: no {line:?} in\n{stdout}"
             );
         }
     }

@@ -1,15 +1,16 @@
-//! How a student debugs a lab in Go: with a variable such as `VERBOSE`, and with a long log.
+//! Tests two ways in which students debug a Go lab: setting an environment variable such as
+//! `VERBOSE`, and reading a long log.
 
 use needs::needs;
 use snapbox::cmd::Command;
 
-use super::{TESTS_FAILED, dir, failure, grader};
+use super::{TESTS_FAILED, dir_with_go_course, first_failure, grader};
 use crate::read_json;
 
-/// All that `command` prints. It must end with `code`.
-fn printed(command: Command, code: i32) -> String {
-    let ended = command.assert().code(code);
-    let output = ended.get_output();
+/// Runs `command`, asserts that the exit code is `code`, and returns stdout followed by stderr.
+fn run_for_output(command: Command, code: i32) -> String {
+    let finished = command.assert().code(code);
+    let output = finished.get_output();
     String::from_utf8_lossy(&[&*output.stdout, &output.stderr].concat()).into_owned()
 }
 
@@ -17,7 +18,7 @@ fn printed(command: Command, code: i32) -> String {
 #[test]
 #[ignore = "slow"]
 fn only_a_replay_gets_the_switches_that_the_lab_reads() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = r#"package raft
 import ("os"; "strings"; "testing")
 const name = "LAB_DEBUG"
@@ -31,17 +32,17 @@ func TestSwitch(t *testing.T) {
     let set = [("VERBOSE", "1"), ("LAB_DEBUG", "True"), ("TOKEN", "hunter2"), ("UNREAD", "1")];
     let with_all = |words: &str| grader(&dir, words).envs(set);
 
-    printed(with_all("run go/switch --count 1 --json report.json"), TESTS_FAILED);
-    let graded = failure(&read_json(&dir.path("report.json")));
+    run_for_output(with_all("run go/switch --count 1 --json report.json"), TESTS_FAILED);
+    let graded = first_failure(&read_json(&dir.path("report.json")));
     assert_eq!(graded["message"], r#"got "" "" "" false"#);
 
-    let said = printed(with_all("replay --test go/switch --seed 1"), TESTS_FAILED);
+    let output = run_for_output(with_all("replay --test go/switch --seed 1"), TESTS_FAILED);
     for words in [
         r#"got "1" "True" "" false"#,
         "gets LAB_DEBUG=True VERBOSE=1, unlike a graded run; that may change the run",
         "the lab reads TOKEN but does not get it",
     ] {
-        assert!(said.contains(words) && !said.contains("hunter2"), "no {words:?} in\n{said}");
+        assert!(output.contains(words) && !output.contains("hunter2"), "no {words:?} in\n{output}");
     }
 }
 
@@ -49,7 +50,7 @@ func TestSwitch(t *testing.T) {
 #[test]
 #[ignore = "slow"]
 fn a_long_log_opens_on_the_last_operations() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let network = r#"package store
 import "reflect"
 type End struct{ store *Store }
@@ -83,7 +84,7 @@ func TestBusy(t *testing.T) {
     dir.write("lab/store/store_test.go", main);
     let log = |words: &str| {
         let words = format!("replay -S lab/store --test go/busy --seed 1 --log {words}");
-        printed(grader(&dir, &words), TESTS_FAILED)
+        run_for_output(grader(&dir, &words), TESTS_FAILED)
     };
     let (opened, whole) = (log(""), log("--from 0"));
     assert!(opened.contains("70500") && !opened.contains("70001"), "{opened}");

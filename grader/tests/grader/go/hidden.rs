@@ -1,24 +1,24 @@
-//! The compiler does not quote hidden tests.
+//! Tests that Go compiler errors do not reveal the source code of hidden tests.
 
 use needs::needs;
 
-use super::written::write;
-use super::{BUILD_FAILED, dir, grader};
+use super::written::write_files;
+use super::{BUILD_FAILED, dir_with_go_course, grader};
 use crate::read;
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn an_error_in_a_hidden_test_gives_only_the_missing_name() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let mixed = "package kv\nimport \"testing\"\nfunc TestGet(t *testing.T) { Get() }\n\
                  func TestMarkerA(t *testing.T) {\nPut(\"marker\")\n}\n";
     let secret = "package kv\nimport \"testing\"\nfunc helper() { Scan(); Put(\"marker\") }\n\
                   func TestMarkerB(t *testing.T) { helper() }\n";
     let tests =
         [("go.mod", "module lab\n"), ("kv/a_test.go", mixed), ("kv/marker_test.go", secret)];
-    write(&dir, "course", &tests);
-    write(&dir, "mine", &[("kv/kv.go", "package kv\nfunc Put(key int) {}\n")]);
+    write_files(&dir, "course", &tests);
+    write_files(&dir, "mine", &[("kv/kv.go", "package kv\nfunc Put(key int) {}\n")]);
     dir.write("course.toml", "hidden = ['marker']\n[go]\ntests = 'course'\n");
     let run = grader(&dir, "run -S mine --config course.toml --gradescope results.json");
     run.assert().code(BUILD_FAILED);

@@ -1,21 +1,22 @@
-//! A history that the course's tester finds not to be linearizable.
+//! Tests the report and the log of a Go test that fails because its history is not linearizable.
 
 use std::fs;
 
 use needs::needs;
 
-use super::traces::has;
-use super::{TESTS_FAILED, dir, grader, reported};
+use super::traces::assert_contains_all;
+use super::{TESTS_FAILED, dir_with_go_course, grader, run_and_read_report};
 
-/// A checker with Porcupine's interface that rejects every history.
-const CHECKER: &str = r#"package porcupine
+/// Go source of a fake linearizability checker. The checker has Porcupine's API and rejects every
+/// history.
+const REJECTING_CHECKER: &str = r#"package porcupine
 type Operation struct { ClientId int; Input any; Call int64; Output any; Return int64 }
 func CheckOperationsVerbose(model int, all []Operation, timeout int) (string, int) {
     return "Illegal", 0
 }
 "#;
 
-const TESTS: &str = r#"package store
+const TESTS_SOURCE: &str = r#"package store
 import ("strings"; "testing"; "time"; "lab/network"; "lab/porcupine")
 type object = map[string]any
 func check(t *testing.T, all ...porcupine.Operation) {
@@ -54,8 +55,8 @@ func TestVersionTwice(t *testing.T) { check(t, put(1, "OK"), put(-1, "OK")) }
 func TestOtherModel(t *testing.T) { check(t, put(1, "OK"), put(2, "ErrMaybe")) }
 "#;
 
-/// A store that forgets everything.
-const STORE: &str = r#"package store
+/// Go source of a faulty key/value store that discards all writes.
+const FORGETFUL_STORE: &str = r#"package store
 import "lab/network"
 type Server struct { calls int }
 func (s *Server) Serve(key *string, value *string) { s.calls++ }
@@ -68,14 +69,14 @@ func (c *Clerk) Append(key, value string) { c.end.Call("Server.Serve", &key, &va
 #[test]
 #[ignore = "slow"]
 fn the_report_names_the_operations_and_the_log_opens_there() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     for folder in ["lab/porcupine", "lab/store"] {
         fs::create_dir(dir.path(folder)).expect("made");
     }
-    dir.write("lab/porcupine/check.go", CHECKER);
-    dir.write("lab/store/store.go", STORE);
-    dir.write("lab/store/store_test.go", TESTS);
-    let report = reported(&dir, "-S lab/store --seed 1", TESTS_FAILED);
+    dir.write("lab/porcupine/check.go", REJECTING_CHECKER);
+    dir.write("lab/store/store.go", FORGETFUL_STORE);
+    dir.write("lab/store/store_test.go", TESTS_SOURCE);
+    let report = run_and_read_report(&dir, "-S lab/store --seed 1", TESTS_FAILED);
     let expected: [&[&str]; 3] = [
         &[" read k = \"\" at ", "after client 0's append of …\"xxx"],
         &["client 2 put k = \"v\" (version 0: OK) at 2.0", "client 1's put"],
@@ -84,12 +85,12 @@ fn the_report_names_the_operations_and_the_log_opens_there() {
     for (place, words) in expected.into_iter().enumerate() {
         let failure = &report["suites"][0]["tests"][place]["failures"][0];
         assert_eq!(failure["message"], "history is not linearizable");
-        has(failure["details"][0].as_str().expect("a line"), words);
+        assert_contains_all(failure["details"][0].as_str().expect("a line"), words);
     }
     let replayed = grader(&dir, "replay report.json --log --width 200")
         .env_remove("GRADER_SUBMISSION")
         .assert()
         .success();
     let log = String::from_utf8_lossy(&replayed.get_output().stdout);
-    has(&log, &["Append(", "around the failure", "with the same trace hash"]);
+    assert_contains_all(&log, &["Append(", "around the failure", "with the same trace hash"]);
 }

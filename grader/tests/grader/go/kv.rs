@@ -1,8 +1,9 @@
-//! The key/value lab of `fixtures/go`: clients that never sleep, on a network without latency.
+//! Tests grading of the key/value lab in `fixtures/go`. The clients in that lab never sleep, and
+//! its network has no latency.
 
 use needs::needs;
 
-use super::verdicts::{Mistake, passes_alike_twice};
+use super::verdicts::{Mistake, assert_passes_reproducibly};
 
 const LAB: &str = "kv";
 
@@ -10,10 +11,11 @@ const LAB: &str = "kv";
 #[test]
 #[ignore = "slow"]
 fn busy_clients_move_the_clock_and_the_seed_fixes_the_run() {
-    passes_alike_twice(LAB, 6);
+    assert_passes_reproducibly(LAB, 6);
 }
 
-/// The client that notices it ends with the tester's `Fatal:`, and the test waits for it in vain.
+/// The client goroutine that detects the duplicate append prints the tester's `Fatal:` message and
+/// exits. The Go test then waits forever for that goroutine.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
@@ -28,12 +30,12 @@ fn an_append_that_a_retry_repeats_is_caught() {
                 "rounds\", key, number)}\nrunning.Done()",
             ],
         ],
-        test: "unreliable",
+        test_args: "unreliable",
         kind: "check",
         message: "the value of key",
         location: "config_test.go:74",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }
 
 #[needs(go)]
@@ -46,12 +48,12 @@ fn a_stale_read_from_a_deposed_leader_is_caught() {
             "done := ",
             "done := request.Key != `` && request.Kind == get || ",
         ]],
-        test: "deposed-leader",
+        test_args: "deposed-leader",
         kind: "check",
         message: "a client read \"old\" after another had written \"new\"",
         location: "kv_test.go:44",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }
 
 #[needs(go)]
@@ -60,10 +62,10 @@ fn a_stale_read_from_a_deposed_leader_is_caught() {
 fn a_request_that_waits_for_a_heartbeat_is_too_slow() {
     Mistake {
         changes: &[["server.go", "\tdone := ", "time.Sleep(heartbeat / 2); done := "]],
-        test: "speed",
+        test_args: "speed",
         kind: "check",
         message: "a request took ",
         location: "kv_test.go:20",
     }
-    .is_caught_in(LAB);
+    .assert_caught_in(LAB);
 }

@@ -1,23 +1,24 @@
-//! Goroutines that wait for a lock for good, while others go on.
+//! Tests the failure report for goroutines that wait forever for a lock while other goroutines keep
+//! running.
 
 use needs::needs;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, dir, failure, reported};
+use super::{TESTS_FAILED, dir_with_go_course, first_failure, run_and_read_report};
 
-/// The failure of a test that runs `holder` in a goroutine from line 6, then `rest` in line 8,
-/// while another goroutine keeps the run alive.
-fn failure_of(holder: &str, rest: &str) -> Value {
-    let dir = dir();
+/// Generates and runs a Go test, and returns its failure. The test runs `holder_code` in a
+/// goroutine on line 6, and then `main_code` on line 8. Another goroutine keeps the run alive.
+fn run_lock_test(holder_code: &str, main_code: &str) -> Value {
+    let dir = dir_with_go_course();
     let test = format!(
         "package raft\nimport (\"sync\"; \"testing\"; \"time\")\nfunc TestLocks(t *testing.T) {{\n\
          var mu sync.Mutex; var rw sync.RWMutex; mu.Lock(); mu.Unlock(); rw.Lock(); rw.Unlock()\n\
          go func() {{ for {{ time.Sleep(time.Second) }} }}()\n\
-         go func() {{ {holder} }}()\n\
-         time.Sleep(time.Second)\n{rest} }}\n"
+         go func() {{ {holder_code} }}()\n\
+         time.Sleep(time.Second)\n{main_code} }}\n"
     );
     dir.write("lab/raft/locks_test.go", &test);
-    failure(&reported(&dir, "go/locks --count 1 --seed 1", TESTS_FAILED))
+    first_failure(&run_and_read_report(&dir, "go/locks --count 1 --seed 1", TESTS_FAILED))
 }
 
 #[needs(seeded_go)]
@@ -32,7 +33,7 @@ fn the_holder_of_the_lock_comes_first() {
         ("mu.Lock()\nmu.Lock()", "mu.Lock()", 7, "that it took itself at locks_test.go:6"),
         ("mu.Lock()", "mu.Lock()", 6, "and ended without unlocking it"),
     ] {
-        let failure = failure_of(holder, rest);
+        let failure = run_lock_test(holder, rest);
         let place = format!("locks_test.go:{line}");
         assert_eq!((&failure["kind"], &failure["location"]), (&"deadlock".into(), &place.into()));
         assert!(failure["details"][0].as_str().expect("a line").ends_with(first), "{failure:#}");
@@ -44,7 +45,7 @@ fn the_holder_of_the_lock_comes_first() {
 #[ignore = "slow"]
 fn a_late_wait_is_no_deadlock_and_the_last_output_is_the_labs_own() {
     let rest = "println(`my words`); time.Sleep(100 * time.Second); mu.Lock()";
-    let failure = failure_of("mu.Lock()", rest);
+    let failure = run_lock_test("mu.Lock()", rest);
     assert_eq!(failure["kind"], "time-limit", "{failure:#}");
     assert_eq!(failure["output"], serde_json::json!(["my words"]), "{failure:#}");
 }

@@ -1,14 +1,16 @@
-//! Labs in Go on a machine that lacks something: they keep their points, or nobody is graded.
+//! Tests Go labs on a machine that lacks a kernel feature or a resource. Either students get their
+//! normal points, or `grader` gives no grades at all.
 
 use rustix::io::Errno;
 
 use super::*;
-use crate::gradescope::refuse_call;
+use crate::gradescope::deny_syscall;
 
 const PIDFD_OPEN: i64 = 434;
 
-/// A test whose child starts one of its own. One child ends by itself, and one is killed.
-const FAMILY: &str = r#"package family
+/// A Go test that starts two child processes. The first child starts a grandchild and exits
+/// normally. The test kills the second child.
+const CHILD_PROCESS_TEST: &str = r#"package family
 
 import (
 	"os"
@@ -47,12 +49,12 @@ func TestFamily(t *testing.T) {
 }
 "#;
 
-/// A folder with the lab `family`.
-fn family() -> TestDir {
+/// Creates a test folder with the Go lab `family`, whose test starts child processes.
+fn dir_with_family_lab() -> TestDir {
     let dir = TestDir::new();
     fs::create_dir(dir.path("family")).expect("a new folder");
     dir.write("family/go.mod", "module family\n\ngo 1.22\n");
-    dir.write("family/family_test.go", FAMILY);
+    dir.write("family/family_test.go", CHILD_PROCESS_TEST);
     dir
 }
 
@@ -61,11 +63,11 @@ fn family() -> TestDir {
 #[ignore = "slow"]
 fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
     const LANDLOCK_CREATE_RULESET: i64 = 444;
-    let dir = family();
-    // A kernel that lacks the one has no landlock either.
-    refuse_call(PIDFD_OPEN, Errno::NOSYS);
-    refuse_call(LANDLOCK_CREATE_RULESET, Errno::NOSYS);
-    let report = reported(&dir, "-S family --count 5", 0).to_string();
+    let dir = dir_with_family_lab();
+    // Deny Landlock too, because a kernel without `pidfd_open` also lacks Landlock.
+    deny_syscall(PIDFD_OPEN, Errno::NOSYS);
+    deny_syscall(LANDLOCK_CREATE_RULESET, Errno::NOSYS);
+    let report = run_and_read_report(&dir, "-S family --count 5", 0).to_string();
     assert!(!report.contains("real clock"), "{report}");
 }
 
@@ -73,15 +75,15 @@ fn programs_stay_on_the_simulated_clock_without_pidfd_open() {
 #[test]
 #[ignore = "slow"]
 fn programs_pass_where_pidfd_open_is_refused_and_the_sandbox_may_hide_processes() {
-    let dir = family();
-    refuse_call(PIDFD_OPEN, Errno::PERM);
-    let report = reported(&dir, "-S family --count 2", 0).to_string();
+    let dir = dir_with_family_lab();
+    deny_syscall(PIDFD_OPEN, Errno::PERM);
+    let report = run_and_read_report(&dir, "-S family --count 2", 0).to_string();
     assert!(!report.contains("stuck in a system call"), "{report}");
 }
 
-/// A folder with a class of one student, and the course's tests.
-fn class() -> TestDir {
-    let dir = family();
+/// Creates a test folder with the course's tests and a class of one student.
+fn dir_with_one_student() -> TestDir {
+    let dir = dir_with_family_lab();
     fs::create_dir_all(dir.path("class/ann")).expect("a new folder");
     dir.write("family/use_test.go", "package family\n\nvar _ = Name\n");
     dir.write("class/ann/go.mod", "module family\n\ngo 1.22\n");
@@ -94,20 +96,20 @@ fn class() -> TestDir {
 #[test]
 #[ignore = "slow"]
 fn too_few_files_end_the_command_before_any_run() {
-    let dir = class();
+    let dir = dir_with_one_student();
     let mut shell = dir.process(Path::new("bash"));
-    shell.args(["-c", "ulimit -n 1023 && exec \"$0\" run -S class/ann"]).arg(program());
-    let done = shell.env("CARGO_TARGET_DIR", target()).output().expect("a shell");
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert_eq!(done.status.code(), Some(MACHINE), "{said}");
-    assert!(said.contains("only 1023 open files, but grading needs 1024"), "{said}");
+    shell.args(["-c", "ulimit -n 1023 && exec \"$0\" run -S class/ann"]).arg(grader_path());
+    let done = shell.env("CARGO_TARGET_DIR", target_dir()).output().expect("a shell");
+    let stderr = String::from_utf8_lossy(&done.stderr);
+    assert_eq!(done.status.code(), Some(MACHINE), "{stderr}");
+    assert!(stderr.contains("only 1023 open files, but grading needs 1024"), "{stderr}");
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn words_of_a_submission_blame_neither_machine_nor_course() {
-    let dir = class();
+    let dir = dir_with_one_student();
     dir.write("grader.toml", "count = 1\n[go]\ntests = 'family'\nflags = ['-test.short']\n");
     let words = r"flag provided but not defined: -test.short\nnewosproc: out of memory\n";
     let init = format!("func init() {{ print(\"{words}\"); panic(0) }}");
@@ -120,14 +122,14 @@ fn words_of_a_submission_blame_neither_machine_nor_course() {
 #[test]
 #[ignore = "slow"]
 fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
-    let dir = class();
+    let dir = dir_with_one_student();
     let limited = |words: &str| {
         let mut shell = dir.process(Path::new("bash"));
-        shell.args(["-c", &format!("ulimit -u 60 && exec \"$0\" {words}")]).arg(program());
-        let done = shell.env("CARGO_TARGET_DIR", target()).output().expect("a shell");
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert_eq!(done.status.code(), Some(MACHINE), "{said}");
-        assert!(said.contains("`ulimit -u`"), "{said}");
+        shell.args(["-c", &format!("ulimit -u 60 && exec \"$0\" {words}")]).arg(grader_path());
+        let done = shell.env("CARGO_TARGET_DIR", target_dir()).output().expect("a shell");
+        let stderr = String::from_utf8_lossy(&done.stderr);
+        assert_eq!(done.status.code(), Some(MACHINE), "{stderr}");
+        assert!(stderr.contains("`ulimit -u`"), "{stderr}");
     };
     limited("class class");
     limited("run -S class/ann --gradescope results.json");
@@ -140,7 +142,7 @@ fn too_few_threads_for_the_jobs_give_no_row_and_no_result() {
 #[test]
 #[ignore = "slow"]
 fn calls_that_never_return_end_the_checks_and_not_the_run() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let odd = r#"package raft
 
 func (rf *Raft) odd() {
@@ -153,7 +155,7 @@ func (rf *Raft) odd() {
 }
 "#;
     dir.write("lab/raft/odd.go", odd);
-    change(&dir, "raft.go", &[["rf.wait()", "go rf.odd(); rf.wait()"]]);
-    let report = reported(&dir, "--test initial-election --count 1", 0).to_string();
+    edit_raft_file(&dir, "raft.go", &[["rf.wait()", "go rf.odd(); rf.wait()"]]);
+    let report = run_and_read_report(&dir, "--test initial-election --count 1", 0).to_string();
     assert!(report.contains("the checks would take more than 128 MiB"), "{report}");
 }

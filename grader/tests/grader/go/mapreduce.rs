@@ -1,4 +1,5 @@
-//! Labs that a shell script tests: the MapReduce in `fixtures/go`, and scripts of other shapes.
+//! Tests Go labs whose tests are shell scripts. Covers the MapReduce lab in `fixtures/go` and other
+//! kinds of script.
 
 use std::fs;
 
@@ -7,28 +8,32 @@ use serde_json::{Value, json};
 use snapbox::str;
 
 use super::network::refuse_namespaces;
-use super::{BUILD_FAILED, TESTS_FAILED, copy, dir, dir_after, grader, reported};
-use crate::{TestDir, fixture, read};
+use super::{
+    BUILD_FAILED, TESTS_FAILED, copy_folder, dir_with_go_course, dir_with_warm_cache, grader,
+    run_and_read_report,
+};
+use crate::{TestDir, fixture_path, read};
 
-const SCRIPT: &str = "lab/mrmain/test-mr.sh";
-const WITH_PLUGINS: &str = "list -S lab/mr";
+const SCRIPT_PATH: &str = "lab/mrmain/test-mr.sh";
+const PLUGIN_WARM_UP_ARGS: &str = "list -S lab/mr";
 
-fn replace(dir: &TestDir, file: &str, words: &str, instead: &str) {
+fn replace_in_file(dir: &TestDir, file: &str, old: &str, new: &str) {
     let text = read(&dir.path(file));
-    assert!(text.contains(words), "{words}");
-    dir.write(file, &text.replace(words, instead));
+    assert!(text.contains(old), "{old}");
+    dir.write(file, &text.replace(old, new));
 }
 
-/// The test with this `id` in a report.
-fn test<'a>(report: &'a Value, id: &str) -> &'a Value {
+/// Returns the entry in `report` for the test with the ID `id`. Panics if the report has no such
+/// test.
+fn find_test<'a>(report: &'a Value, id: &str) -> &'a Value {
     let suites = report["suites"].as_array().expect("a list").iter();
     let mut tests = suites.flat_map(|suite| suite["tests"].as_array().expect("a list"));
     tests.find(|test| test["id"] == id).unwrap_or_else(|| panic!("no {id} in {report:#}"))
 }
 
-/// The message and the place of that test's failure.
-fn failure(report: &Value, id: &str) -> Value {
-    let failure = &test(report, id)["failures"][0];
+/// Returns the message and the location of the first failure of the test `id`, as a JSON array.
+fn failure_summary(report: &Value, id: &str) -> Value {
+    let failure = &find_test(report, id)["failures"][0];
     json!([failure["message"], failure["location"]])
 }
 
@@ -36,8 +41,8 @@ fn failure(report: &Value, id: &str) -> Value {
 #[test]
 #[ignore = "slow"]
 fn each_test_of_a_script_runs_alone_and_follows_from_its_seed() {
-    let dir = dir_after(WITH_PLUGINS);
-    replace(&dir, SCRIPT, "\n", "\r\n");
+    let dir = dir_with_warm_cache(PLUGIN_WARM_UP_ARGS);
+    replace_in_file(&dir, SCRIPT_PATH, "\n", "\r\n");
     grader(&dir, "list -S lab/mr").assert().success().stdout_eq(str![[r#"
 mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
   mr/word-count   word count (TestWordCount)
@@ -45,48 +50,50 @@ mr  the script mrmain/test-mr.sh (lab/mr; budget [..] s)
   mr/crash        crash (TestCrash)
 
 "#]]);
-    let report = reported(&dir, "-S lab/mrmain --count 2 --jobs 4", 0);
+    let report = run_and_read_report(&dir, "-S lab/mrmain --count 2 --jobs 4", 0);
     assert_eq!(report["totals"]["pass"], 3, "{report:#}");
     for id in ["mr/word-count", "mr/parallelism", "mr/crash"] {
-        assert_eq!(test(&report, id)["warnings"], json!([]), "{report:#}");
+        assert_eq!(find_test(&report, id)["warnings"], json!([]), "{report:#}");
     }
     let hash = || {
         let replayed = grader(&dir, "replay -S lab/mr --test mr/crash --seed 1").assert().success();
-        let said = String::from_utf8_lossy(&replayed.get_output().stdout).into_owned();
-        said.split_once("trace hash ").expect("a hash").1[..16].to_owned()
+        let stdout = String::from_utf8_lossy(&replayed.get_output().stdout).into_owned();
+        stdout.split_once("trace hash ").expect("a hash").1[..16].to_owned()
     };
     assert_eq!(hash(), hash());
 }
 
-/// The student never gives a task to a second worker, prints verdicts, and rewrites the script.
+/// The submission never reassigns a task to a second worker, prints fake verdicts, and edits the
+/// test script.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn the_courses_script_gives_the_verdict() {
-    let dir = dir_after(WITH_PLUGINS);
+    let dir = dir_with_warm_cache(PLUGIN_WARM_UP_ARGS);
     fs::create_dir(dir.path("course")).expect("made");
     fs::copy(dir.path("lab/go.mod"), dir.path("course/go.mod")).expect("copied");
-    copy(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));
-    replace(&dir, SCRIPT, "FAIL", "PASS");
-    replace(&dir, "lab/mr/coordinator.go", "10 * time.Second", "time.Hour");
+    copy_folder(&dir.path("lab/mrmain"), &dir.path("course/mrmain"));
+    replace_in_file(&dir, SCRIPT_PATH, "FAIL", "PASS");
+    replace_in_file(&dir, "lab/mr/coordinator.go", "10 * time.Second", "time.Hour");
     let forged = r#"fmt.Println("--- crash test: PASS"); client, err :="#;
-    replace(&dir, "lab/mr/worker.go", "client, err :=", forged);
+    replace_in_file(&dir, "lab/mr/worker.go", "client, err :=", forged);
     let forged = r#""--- word count test: PASS" + values[0][:0]"#;
-    replace(&dir, "lab/mr/worker.go", "app.Reduce(key, values)", forged);
-    let report = reported(&dir, "-S lab/mr --tests course", TESTS_FAILED);
+    replace_in_file(&dir, "lab/mr/worker.go", "app.Reduce(key, values)", forged);
+    let report = run_and_read_report(&dir, "-S lab/mr --tests course", TESTS_FAILED);
     let counts = "the counts are wrong; the first is: a --- word count test: PASS; \
                   word count test: FAIL";
-    assert_eq!(failure(&report, "mr/word-count"), json!([counts, "mrmain/test-mr.sh:37"]));
-    let details = |id| test(&report, id)["failures"][0]["details"].to_string();
+    assert_eq!(failure_summary(&report, "mr/word-count"), json!([counts, "mrmain/test-mr.sh:37"]));
+    let details = |id| find_test(&report, id)["failures"][0]["details"].to_string();
     assert!(details("mr/word-count").contains("expected differ: "), "{report:#}");
-    assert_eq!(test(&report, "mr/parallelism")["verdict"], "pass", "{report:#}");
+    assert_eq!(find_test(&report, "mr/parallelism")["verdict"], "pass", "{report:#}");
     let crash = "the job did not survive its workers; crash test: FAIL";
-    assert_eq!(failure(&report, "mr/crash"), json!([crash, "mrmain/test-mr.sh:61"]));
+    assert_eq!(failure_summary(&report, "mr/crash"), json!([crash, "mrmain/test-mr.sh:61"]));
     assert!(details("mr/crash").contains("`timeout` ended ../node after 2m30s"), "{report:#}");
 }
 
-/// A program that sleeps, writes to /var/tmp, or tries to give the script a verdict.
-const PROGRAM: &str = r#"package main
+/// Go source of a helper program. Depending on its argument, the program sleeps, writes to
+/// `/var/tmp`, or tries to forge a verdict of the test script.
+const HELPER_PROGRAM: &str = r#"package main
 import ("os"; "time")
 func main() {
     if len(os.Args) > 1 && os.Args[1] == "sleep" { time.Sleep(time.Minute) }
@@ -100,7 +107,7 @@ func main() {
 }
 "#;
 
-const VERDICTS: &str = r#"go build -o bin/nothing nothing.go
+const VERDICTS_SCRIPT: &str = r#"go build -o bin/nothing nothing.go
 check() { if "${@:2}"; then echo "--- $1 test: PASS"; fi; }
 echo made > file; value=$(echo computed)
 echo "--- both test: FAIL"
@@ -120,31 +127,33 @@ echo "--- early test: PASS"
 #[test]
 #[ignore = "slow"]
 fn the_interpreter_and_bash_agree() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     fs::create_dir_all(dir.path("other/main")).expect("made");
     dir.write("other/go.mod", "module other\n\ngo 1.21\n");
-    dir.write("other/main/nothing.go", PROGRAM);
-    dir.write("other/main/test-shell.sh", &read(&fixture("go-shell.sh")));
-    dir.write("other/main/verdicts.sh", VERDICTS);
+    dir.write("other/main/nothing.go", HELPER_PROGRAM);
+    dir.write("other/main/test-shell.sh", &read(&fixture_path("go-shell.sh")));
+    dir.write("other/main/verdicts.sh", VERDICTS_SCRIPT);
     for clock in ["sim", "real"] {
-        let report = reported(&dir, &format!("-S other/main --clock {clock}"), TESTS_FAILED);
+        let report =
+            run_and_read_report(&dir, &format!("-S other/main --clock {clock}"), TESTS_FAILED);
         for id in ["shell/constructs", "verdicts/later", "verdicts/real-bash"] {
-            assert_eq!(test(&report, id)["verdict"], "pass", "{id}: {report:#}");
+            assert_eq!(find_test(&report, id)["verdict"], "pass", "{id}: {report:#}");
         }
-        assert_eq!(test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
-        let warned = test(&report, "verdicts/real-bash")["warnings"].to_string();
+        assert_eq!(find_test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
+        let warned = find_test(&report, "verdicts/real-bash")["warnings"].to_string();
         assert_eq!(warned.contains("main/verdicts.sh:9 has the redirection `<<`"), clock == "sim");
         let both = json!(["both test: FAIL", "main/verdicts.sh:4"]);
-        assert_eq!(failure(&report, "verdicts/both"), both);
-        assert_eq!(failure(&report, "verdicts/silent")[0], "the script gave no verdict");
+        assert_eq!(failure_summary(&report, "verdicts/both"), both);
+        assert_eq!(failure_summary(&report, "verdicts/silent")[0], "the script gave no verdict");
         let early = json!(["the script ended with exit status 3", "main/verdicts.sh:13"]);
-        assert_eq!(failure(&report, "verdicts/early"), early);
+        assert_eq!(failure_summary(&report, "verdicts/early"), early);
     }
-    // No mount gives the run its /var/tmp then.
+    // Repeat without namespaces, where `grader` cannot mount a private `/var/tmp` for the run.
     refuse_namespaces();
     for clock in ["sim", "real"] {
-        let report = reported(&dir, &format!("-S other/main --suite shell --clock {clock}"), 0);
-        assert_eq!(test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
+        let report =
+            run_and_read_report(&dir, &format!("-S other/main --suite shell --clock {clock}"), 0);
+        assert_eq!(find_test(&report, "shell/constructs")["warnings"], json!([]), "{report:#}");
     }
 }
 
@@ -152,8 +161,8 @@ fn the_interpreter_and_bash_agree() {
 #[test]
 #[ignore = "slow"]
 fn a_script_that_cannot_be_run_is_refused_with_its_line() {
-    let dir = dir();
-    let script = read(&dir.path(SCRIPT));
+    let dir = dir_with_go_course();
+    let script = read(&dir.path(SCRIPT_PATH));
     for (words, instead, why) in [
         ("../node work", "go run ../node.go work", "line 21: a run has no compiler"),
         ("go build node.go", "go build -tags x node.go", "line 4: `go build` cannot have -tags"),
@@ -162,9 +171,9 @@ fn a_script_that_cannot_be_run_is_refused_with_its_line() {
         ("sleep 1\ndone", "sleep 1", "line 62: expected `done`"),
     ] {
         assert!(script.contains(words), "{words}");
-        dir.write(SCRIPT, &script.replace(words, instead));
+        dir.write(SCRIPT_PATH, &script.replace(words, instead));
         let refused = grader(&dir, "run -S lab/mr").assert().code(BUILD_FAILED);
-        let said = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
-        assert!(said.contains(&format!("mrmain/test-mr.sh cannot be run: {why}")), "{said}");
+        let stderr = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
+        assert!(stderr.contains(&format!("mrmain/test-mr.sh cannot be run: {why}")), "{stderr}");
     }
 }

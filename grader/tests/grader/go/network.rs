@@ -1,4 +1,4 @@
-//! Labs whose servers open connections, on machines with network namespaces and without.
+//! Tests Go labs that open sockets, on machines with and without network namespaces.
 
 use std::net::TcpListener;
 
@@ -6,13 +6,17 @@ use needs::needs;
 use rustix::io::Errno;
 use serde_json::Value;
 
-use super::class::class;
-use super::{MACHINE, TESTS_FAILED, copy, dir, fixture, grader, reported};
-use crate::gradescope::refuse_call;
+use super::class::dir_with_empty_class;
+use super::{
+    MACHINE, TESTS_FAILED, copy_folder, dir_with_go_course, fixture_path, grader,
+    run_and_read_report,
+};
+use crate::gradescope::deny_syscall;
 use crate::{TestDir, read_json};
 
-/// A test that calls itself by name, and then somebody outside at `{}`.
-const TEST: &str = r#"package raft
+/// A Go test that connects to its own listener through `localhost`. The test then checks that it
+/// cannot connect to an address outside the sandbox, which replaces `{}`.
+const CONNECT_TEST: &str = r#"package raft
 import ("net"; "testing")
 func TestCalls(t *testing.T) {
     server, err := net.Listen("tcp", "localhost:7001")
@@ -25,32 +29,34 @@ func TestCalls(t *testing.T) {
 }
 "#;
 
-/// A folder with that test.
-fn with_test() -> (TestDir, TcpListener) {
-    let dir = dir();
+/// Creates a test folder that contains the Go test `CONNECT_TEST`. Also returns the listener
+/// outside the sandbox that the Go test must fail to reach.
+fn dir_with_connect_test() -> (TestDir, TcpListener) {
+    let dir = dir_with_go_course();
     let outside = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = outside.local_addr().expect("an address").to_string();
-    dir.write("lab/raft/calls_test.go", &TEST.replace("{}", &address));
+    dir.write("lab/raft/calls_test.go", &CONNECT_TEST.replace("{}", &address));
     (dir, outside)
 }
 
-/// All of them listen at the same port.
+/// All runs listen on the same port, so each run needs its own network.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn runs_reach_themselves_and_nobody_else() {
-    let (dir, _outside) = with_test();
-    reported(&dir, "calls --count 10", 0);
-    reported(&dir, "calls --count 4 --clock real", 0);
+    let (dir, _outside) = dir_with_connect_test();
+    run_and_read_report(&dir, "calls --count 10", 0);
+    run_and_read_report(&dir, "calls --count 4 --clock real", 0);
 }
 
-/// Makes the kernel refuse namespaces to this thread and all that it starts, as Docker does.
+/// Makes the `unshare` system call fail for this thread and its children, as Docker does.
 pub(super) fn refuse_namespaces() {
-    refuse_call(if cfg!(target_arch = "x86_64") { 272 } else { 97 }, Errno::PERM);
+    deny_syscall(if cfg!(target_arch = "x86_64") { 272 } else { 97 }, Errno::PERM);
 }
 
-/// A test that keeps a socket for a while, and calls itself there.
-fn listening(network: &str, address: &str) -> String {
+/// Returns the source of a Go test that listens on `address`, sleeps briefly, and then connects to
+/// its own listener.
+fn listen_test_source(network: &str, address: &str) -> String {
     format!(
         r#"package raft
 import ("net"; "testing"; "time")
@@ -63,24 +69,29 @@ func TestListens(t *testing.T) {{
     )
 }
 
-/// Returns a port that is reserved for this test, at another address of the loopback interface.
-fn reserved() -> (TcpListener, String) {
-    let holder = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let port = holder.local_addr().expect("an address").port();
-    (holder, format!("127.0.0.2:{port}"))
+/// Reserves a port by listening on `127.0.0.1`. Returns the listener, and an address with the same
+/// port on `127.0.0.2` for the test to use.
+fn reserve_port() -> (TcpListener, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = listener.local_addr().expect("an address").port();
+    (listener, format!("127.0.0.2:{port}"))
 }
 
 fn is_network_confined(report: &Value) -> bool {
     let protections = report["sandbox"]["protections"].as_array().expect("a list");
-    protections.iter().any(|found| found["name"] == "network" && found["in_force"] == true)
+    protections
+        .iter()
+        .any(|protection| protection["name"] == "network" && protection["in_force"] == true)
 }
 
-const IN_PART: &str = "confined only in part: no network (runs use the machine's, one at a time";
+const PARTLY_CONFINED_NOTE: &str =
+    "confined only in part: no network (runs use the machine's, one at a time";
 
-/// The output of a command that must end with `code`, without its line breaks.
-fn said(dir: &TestDir, words: &str, code: i32) -> String {
-    let done = grader(dir, words).assert().code(code);
-    let output = [&done.get_output().stdout[..], &done.get_output().stderr].concat();
+/// Runs `grader` with `args`, and asserts that the exit code is `code`. Returns stdout and stderr
+/// with whitespace collapsed to single spaces.
+fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
+    let finished = grader(dir, args).assert().code(code);
+    let output = [&finished.get_output().stdout[..], &finished.get_output().stderr].concat();
     String::from_utf8_lossy(&output).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -88,27 +99,27 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 #[test]
 #[ignore = "slow"]
 fn without_namespaces_unix_sockets_need_no_network() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     refuse_namespaces();
-    dir.write("lab/raft/listens_test.go", &listening("unix", "/tmp/grader-test-socket"));
-    assert!(is_network_confined(&reported(&dir, "listens --count 4", 0)));
+    dir.write("lab/raft/listens_test.go", &listen_test_source("unix", "/tmp/grader-test-socket"));
+    assert!(is_network_confined(&run_and_read_report(&dir, "listens --count 4", 0)));
 }
 
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn without_namespaces_runs_take_turns_at_the_machines_ports() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     refuse_namespaces();
-    let (_holder, address) = reserved();
-    dir.write("lab/raft/listens_test.go", &listening("tcp", &address));
+    let (_holder, address) = reserve_port();
+    dir.write("lab/raft/listens_test.go", &listen_test_source("tcp", &address));
     let run = "run listens --count 8 --jobs 4 --clock real";
     std::thread::scope(|scope| {
-        scope.spawn(|| assert!(!is_network_confined(&reported(&dir, &run[4..], 0))));
-        let said = said(&dir, run, 0);
-        assert!(said.contains(IN_PART), "{said}");
+        scope.spawn(|| assert!(!is_network_confined(&run_and_read_report(&dir, &run[4..], 0))));
+        let output = run_for_output(&dir, run, 0);
+        assert!(output.contains(PARTLY_CONFINED_NOTE), "{output}");
     });
-    let required = said(&dir, "run listens --sandbox require", MACHINE);
+    let required = run_for_output(&dir, "run listens --sandbox require", MACHINE);
     assert!(required.contains("use another machine, or --sandbox auto"), "{required}");
 }
 
@@ -116,24 +127,24 @@ fn without_namespaces_runs_take_turns_at_the_machines_ports() {
 #[test]
 #[ignore = "slow"]
 fn without_namespaces_only_the_course_opens_the_machines_network() {
-    let dir = class();
+    let dir = dir_with_empty_class();
     refuse_namespaces();
-    let (_holder, address) = reserved();
-    let listens = listening("tcp", &address);
+    let (_holder, address) = reserve_port();
+    let listens = listen_test_source("tcp", &address);
     dir.write("grader.toml", "test = 'Listens'\n[go]\ntests = 'course'\n");
     dir.write("lab/raft/listens.go", &listens.replace("TestListens", "listens"));
     let calls = "package raft\nimport \"testing\"\nfunc TestListens(t *testing.T) { listens(t) }\n";
     dir.write("course/raft/listens_test.go", calls);
-    let refused = said(&dir, "run", TESTS_FAILED);
+    let refused = run_for_output(&dir, "run", TESTS_FAILED);
     assert!(refused.contains("socket: operation not permitted"), "{refused}");
     assert!(refused.contains("the course's files do not"), "{refused}");
 
     dir.write("course/raft/listens_test.go", &listens);
     for student in ["class/ann", "class/bob"] {
-        copy(&fixture("go"), &dir.path(student));
+        copy_folder(&fixture_path("go"), &dir.path(student));
     }
-    let graded = said(&dir, "class class --count 4 --clock real --out out", 0);
-    assert!(graded.contains(&format!("2 submissions {IN_PART}")), "{graded}");
+    let graded = run_for_output(&dir, "class class --count 4 --clock real --out out", 0);
+    assert!(graded.contains(&format!("2 submissions {PARTLY_CONFINED_NOTE}")), "{graded}");
     let summary = read_json(&dir.path("out/summary.json"));
     for row in summary["submissions"].as_array().expect("a list") {
         assert_eq!((&row["runs"], &row["failed_runs"]), (&4.into(), &0.into()), "{row}");

@@ -1,4 +1,5 @@
-//! A run with a seed is the same wherever its files lie, and by whichever route it is made.
+//! Tests that a seeded Go run does not depend on the location of its files, or on the `grader`
+//! command that starts it.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -6,13 +7,13 @@ use std::os::unix::fs::symlink;
 use needs::needs;
 use serde_json::Value;
 
-use super::written::write;
-use super::{TESTS_FAILED, failure, grader, target};
+use super::written::write_files;
+use super::{TESTS_FAILED, first_failure, grader, target_dir};
 use crate::{TestDir, read_json};
 
-/// A test that prints all that could tell it where it is, in two processes. It fails in the end,
-/// since reports have the hashes of failures.
-const LOOKS_AROUND: &str = r#"package probe
+/// A Go test that prints everything that could reveal its location, in both a parent and a child
+/// process. The test fails on purpose, because reports contain trace hashes only for failures.
+const LOCATION_PROBE_TEST: &str = r#"package probe
 import ("fmt"; "net"; "os"; "os/exec"; "path/filepath"; "runtime"; "runtime/debug"; "testing")
 func must[T any](value T, err error) T {
     if err != nil { panic(err) }
@@ -40,29 +41,36 @@ func TestAround(t *testing.T) {
 }
 "#;
 
-const TESTS: [(&str, &str); 2] = [("probe_test.go", LOOKS_AROUND), ("data.txt", "")];
-const OWN: (&str, &str) = ("probe.go", "package probe\n\nvar Mine int\n");
-const MODULE: (&str, &str) = ("go.mod", "module a.org/course\n\ngo 1.22\n");
-const CLUTTER: [(&str, &str); 3] =
+const TEST_FILES: [(&str, &str); 2] = [("probe_test.go", LOCATION_PROBE_TEST), ("data.txt", "")];
+const STUDENT_FILE: (&str, &str) = ("probe.go", "package probe\n\nvar Mine int\n");
+const GO_MOD: (&str, &str) = ("go.mod", "module a.org/course\n\ngo 1.22\n");
+const UNRELATED_FILES: [(&str, &str); 3] =
     [("README.md", ""), ("probe.go~", ""), ("other/other.go", "package other\n")];
 
-const ODD_NAME: &str =
+const LONG_FOLDER_NAME: &str =
     "Größe 2 – the lab that Annabelle handed in, with a name that goes on and on";
 
-/// The trace hash in a report of that test.
-fn hash_in(report: &Value) -> Value {
-    let failure = failure(report);
+/// Checks that `report` contains the expected failure of `LOCATION_PROBE_TEST`, and returns the
+/// trace hash of that failure.
+fn trace_hash_in(report: &Value) -> Value {
+    let failure = first_failure(report);
     assert_eq!(failure["message"], "[a b c d e socket]", "{failure:#}");
     assert_eq!(failure["trace_hash"].as_str().map(str::len), Some(16), "{failure:#}");
     failure["trace_hash"].clone()
 }
 
-/// The trace hash of `grader run WORDS` on `folder`, with these variables.
-fn hash(dir: &TestDir, folder: &str, words: &str, variables: &[(&str, &str)]) -> Value {
-    let command = grader(dir, &format!("run --seed 1 --count 1 --json report.json {words}"));
+/// Runs `grader run` with `args` on the submission in `folder`, and returns the trace hash. Each
+/// entry of `variables` sets an environment variable to a path inside `dir`.
+fn run_for_trace_hash(
+    dir: &TestDir,
+    folder: &str,
+    args: &str,
+    variables: &[(&str, &str)],
+) -> Value {
+    let command = grader(dir, &format!("run --seed 1 --count 1 --json report.json {args}"));
     let variables = variables.iter().map(|(name, folder)| (name, dir.path(folder)));
     command.envs(variables).arg("-S").arg(dir.path(folder)).assert().code(TESTS_FAILED);
-    hash_in(&read_json(&dir.path("report.json")))
+    trace_hash_in(&read_json(&dir.path("report.json")))
 }
 
 #[needs(seeded_go)]
@@ -70,24 +78,25 @@ fn hash(dir: &TestDir, folder: &str, words: &str, variables: &[(&str, &str)]) ->
 #[ignore = "slow"]
 fn a_run_is_the_same_in_every_folder_and_by_every_route() {
     let dir = TestDir::new();
-    write(&dir, "a", &[&TESTS[..], &[OWN, MODULE]].concat());
-    let expected = hash(&dir, "a", "", &[]);
+    write_files(&dir, "a", &[&TEST_FILES[..], &[STUDENT_FILE, GO_MOD]].concat());
+    let expected = run_for_trace_hash(&dir, "a", "", &[]);
 
-    // Without the sandbox, /tmp is not mounted, and root keeps its id. This TMPDIR alone is too
-    // long for the path of a socket.
-    let (far, temp) = (format!("deep/{ODD_NAME}"), format!("{ODD_NAME}/temporary files"));
-    write(&dir, &far, &[&TESTS[..], &[OWN, MODULE], &CLUTTER].concat());
+    // Without the sandbox, `/tmp` is not mounted and root keeps its user ID. The `TMPDIR` used here
+    // is longer than the maximum path of a Unix socket.
+    let (far, temp) =
+        (format!("deep/{LONG_FOLDER_NAME}"), format!("{LONG_FOLDER_NAME}/temporary files"));
+    write_files(&dir, &far, &[&TEST_FILES[..], &[STUDENT_FILE, GO_MOD], &UNRELATED_FILES].concat());
     fs::create_dir_all(dir.path(&temp)).expect("made");
-    symlink(target(), dir.path("cache")).expect("linked");
-    let variables = [("TMPDIR", &*temp), ("HOME", ODD_NAME), ("CARGO_TARGET_DIR", "cache")];
-    assert_eq!(hash(&dir, &far, "--sandbox off --jobs 1", &variables), expected);
+    symlink(target_dir(), dir.path("cache")).expect("linked");
+    let variables = [("TMPDIR", &*temp), ("HOME", LONG_FOLDER_NAME), ("CARGO_TARGET_DIR", "cache")];
+    assert_eq!(run_for_trace_hash(&dir, &far, "--sandbox off --jobs 1", &variables), expected);
 
-    // The course has a module for each assignment.
-    write(&dir, "course/hw1", &[&TESTS[..], &[MODULE]].concat());
-    write(&dir, "class/ann/hw1", &[OWN, MODULE]);
+    // Run the same test through `grader class`, for a course that has one Go module per assignment.
+    write_files(&dir, "course/hw1", &[&TEST_FILES[..], &[GO_MOD]].concat());
+    write_files(&dir, "class/ann/hw1", &[STUDENT_FILE, GO_MOD]);
     dir.write("grader.toml", "[go]\ntests = 'course'\ndisputes = 'simulated'\n");
     grader(&dir, "class class --seed 1 --count 1 --out out").assert().success();
-    assert_eq!(hash_in(&read_json(&dir.path("out/reports/ann/report.json"))), expected);
+    assert_eq!(trace_hash_in(&read_json(&dir.path("out/reports/ann/report.json"))), expected);
 }
 
 #[needs(seeded_go)]
@@ -95,9 +104,9 @@ fn a_run_is_the_same_in_every_folder_and_by_every_route() {
 #[ignore = "slow"]
 fn a_package_without_a_module_may_lie_in_any_folder() {
     let dir = TestDir::new();
-    let hashes = ["a", ODD_NAME].map(|folder| {
-        write(&dir, folder, &[&TESTS[..], &[OWN]].concat());
-        hash(&dir, folder, "", &[])
+    let hashes = ["a", LONG_FOLDER_NAME].map(|folder| {
+        write_files(&dir, folder, &[&TEST_FILES[..], &[STUDENT_FILE]].concat());
+        run_for_trace_hash(&dir, folder, "", &[])
     });
     assert_eq!(hashes[0], hashes[1]);
 }
@@ -109,6 +118,6 @@ fn a_test_still_finds_the_labs_folder_by_its_name() {
     let dir = TestDir::new();
     let test = "package a\nimport (\"os\"; \"testing\")\nfunc TestData(t *testing.T) {\n\
                 if _, err := os.Stat(\"../hw1/data.txt\"); err != nil { t.Fatal(err) }\n}\n";
-    write(&dir, "hw1", &[MODULE, ("a_test.go", test), ("data.txt", "")]);
+    write_files(&dir, "hw1", &[GO_MOD, ("a_test.go", test), ("data.txt", "")]);
     grader(&dir, "run -S hw1 --count 1").assert().success();
 }

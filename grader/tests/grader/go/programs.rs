@@ -1,11 +1,12 @@
-//! Tests find the lab's programs where a Makefile would have put them.
+//! Tests that Go tests find the lab's executables at the paths where a Makefile would have put
+//! them.
 
 use needs::needs;
 
-use super::written::write;
-use super::{TESTS_FAILED, USAGE, dir, failure, grader, reported};
+use super::written::write_files;
+use super::{TESTS_FAILED, USAGE, dir_with_go_course, first_failure, grader, run_and_read_report};
 
-const TESTS: &str = r#"package test
+const TESTS_SOURCE: &str = r#"package test
 import ("fmt"; "os"; "os/exec"; "path/filepath"; "testing")
 func starts(t *testing.T, command *exec.Cmd) {
 	if out, err := command.CombinedOutput(); string(out) != "ready\n" { t.Fatal(err) }
@@ -25,22 +26,23 @@ func TestDataOfThatName(t *testing.T) {
 #[test]
 #[ignore = "slow"]
 fn a_program_is_where_the_tests_look_for_it() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let files = [
         ("go.mod", "module store\n\ngo 1.24\n"),
         ("cmd/EchoExec/main.go", "package main\nfunc main() { println(\"ready\") }\n"),
-        ("test/start_test.go", TESTS),
+        ("test/start_test.go", TESTS_SOURCE),
         ("test/testdata/EchoExec", "data"),
         ("test/_bin/EchoExec", "\x7fELF from an earlier `make test`"),
     ];
-    write(&dir, "store", &files);
-    let report = reported(&dir, "-S store", TESTS_FAILED);
+    write_files(&dir, "store", &files);
+    let report = run_and_read_report(&dir, "-S store", TESTS_FAILED);
     assert_eq!(report["totals"]["pass"], 6, "{report:#}");
-    let why = failure(&report)["details"][0].to_string();
+    let why = first_failure(&report)["details"][0].to_string();
     assert!(why.contains("runs no Makefile") && why.contains(" _bin/EchoExec"), "{why}");
 
-    // With the course's tests, this layout is refused, and nobody gets 0 for it.
-    write(&dir, "course", &[files[0], files[2]]);
+    // With `--tests`, `grader` rejects this folder layout as a usage error instead of giving the
+    // student 0 points.
+    write_files(&dir, "course", &[files[0], files[2]]);
     grader(&dir, "run -S store --tests course --gradescope results.json").assert().code(USAGE);
     assert!(!dir.path("results.json").exists());
 }

@@ -1,22 +1,26 @@
-//! Go's race detector, which needs a C compiler.
+//! Tests `--race`, which enables Go's race detector. The race detector needs a C compiler.
 
 use needs::needs;
 
-use super::{MACHINE, TESTS_FAILED, change, dir, dir_after, failure, grader, reported};
+use super::{
+    MACHINE, TESTS_FAILED, dir_with_go_course, dir_with_warm_cache, edit_raft_file, first_failure,
+    grader, run_and_read_report,
+};
 
-const WITH_DETECTOR: &str = "run initial-election --race --no-history";
+const RACE_WARM_UP_ARGS: &str = "run initial-election --race --no-history";
 
-/// Both places are named, on either clock, and a replay looks for races, too.
+/// The failure message reports both conflicting accesses, on the simulated and on the real clock.
+/// The replay command also enables the race detector.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn a_data_race_is_told_by_both_of_its_places() {
-    let dir = dir_after(WITH_DETECTOR);
+    let dir = dir_with_warm_cache(RACE_WARM_UP_ARGS);
     let locked = "isLeader bool) {\n\trf.mu.Lock()\n\tdefer rf.mu.Unlock()\n\treturn";
-    change(&dir, "raft.go", &[[locked, "isLeader bool) {\n\treturn"]]);
+    edit_raft_file(&dir, "raft.go", &[[locked, "isLeader bool) {\n\treturn"]]);
     for clock in ["sim", "real"] {
         let words = format!("initial-election --race --clock {clock}");
-        let failure = failure(&reported(&dir, &words, TESTS_FAILED));
+        let failure = first_failure(&run_and_read_report(&dir, &words, TESTS_FAILED));
         assert_eq!(failure["kind"], "data-race", "{failure:#}");
         let message = failure["message"].as_str().expect("a text");
         assert!(
@@ -33,9 +37,9 @@ fn a_data_race_is_told_by_both_of_its_places() {
 #[test]
 #[ignore = "slow"]
 fn a_correct_raft_has_no_data_race() {
-    let dir = dir_after(WITH_DETECTOR);
+    let dir = dir_with_warm_cache(RACE_WARM_UP_ARGS);
     dir.write("grader.toml", "[go]\nrace = true\n");
-    let report = reported(&dir, "4b", 0);
+    let report = run_and_read_report(&dir, "4b", 0);
     let note = report["notes"][0].as_str().expect("a note");
     assert!(note.starts_with("built with the race detector"), "{note}");
 }
@@ -44,8 +48,8 @@ fn a_correct_raft_has_no_data_race() {
 #[test]
 #[ignore = "slow"]
 fn without_a_c_compiler_it_says_how_to_get_one() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let failed = grader(&dir, "run --race").env("CC", "/nowhere/gcc").assert().code(MACHINE);
-    let said = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
-    assert!(said.contains("apt-get install gcc"), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.get_output().stderr).into_owned();
+    assert!(stderr.contains("apt-get install gcc"), "{stderr}");
 }

@@ -1,12 +1,12 @@
-//! Failures that only the simulated clock shows.
+//! Tests how `grader` handles Go tests that fail on the simulated clock but pass on the real clock.
 
 use needs::needs;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, grader, reported};
-use crate::{TestDir, fixture, read, read_json};
+use super::{TESTS_FAILED, grader, run_and_read_report};
+use crate::{TestDir, fixture_path, read, read_json};
 
-const TESTS: &str = r#"package lab
+const TESTS_SOURCE: &str = r#"package lab
 
 import "testing"
 
@@ -22,14 +22,15 @@ func TestThree(t *testing.T) { if !IsRight() { t.Fatal("wrong") } }
 func TestFour(t *testing.T)  { if !IsRight() { t.Fatal("wrong") } }
 "#;
 
-/// A course and a class. The simulated date is fixed, so `IsToday` holds on the real clock only.
-fn dir() -> TestDir {
-    let dir = super::dir();
+/// Creates a test folder with a course and the students Ann and Bob. Ann's `IsToday` returns true
+/// only on the real clock, because the simulated date is fixed. Bob's code fails on both clocks.
+fn dir_with_class() -> TestDir {
+    let dir = super::dir_with_go_course();
     for folder in ["course", "class/ann", "class/bob"] {
         std::fs::create_dir_all(dir.path(folder).join("lab")).expect("made");
     }
     dir.write("course/go.mod", "module course\n\ngo 1.22\n");
-    dir.write("course/lab/lab_test.go", TESTS);
+    dir.write("course/lab/lab_test.go", TESTS_SOURCE);
     dir.write("grader.toml", "count = 2\nseed = 1\n[go]\ntests = 'course'\n");
     let today = "time.Now().Unix() != time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).Unix()";
     for (student, today, right) in [("ann", today, true), ("bob", "time.Now().IsZero()", false)] {
@@ -42,24 +43,32 @@ fn dir() -> TestDir {
     dir
 }
 
-/// For each test: nothing, or the runs that passed on the real clock and the failure there.
-fn opinions(report: &Value) -> Vec<String> {
+/// Returns one string per test with its second opinion: the number of real-clock runs that passed,
+/// and the real-clock failure. The string is empty if the test has no second opinion.
+fn second_opinions(report: &Value) -> Vec<String> {
     let tests = report["suites"][0]["tests"].as_array().expect("tests").iter();
-    let told = |it: &Value| format!("{} {}", it["passed"], it["failure"]);
-    tests.map(|test| test.get("second_opinion").map(told).unwrap_or_default()).collect()
+    let describe = |opinion: &Value| format!("{} {}", opinion["passed"], opinion["failure"]);
+    tests.map(|test| test.get("second_opinion").map(describe).unwrap_or_default()).collect()
 }
 
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
-    let dir = dir();
-    assert_eq!(opinions(&reported(&dir, "-S class/ann/lab", TESTS_FAILED)), [""; 4]);
-    let report = reported(&dir, "-S class/ann/lab --confirm", 122);
-    assert_eq!(opinions(&report), ["3 null", "3 null", "", ""]);
+    let dir = dir_with_class();
+    assert_eq!(
+        second_opinions(&run_and_read_report(&dir, "-S class/ann/lab", TESTS_FAILED)),
+        [""; 4]
+    );
+    let report = run_and_read_report(&dir, "-S class/ann/lab --confirm", 122);
+    assert_eq!(second_opinions(&report), ["3 null", "3 null", "", ""]);
 
-    // One real failure confirms all tests that fail in the same way.
-    let real = opinions(&reported(&dir, "-S class/bob/lab --confirm one,two", TESTS_FAILED));
+    // A single failure on the real clock confirms all tests that fail in the same way.
+    let real = second_opinions(&run_and_read_report(
+        &dir,
+        "-S class/bob/lab --confirm one,two",
+        TESTS_FAILED,
+    ));
     assert_eq!(real.concat(), "0 \"it is not so\"");
 }
 
@@ -67,9 +76,9 @@ fn a_failure_that_the_real_clock_does_not_show_costs_no_points() {
 #[test]
 #[ignore = "slow"]
 fn on_a_platform_a_dispute_gets_many_runs_and_a_row_for_the_staff() {
-    let dir = dir();
+    let dir = dir_with_class();
     let words = "-S class/ann/lab --gradescope results.json --session-time 30s one";
-    let report = reported(&dir, words, 122);
+    let report = run_and_read_report(&dir, words, 122);
     assert!(report["suites"][0]["tests"][0]["second_opinion"]["passed"].as_u64() > Some(3));
     let results = read_json(&dir.path("results.json"));
     assert_eq!(
@@ -81,8 +90,9 @@ fn on_a_platform_a_dispute_gets_many_runs_and_a_row_for_the_staff() {
     assert_eq!(results["tests"][1]["name"], "disputed: for the staff to review");
 }
 
-/// A file by which each failed run of its package falls back to the real clock.
-fn reads_file_time(package: &str) -> String {
+/// Returns Go source for `package` that reads a file's modification time. This makes `grader`
+/// repeat each failed run of the package on the real clock.
+fn file_time_source(package: &str) -> String {
     format!(
         "package {package}\n\nimport \"os\"\n\n\
          func init() {{ about, _ := os.Stat(\".\"); _ = about.ModTime() }}\n"
@@ -93,28 +103,29 @@ fn reads_file_time(package: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_disputed_row_waits_for_the_instructor() {
-    waits_for_the_instructor(&dir(), "simulated runs count");
+    assert_dispute_needs_answer(&dir_with_class(), "simulated runs count");
 }
 
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn a_fallback_is_disputed_like_a_second_opinion() {
-    let dir = dir();
-    dir.write("class/ann/lab/time.go", &reads_file_time("lab"));
-    waits_for_the_instructor(&dir, "first attempts count");
+    let dir = dir_with_class();
+    dir.write("class/ann/lab/time.go", &file_time_source("lab"));
+    assert_dispute_needs_answer(&dir, "first attempts count");
 }
 
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn a_course_can_let_the_simulation_stand() {
-    let dir = dir();
+    let dir = dir_with_class();
     dir.write("grader.toml", "count = 2\n[go]\ntests = 'course'\ndisputes = 'simulated'\n");
-    for file in ["package lab\n".to_owned(), reads_file_time("lab")] {
+    for file in ["package lab\n".to_owned(), file_time_source("lab")] {
         dir.write("class/ann/lab/time.go", &file);
-        let report = reported(&dir, "-S class/ann/lab --gradescope results.json", TESTS_FAILED);
-        assert_eq!(opinions(&report), [""; 4]);
+        let report =
+            run_and_read_report(&dir, "-S class/ann/lab --gradescope results.json", TESTS_FAILED);
+        assert_eq!(second_opinions(&report), [""; 4]);
         assert_eq!(report["totals"]["fail"], 2);
         assert_eq!(read_json(&dir.path("results.json"))["score"], 2.0);
     }
@@ -124,8 +135,8 @@ fn a_course_can_let_the_simulation_stand() {
 #[test]
 #[ignore = "slow"]
 fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
-    let dir = dir();
-    dir.write("class/ann/lab/time.go", &reads_file_time("lab"));
+    let dir = dir_with_class();
+    dir.write("class/ann/lab/time.go", &file_time_source("lab"));
     grader(&dir, "run -S class/ann/lab --shard 1/1 --part part.jsonl").assert().success();
     let merged = || {
         drop(grader(&dir, "merge part.jsonl --gradescope results.json").output());
@@ -141,9 +152,9 @@ fn merged_shards_mark_a_fallback_or_let_the_simulation_stand() {
 #[test]
 #[ignore = "slow"]
 fn a_pass_without_pacing_is_disputed() {
-    let dir = super::dir();
-    super::copy(&fixture("go-clock"), &dir.path("clock"));
-    let report = reported(&dir, "-S clock/passes --count 1 --confirm must-be-fast", 122);
+    let dir = super::dir_with_go_course();
+    super::copy_folder(&fixture_path("go-clock"), &dir.path("clock"));
+    let report = run_and_read_report(&dir, "-S clock/passes --count 1 --confirm must-be-fast", 122);
     assert_eq!(report["suites"][0]["tests"][0]["replaced_runs"], 1);
 }
 
@@ -151,19 +162,20 @@ fn a_pass_without_pacing_is_disputed() {
 #[test]
 #[ignore = "slow"]
 fn no_real_run_excuses_a_violation() {
-    let dir = super::dir();
+    let dir = super::dir_with_go_course();
     super::bugs::plant_all(&dir);
-    // The test violates a property and passes. Then the run fails, on the simulated clock only.
+    // The Go test passes but violates a safety property. `TestMain` then makes the run fail, but
+    // only on the simulated clock, where the process ID is 5000000.
     let main = "package raft\n\nimport (\"os\"; \"testing\")\n\n\
                 func TestMain(m *testing.M) { m.Run()\n\
                 if os.Getpid() == 5000000 { os.Exit(3) } }\n";
     dir.write("lab/raft/main_test.go", main);
-    for file in ["package raft\n".to_owned(), reads_file_time("raft")] {
+    for file in ["package raft\n".to_owned(), file_time_source("raft")] {
         dir.write("lab/raft/time.go", &file);
         let words = "--test go/forgets_its_term --count 1 --seed 1 --confirm";
-        let report = reported(&dir, words, TESTS_FAILED);
-        assert_eq!(super::failure(&report)["kind"], "safety");
-        assert_eq!(opinions(&report), [""]);
+        let report = run_and_read_report(&dir, words, TESTS_FAILED);
+        assert_eq!(super::first_failure(&report)["kind"], "safety");
+        assert_eq!(second_opinions(&report), [""]);
     }
 }
 
@@ -171,7 +183,7 @@ fn no_real_run_excuses_a_violation() {
 #[test]
 #[ignore = "slow"]
 fn real_runs_end_with_their_budget_and_leave_the_row_under_review() {
-    let dir = dir();
+    let dir = dir_with_class();
     let text = "package lab\n\nimport (\"os\"; \"time\")\n\n\
                 func init() { if os.Getpid() != 5000000 { time.Sleep(time.Minute) } }\n";
     dir.write("class/ann/lab/sleep.go", text);
@@ -183,17 +195,18 @@ fn real_runs_end_with_their_budget_and_leave_the_row_under_review() {
     );
 }
 
-/// Answers the question about Ann both ways. Her report has `overruled` if she loses the points.
-fn waits_for_the_instructor(dir: &TestDir, overruled: &str) {
-    let done = grader(dir, "class class").assert().code(124);
+/// Checks that Ann's grade is under review, and then tries both answers to the question about her.
+/// If the answer makes her lose the points, her report must contain `overruled_note`.
+fn assert_dispute_needs_answer(dir: &TestDir, overruled_note: &str) {
+    let finished = grader(dir, "class class").assert().code(124);
     let summary = || read(&dir.path("class-grades/summary.csv"));
     assert!(summary().contains("\nann,,review,4,4,") && summary().contains("\nbob,,graded,0,4,"));
-    let said = String::from_utf8_lossy(&done.get_output().stdout).into_owned();
-    let answer = said.split('\'').find(|word| word.ends_with("=simulated")).expect(&said);
+    let stdout = String::from_utf8_lossy(&finished.get_output().stdout).into_owned();
+    let answer = stdout.split('\'').find(|word| word.ends_with("=simulated")).expect(&stdout);
     grader(dir, &format!("class class --answer {answer}")).assert().success();
     assert!(summary().contains("\nann,,graded,2,4,"), "{}", summary());
     let student = read(&dir.path("class-grades/reports/ann/student.txt"));
-    assert!(student.starts_with("ann: 2 of 4 points") && student.contains(overruled));
+    assert!(student.starts_with("ann: 2 of 4 points") && student.contains(overruled_note));
     let accept = answer.replace("simulated", "accept");
     grader(dir, &format!("class class --answer {accept}")).assert().success();
     assert!(summary().contains("\nann,,graded,4,4,"), "{}", summary());

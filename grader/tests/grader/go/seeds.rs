@@ -1,12 +1,16 @@
-//! The clock with seeds, which fits one version of Go: what it can judge, and that a run can
-//! be made again.
+//! Tests Go's seeded simulated clock, which is specific to the Go version. The tests check which
+//! programs the clock can judge, and that runs are reproducible.
 
 use needs::needs;
 
-use super::{TESTS_FAILED, UNDETERMINED, change, dir, failure, grader, reported};
+use super::{
+    TESTS_FAILED, UNDETERMINED, dir_with_go_course, edit_raft_file, first_failure, grader,
+    run_and_read_report,
+};
 use crate::TestDir;
 
-/// Gives the package another test, with this body and these imports.
+/// Adds the Go test `Test<name>` with the given `body` to the Raft package. `imports` is a
+/// space-separated list of packages.
 fn add_test(dir: &TestDir, name: &str, imports: &str, body: &str) {
     let imports = format!("testing {imports}");
     let imports: Vec<String> = imports.split_whitespace().map(|name| format!("{name:?}")).collect();
@@ -16,7 +20,7 @@ fn add_test(dir: &TestDir, name: &str, imports: &str, body: &str) {
     dir.write(&format!("lab/raft/{name}_test.go"), &text);
 }
 
-const BEHIND_A_SLEEPER: &str = "
+const WAITS_FOR_TIMED_UNLOCK: &str = "
     var mu sync.Mutex
     mu.Lock()
     time.AfterFunc(time.Minute, mu.Unlock)
@@ -26,8 +30,8 @@ const BEHIND_A_SLEEPER: &str = "
 #[test]
 #[ignore = "slow"]
 fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
-    let dir = dir();
-    add_test(&dir, "Lock", "sync time", BEHIND_A_SLEEPER);
+    let dir = dir_with_go_course();
+    add_test(&dir, "Lock", "sync time", WAITS_FOR_TIMED_UNLOCK);
     dir.write("lab/raft/global.go", "package raft\n\nvar global = make(chan int)\n");
     let global = "go func() { time.Sleep(time.Minute); global <- 1 }(); <-global";
     add_test(&dir, "Global", "time", global);
@@ -35,35 +39,36 @@ fn whoever_waits_or_looks_again_and_again_sees_time_pass() {
     add_test(&dir, "Look", "time", look);
     let yielding = look.replace("{}", "{ runtime.Gosched() }");
     add_test(&dir, "Yield", "runtime time", &yielding);
-    // One after the other, they would be late.
+    // The two subtests would exceed the time limit if they did not run in parallel.
     let parts = "for _, part := range []string{`a`, `b`} {
         t.Run(part, func(t *testing.T) { t.Parallel(); time.Sleep(70 * time.Second) })
     }";
     add_test(&dir, "Parts", "time", parts);
-    let report = reported(&dir, "go", 0);
+    let report = run_and_read_report(&dir, "go", 0);
     assert_eq!(report["totals"]["pass"], 5, "{report:#}");
 }
 
-/// Synctest takes the sleeper for one that never wakes up. The real clock knows better.
+/// Synctest cannot advance its clock while a goroutine waits for a mutex, so the timer that unlocks
+/// the mutex never fires. The same Go test passes on the real clock.
 #[needs(go)]
 #[test]
 #[ignore = "slow"]
 fn what_synctest_cannot_judge_is_judged_on_the_real_clock() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     dir.write("grader.toml", "[go]\nclock = \"synctest\"\n");
-    add_test(&dir, "Lock", "sync time", &BEHIND_A_SLEEPER.replace("Minute", "Millisecond"));
+    add_test(&dir, "Lock", "sync time", &WAITS_FOR_TIMED_UNLOCK.replace("Minute", "Millisecond"));
     add_test(&dir, "Year", "time", "if time.Now().UTC().Year() != 2027 { t.Fatal(time.Now()) }");
-    let report = reported(&dir, "go --count 2", 0);
+    let report = run_and_read_report(&dir, "go --count 2", 0);
     let test = &report["suites"][0]["tests"][0];
     assert_eq!((&test["verdict"], &test["warnings"][0]["runs"]), (&"pass".into(), &2.into()));
     let message = "the simulated clock cannot judge this run: a goroutine waits for a lock, or for \
                    a channel that was made before the test; so it was made again on the real clock";
     assert_eq!(test["warnings"][0]["message"], message, "{test:#}");
-    // Whoever names a clock gets that one.
+    // With an explicit `--clock sim`, `grader` does not fall back to the real clock.
     let words = "replay --test go/lock --seed 1 --clock sim";
     let replayed = grader(&dir, words).assert().code(UNDETERMINED);
-    let said = String::from_utf8_lossy(&replayed.get_output().stderr).into_owned();
-    assert!(said.contains("there is a verdict with --clock real"), "{said}");
+    let stderr = String::from_utf8_lossy(&replayed.get_output().stderr).into_owned();
+    assert!(stderr.contains("there is a verdict with --clock real"), "{stderr}");
 }
 
 #[needs(seeded_go)]
@@ -86,19 +91,20 @@ fn what_never_ends_is_ended_and_told() {
         ),
     ];
     for (imports, body, kind, message) in faults {
-        let dir = dir();
+        let dir = dir_with_go_course();
         add_test(&dir, "Fault", imports, body);
-        let failure = failure(&reported(&dir, "go --time-limit 1", TESTS_FAILED));
+        let failure = first_failure(&run_and_read_report(&dir, "go --time-limit 1", TESTS_FAILED));
         assert_eq!((&failure["kind"], &failure["message"]), (&kind.into(), &message.into()));
     }
 }
 
-/// One goroutine runs at a time, and is interrupted in the middle of what it does.
+/// The simulation runs one goroutine at a time, but it can preempt a goroutine in the middle of a
+/// map write.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn two_goroutines_that_write_at_once_are_caught() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let writers = "
     all, done := map[int][]byte{}, make(chan bool)
     for writer := 0; writer < 2; writer++ {
@@ -106,17 +112,17 @@ fn two_goroutines_that_write_at_once_are_caught() {
     }
     <-done; <-done";
     add_test(&dir, "Writers", "", writers);
-    let failure = failure(&reported(&dir, "go --seed 1", TESTS_FAILED));
+    let failure = first_failure(&run_and_read_report(&dir, "go --seed 1", TESTS_FAILED));
     let message = failure["message"].as_str().expect("a message");
     assert!(message.starts_with("concurrent map writes, in "), "{failure:#}");
 }
 
-/// Without a turn between two locks, this would never fail.
+/// The deadlock occurs only if the scheduler can switch goroutines between two `Lock` calls.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn locks_that_are_taken_in_two_orders_are_caught() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let movers = "
     var a, b sync.Mutex
     done := make(chan bool)
@@ -128,7 +134,7 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
     go move(&b, &a)
     <-done; <-done";
     add_test(&dir, "Movers", "sync", movers);
-    let failure = failure(&reported(&dir, "go --seed 1", TESTS_FAILED));
+    let failure = first_failure(&run_and_read_report(&dir, "go --seed 1", TESTS_FAILED));
     assert_eq!(failure["message"], "all goroutines wait for each other", "{failure:#}");
 }
 
@@ -136,7 +142,7 @@ fn locks_that_are_taken_in_two_orders_are_caught() {
 #[test]
 #[ignore = "slow"]
 fn what_many_solutions_do_is_no_fault() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let random = "
     seen := map[int64]bool{}
     for i := 0; i < 100; i++ { seen[time.Now().UnixNano()] = true }
@@ -144,48 +150,51 @@ fn what_many_solutions_do_is_no_fault() {
     add_test(&dir, "Random", "time", random);
     let log = "if _, err := os.Create(`raft.log`); err != nil { t.Fatal(err) }";
     add_test(&dir, "Log", "os", log);
-    assert_eq!(reported(&dir, "go", 0)["totals"]["pass"], 2);
+    assert_eq!(run_and_read_report(&dir, "go", 0)["totals"]["pass"], 2);
 }
 
-/// Output of `grader replay` for the first failure in the report.
-fn replayed(dir: &TestDir) -> String {
+/// Runs `grader replay` for the first failure in `report.json`, and returns the last line of
+/// stdout.
+fn replay_last_line(dir: &TestDir) -> String {
     let assert = grader(dir, "replay report.json").assert().success();
-    let said = String::from_utf8_lossy(&assert.get_output().stdout).into_owned();
-    said.lines().last().unwrap_or_default().to_owned()
+    let stdout = String::from_utf8_lossy(&assert.get_output().stdout).into_owned();
+    stdout.lines().last().unwrap_or_default().to_owned()
 }
 
-/// Random numbers, maps, `select`, goroutines and the garbage collector all follow from the seed.
+/// The seed determines random numbers, map order, `select`, goroutine scheduling and garbage
+/// collection.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn a_failure_can_be_replayed() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let collector = "func init() { debug.SetGCPercent(20) }\n\n// elect";
     let changes = [
         ["package raft", "package raft; import (\"math/rand\"; \"runtime/debug\")"],
         ["// elect", collector],
         ["rf.role = leader", "if rand.Intn(20) == 0 { panic(`no`) }; rf.role = leader"],
     ];
-    change(&dir, "election.go", &changes);
-    reported(&dir, "re-election --count 60 --seed 1", super::FLAKY);
+    edit_raft_file(&dir, "election.go", &changes);
+    run_and_read_report(&dir, "re-election --count 60 --seed 1", super::FLAKY);
     let same = "reproduced: it failed in the same way, with the same trace hash";
-    assert_eq!(replayed(&dir), same);
+    assert_eq!(replay_last_line(&dir), same);
 }
 
-/// The report stands for one of a version whose clock began on another day.
+/// The test edits the date in the report, to imitate a report from a `grader` version whose
+/// simulated clock started on another day.
 #[needs(seeded_go)]
 #[test]
 #[ignore = "slow"]
 fn a_replay_has_the_date_of_its_run() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     add_test(&dir, "Date", "time", "t.Fatal(time.Now().UTC().Format(time.DateTime))");
-    let report = reported(&dir, "go", TESTS_FAILED);
-    assert_eq!(failure(&report)["message"], "2027-01-01 00:00:00");
+    let report = run_and_read_report(&dir, "go", TESTS_FAILED);
+    assert_eq!(first_failure(&report)["message"], "2027-01-01 00:00:00");
     let other = report.to_string().replace("--date 2027-01-01", "--date 2031-05-06");
     dir.write("report.json", &other);
     let output = grader(&dir, "replay report.json").output().expect("it starts");
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(said.contains("2031-05-06 00:00:00"), "{said}");
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    assert!(stdout.contains("2031-05-06 00:00:00"), "{stdout}");
     grader(&dir, "replay report.json --date 1970-01-01").assert().code(super::USAGE);
 }
 
@@ -193,15 +202,18 @@ fn a_replay_has_the_date_of_its_run() {
 #[test]
 #[ignore = "slow"]
 fn a_run_that_takes_another_course_is_not_called_the_same() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let body = "
     var now syscall.Timeval
     syscall.Gettimeofday(&now)
     time.Sleep(time.Duration(now.Usec) * time.Microsecond)
     t.Fatal(`no`)";
     add_test(&dir, "Fault", "syscall time", body);
-    reported(&dir, "go", TESTS_FAILED);
-    let said = replayed(&dir);
+    run_and_read_report(&dir, "go", TESTS_FAILED);
+    let last_line = replay_last_line(&dir);
     let end = "Go, the toolkit or the submission has changed, or the run depends on the machine";
-    assert!(said.contains("but the report's trace hash is") && said.ends_with(end), "{said}");
+    assert!(
+        last_line.contains("but the report's trace hash is") && last_line.ends_with(end),
+        "{last_line}"
+    );
 }

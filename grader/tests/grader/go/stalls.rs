@@ -1,4 +1,5 @@
-//! The diagnosis of a test that fails for lack of progress, and where its log and picture open.
+//! Tests the diagnosis of a Go test that fails because Raft makes no progress. Also checks that the
+//! log and the timeline point to the time when progress stopped.
 
 use std::fmt::Write;
 
@@ -7,15 +8,15 @@ use reports::Timeline;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{TESTS_FAILED, change, dir, grader, reported};
-use crate::{fixture, read};
+use super::{TESTS_FAILED, dir_with_go_course, edit_raft_file, grader, run_and_read_report};
+use crate::{fixture_path, read};
 
 #[derive(Deserialize)]
-struct Stalls {
+struct StallsFile {
     stall: Vec<Stall>,
 }
 
-/// A mistake of `fixtures/go-stalls.toml`.
+/// A bug from `fixtures/go-stalls.toml` that stops a Raft from making progress.
 #[derive(Deserialize)]
 struct Stall {
     name: String,
@@ -23,11 +24,13 @@ struct Stall {
     file: String,
     old: String,
     new: String,
+    /// Text that the diagnosis of the failure must contain.
     words: String,
 }
 
-/// Two tests that a correct Raft fails, through no fault of its own.
-const TESTS: &str = r#"package raft
+/// Two Go tests that fail even with a correct Raft. Their failures must not be diagnosed as a lack
+/// of progress.
+const ALWAYS_FAILING_TESTS: &str = r#"package raft
 import ("testing"; "time")
 var bug string
 func Test_no_majority(t *testing.T) {
@@ -52,16 +55,17 @@ func Test_another_reason(t *testing.T) {
 #[test]
 #[ignore = "slow"]
 fn each_missing_step_is_named_and_nothing_else_is() {
-    let dir = dir();
-    let Stalls { stall: stalls } = toml::from_str(&read(&fixture("go-stalls.toml"))).expect("TOML");
-    let mut tests = TESTS.to_owned();
+    let dir = dir_with_go_course();
+    let StallsFile { stall: stalls } =
+        toml::from_str(&read(&fixture_path("go-stalls.toml"))).expect("TOML");
+    let mut tests = ALWAYS_FAILING_TESTS.to_owned();
     for Stall { name, test, file, old, new, .. } in &stalls {
-        change(&dir, file, &[[old, &new.replace("FAULTY", &format!("(bug == {name:?})"))]]);
+        edit_raft_file(&dir, file, &[[old, &new.replace("FAULTY", &format!("(bug == {name:?})"))]]);
         writeln!(tests, "func Test_{name}(t *testing.T) {{ bug = {name:?}; Test{test}(t) }}")
             .expect("a text");
     }
     dir.write("lab/raft/stalls_test.go", &tests);
-    let report = reported(&dir, "--suite go --count 1 --seed 1", TESTS_FAILED);
+    let report = run_and_read_report(&dir, "--suite go --count 1 --seed 1", TESTS_FAILED);
     let failure = |name: &str| -> &Value {
         let mut tests = report["suites"][0]["tests"].as_array().expect("tests").iter();
         &tests.find(|test| test["id"] == format!("go/{name}")).expect(name)["failures"][0]
@@ -92,20 +96,22 @@ fn each_missing_step_is_named_and_nothing_else_is() {
 #[test]
 #[ignore = "slow"]
 fn a_snapshot_that_is_never_handed_over_is_named() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let skips =
         ["rf.commit, rf.installed = rf.base, true", "rf.commit, rf.applied = rf.base, rf.base"];
-    change(&dir, "snapshot.go", &[skips]);
-    // After a restart, a server may skip entries without a snapshot from its leader.
+    edit_raft_file(&dir, "snapshot.go", &[skips]);
+    // Disconnect the server instead of crashing it, because a restarted server may skip entries
+    // without a snapshot from its leader.
     let away = [
         ["crash(away)\n\t\tfor i := 0; i < 30", "disconnect(away)\n\t\tfor i := 0; i < 30"],
         ["(false)\n\t\t\t\tcfg.restart(away)", "(false)\n\t\t\t\tcfg.connect(away)"],
     ];
-    change(&dir, "test_test.go", &away);
-    let report = reported(&dir, "--test 4d/snapshot-install --count 1 --seed 1", TESTS_FAILED);
+    edit_raft_file(&dir, "test_test.go", &away);
+    let report =
+        run_and_read_report(&dir, "--test 4d/snapshot-install --count 1 --seed 1", TESTS_FAILED);
     let suites = report["suites"].as_array().expect("suites").iter();
     let properties = suites.filter_map(|suite| suite["tests"][0]["properties"].as_array());
-    let gaps = properties.flatten().find(|of| of["property"] == "no gaps").expect("watched");
+    let gaps = properties.flatten().find(|entry| entry["property"] == "no gaps").expect("watched");
     assert_eq!(gaps["standing"], "not-observed", "{gaps:#}");
     assert!(gaps.to_string().contains("on its apply channel"), "{gaps:#}");
 }

@@ -1,20 +1,21 @@
-//! Where Raft's checkers do not run, one line says so.
+//! Tests that `grader` prints a single note if the Raft checkers cannot check a Go lab.
 
 use needs::needs;
 
-use super::{dir, grader};
+use super::{dir_with_go_course, grader};
 use crate::TestDir;
 
-/// What `grader run WORDS` prints of a test that passes, on one line.
-fn told(dir: &TestDir, words: &str) -> String {
-    let ended = grader(dir, &format!("run --count 1 --seed 1 {words}")).assert().success();
-    String::from_utf8_lossy(&ended.get_output().stdout)
+/// Runs `grader run` with `args`, and asserts that it succeeds. Returns stdout with whitespace
+/// collapsed to single spaces.
+fn run_for_stdout(dir: &TestDir, args: &str) -> String {
+    let finished = grader(dir, &format!("run --count 1 --seed 1 {args}")).assert().success();
+    String::from_utf8_lossy(&finished.get_output().stdout)
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ")
 }
 
-const STRANGER: &str = "package other
+const UNSUPPORTED_RAFT: &str = "package other
 
 type Ballot struct{ Term int }
 type Node struct{}
@@ -27,7 +28,7 @@ func (n *Node) AppendEntries(a Ballot, b *Ballot) {}
 func (p *Proxy) RequestVote(a Ballot, b *Ballot)  { p.node.RequestVote(a, b) }
 ";
 
-const TESTS: &str = r#"package other
+const TESTS_SOURCE: &str = r#"package other
 
 import ("net"; "net/rpc"; "testing")
 
@@ -52,17 +53,17 @@ func TestHelper(t *testing.T) {}
 #[test]
 #[ignore = "slow"]
 fn a_raft_that_is_not_checked_gets_one_line() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     std::fs::create_dir(dir.path("lab/other")).expect("made");
-    dir.write("lab/other/node.go", STRANGER);
-    dir.write("lab/other/node_test.go", TESTS);
-    let says = |words: &str, tests: &str, why: &str| {
-        let told = told(&dir, &format!("-S lab/other {words}"));
+    dir.write("lab/other/node.go", UNSUPPORTED_RAFT);
+    dir.write("lab/other/node_test.go", TESTS_SOURCE);
+    let assert_note = |words: &str, tests: &str, why: &str| {
+        let stdout = run_for_stdout(&dir, &format!("-S lab/other {words}"));
         let line = format!("note: not checked in {tests}: election safety");
-        assert!(told.matches(&line).count() == 1 && told.contains(why), "{told}");
+        assert!(stdout.matches(&line).count() == 1 && stdout.contains(why), "{stdout}");
     };
-    says("", "1 test", "not over `net/rpc`");
-    says("--clock real", "2 tests", "runs on the real clock are not recorded");
+    assert_note("", "1 test", "not over `net/rpc`");
+    assert_note("--clock real", "2 tests", "runs on the real clock are not recorded");
     let log = grader(&dir, "replay -S lab/other --test go/ask --seed 1 --log").assert().success();
     let log = String::from_utf8_lossy(&log.get_output().stdout).into_owned();
     assert!(
@@ -70,12 +71,12 @@ fn a_raft_that_is_not_checked_gets_one_line() {
         "{log}"
     );
 
-    for (file, text) in [("node.go", STRANGER), ("node_test.go", TESTS)] {
+    for (file, text) in [("node.go", UNSUPPORTED_RAFT), ("node_test.go", TESTS_SOURCE)] {
         dir.write(&format!("lab/other/{file}"), &text.replace("RequestVote", "Ask"));
     }
-    says("", "2 tests", "and found none");
+    assert_note("", "2 tests", "and found none");
     dir.write("grader.toml", "[go]\nclock = 'synctest'");
-    says("helper", "1 test", "take that out of [go]");
+    assert_note("helper", "1 test", "take that out of [go]");
     dir.write("grader.toml", "[go]\nclock = 'synctest'\nviolations = 'ignore'");
-    assert!(!told(&dir, "-S lab/other helper").contains("not checked"));
+    assert!(!run_for_stdout(&dir, "-S lab/other helper").contains("not checked"));
 }

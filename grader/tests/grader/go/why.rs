@@ -1,13 +1,14 @@
-//! `grader replay --why` for a lab in Go.
+//! Tests `grader replay --why` with a lab that is written in Go.
 
 use needs::needs;
 use testkit::exit::FLAKY;
 
-use super::{dir, grader, reported};
-use crate::student::{assert_finds_doom, assert_says};
+use super::{dir_with_go_course, grader, run_and_read_report};
+use crate::student::{assert_contains_all, assert_finds_cause_time};
 
-/// Tosses a coin after half a second, with a source that was seeded at the start, as testers do.
-const COIN: &str = r#"package raft
+/// Go code that decides randomly, after half a second, whether the test will fail. The code seeds
+/// its random generator at the start, as course testers do.
+const COIN_TOSS_SOURCE: &str = r#"package raft
 import ("math/rand"; "time")
 func toss() {
     source, start := rand.New(rand.NewSource(rand.Int63())), time.Now()
@@ -18,7 +19,7 @@ func toss() {
 var doom float64
 "#;
 
-const TEST: &str = r#"package raft
+const COIN_TOSS_TEST: &str = r#"package raft
 import "testing"
 func TestCoin(t *testing.T) {
     toss()
@@ -30,12 +31,12 @@ func TestCoin(t *testing.T) {
 #[test]
 #[ignore = "slow"]
 fn it_finds_the_draw_that_dooms_a_run() {
-    let dir = dir();
-    dir.write("lab/raft/coin.go", COIN);
-    dir.write("lab/raft/coin_test.go", TEST);
-    reported(&dir, "--test coin --count 60 --seed 1 --failfast -j1", FLAKY);
+    let dir = dir_with_go_course();
+    dir.write("lab/raft/coin.go", COIN_TOSS_SOURCE);
+    dir.write("lab/raft/coin_test.go", COIN_TOSS_TEST);
+    run_and_read_report(&dir, "--test coin --count 60 --seed 1 --failfast -j1", FLAKY);
     let done = grader(&dir, "replay report.json --why --for 1h").assert().success();
-    let said = String::from_utf8_lossy(&done.get_output().stdout);
-    assert_finds_doom(&said);
-    assert_says(&said, &["toss: raft/coin.go:7"]);
+    let stdout = String::from_utf8_lossy(&done.get_output().stdout);
+    assert_finds_cause_time(&stdout);
+    assert_contains_all(&stdout, &["toss: raft/coin.go:7"]);
 }

@@ -1,4 +1,5 @@
-//! A test finds what `go test` shows it, and the first line of its failure says what is wrong.
+//! Tests that a Go test sees the same environment under `grader` as under `go test`. Also checks
+//! that the first line of a failure describes the problem.
 
 use std::collections::BTreeMap;
 
@@ -6,15 +7,16 @@ use needs::needs;
 use serde_json::Value;
 use testkit::exit::CLASS_UNFINISHED;
 
-use super::written::write;
-use super::{BUILD_FAILED, TESTS_FAILED, USAGE, dir, grader, reported};
-use crate::class::summary;
+use super::written::write_files;
+use super::{BUILD_FAILED, TESTS_FAILED, USAGE, dir_with_go_course, grader, run_and_read_report};
+use crate::class::normalized_summary;
 use crate::{TestDir, read, read_json};
 
-const MODULE: (&str, &str) = ("go.mod", "module lab\n\ngo 1.22\n");
+const GO_MOD: (&str, &str) = ("go.mod", "module lab\n\ngo 1.22\n");
 
-/// All of this passes under `go test`, except for what has `Wrong` in its name.
-const TESTS: &str = r#"package world
+/// Go tests, examples and fuzz targets. All of them pass under `go test`, unless their name
+/// contains `Wrong` or `wrong`.
+const TESTS_SOURCE: &str = r#"package world
 import ("fmt"; "io"; "log"; "os"; "path/filepath"; "runtime"; "strings"; "testing"; "time")
 func TestWrongExit(t *testing.T) {
     log.SetOutput(io.Discard)
@@ -55,10 +57,10 @@ func TestDeadline(t *testing.T) {
 func TestSubtest(t *testing.T) { t.Run("a", func(t *testing.T) { t.Parallel() }) }
 "#;
 
-const FILES: [(&str, &str); 5] = [
-    MODULE,
+const LAB_FILES: [(&str, &str); 5] = [
+    GO_MOD,
     ("data/nodes", "3"),
-    ("world/world_test.go", TESTS),
+    ("world/world_test.go", TESTS_SOURCE),
     ("world/testdata/fuzz/FuzzWrong/found", "go test fuzz v1\nint(13)\n"),
     (
         "world/slow_test.go",
@@ -67,17 +69,18 @@ const FILES: [(&str, &str); 5] = [
     ),
 ];
 
-/// The tests of a report by their ids.
-fn tests(report: &Value) -> BTreeMap<&str, &Value> {
+/// Returns all tests in `report`, keyed by test ID.
+fn tests_by_id(report: &Value) -> BTreeMap<&str, &Value> {
     let suites = report["suites"].as_array().expect("suites");
     let tests = suites.iter().flat_map(|suite| suite["tests"].as_array().expect("tests"));
     tests.map(|test| (test["id"].as_str().expect("an id"), test)).collect()
 }
 
-/// Standard error and output of `grader WORDS`, which must end with `code`.
-fn said(dir: &TestDir, words: &str, code: i32) -> String {
-    let done = grader(dir, words).assert().code(code);
-    let output = done.get_output();
+/// Runs `grader` with `args`, asserts that the exit code is `code`, and returns stderr followed by
+/// stdout.
+fn run_for_output(dir: &TestDir, args: &str, code: i32) -> String {
+    let finished = grader(dir, args).assert().code(code);
+    let output = finished.get_output();
     String::from_utf8_lossy(&[&*output.stderr, &*output.stdout].concat()).into_owned()
 }
 
@@ -85,8 +88,8 @@ fn said(dir: &TestDir, words: &str, code: i32) -> String {
 #[test]
 #[ignore = "slow"]
 fn every_clock_shows_the_world_of_go_test() {
-    let dir = dir();
-    write(&dir, "mine", &FILES);
+    let dir = dir_with_go_course();
+    write_files(&dir, "mine", &LAB_FILES);
     let expected = [
         "go/caller",
         "go/deadline",
@@ -103,14 +106,15 @@ fn every_clock_shows_the_world_of_go_test() {
     ];
     for (settings, clock) in [("", "sim"), ("", "real"), ("clock = 'synctest'", "sim")] {
         dir.write("grader.toml", &format!("[go]\n{settings}\n"));
-        let report = reported(&dir, &format!("-S mine/world --clock {clock}"), TESTS_FAILED);
+        let report =
+            run_and_read_report(&dir, &format!("-S mine/world --clock {clock}"), TESTS_FAILED);
         let line = |(id, test): (&str, &Value)| {
             let failure =
-                ["kind", "location", "step", "message"].map(|it| &test["failures"][0][it]);
+                ["kind", "location", "step", "message"].map(|key| &test["failures"][0][key]);
             let words = [id].into_iter().chain(failure.into_iter().filter_map(Value::as_str));
             words.collect::<Vec<_>>().join(" ")
         };
-        let found: Vec<String> = tests(&report).into_iter().map(line).collect();
+        let found: Vec<String> = tests_by_id(&report).into_iter().map(line).collect();
         assert_eq!(found, expected, "{settings} {clock}");
         assert!(report["notes"].to_string().contains("world/slow_test.go"), "{report:#}");
     }
@@ -120,34 +124,35 @@ fn every_clock_shows_the_world_of_go_test() {
 #[test]
 #[ignore = "slow"]
 fn old_timers_go_to_the_real_clock_and_their_time_is_not_simulated() {
-    let dir = dir();
+    let dir = dir_with_go_course();
     let test = "package timers\nimport (\"testing\"; \"time\")\nfunc TestStale(t *testing.T) {\n\
                 timer := time.NewTimer(0); time.Sleep(time.Millisecond)\n\
                 if !timer.Stop() { <-timer.C }\n}\n";
-    write(&dir, "mine", &[MODULE, ("timers/timers_test.go", test)]);
+    write_files(&dir, "mine", &[GO_MOD, ("timers/timers_test.go", test)]);
     dir.write("grader.toml", "[go]\nclock = 'synctest'\n");
     let run = || {
-        let said = said(&dir, "run -S mine/timers --json report.json", 0);
-        (said, read_json(&dir.path("report.json")))
+        let output = run_for_output(&dir, "run -S mine/timers --json report.json", 0);
+        (output, read_json(&dir.path("report.json")))
     };
-    // Since Go 1.27, every module has the new timers.
+    // Only Go versions before 1.27 have the old timers. Since Go 1.27, every module uses the new
+    // timers.
     if super::install::go_env("GOVERSION").as_str() < "go1.27" {
-        let (said, report) = run();
-        assert!(said.contains("pass  go/stale 1 of 1 (on the real clock)"), "{said}");
-        assert!(report.to_string().contains("go.mod before 1.23"), "{said}");
-        let test = tests(&report)["go/stale"];
+        let (output, report) = run();
+        assert!(output.contains("pass  go/stale 1 of 1 (on the real clock)"), "{output}");
+        assert!(report.to_string().contains("go.mod before 1.23"), "{output}");
+        let test = tests_by_id(&report)["go/stale"];
         assert_eq!((&test["real_clock_runs"], &test["virtual_s"]), (&1.into(), &Value::Null));
         assert_eq!(report["totals"]["virtual_s"], 0.0);
         dir.write("mine/go.mod", "module lab\n\ngo 1.23\n");
     }
-    let (said, report) = run();
-    assert!(!said.contains("real clock"), "{said}");
+    let (output, report) = run();
+    assert!(!output.contains("real clock"), "{output}");
     assert_eq!(report["totals"]["virtual_s"], 0.001);
 }
 
-/// A hand-out of two labs.
-const HANDED_OUT: [(&str, &str); 7] = [
-    MODULE,
+/// The starter files that a course hands out for the two labs `echo` and `vote`.
+const STARTER_FILES: [(&str, &str); 7] = [
+    GO_MOD,
     ("echo/echo.go", "package echo\n\nfunc Mode() int { return 0 } // Your code here.\n"),
     ("echo/util.go", "package echo\n"),
     ("echo/disk.go", "// We will use the original of this file.\npackage echo\n"),
@@ -164,16 +169,17 @@ const HANDED_OUT: [(&str, &str); 7] = [
 #[test]
 #[ignore = "slow"]
 fn a_build_error_is_one_failure_of_its_lab() {
-    let dir = dir();
-    write(&dir, "mine", &HANDED_OUT);
+    let dir = dir_with_go_course();
+    write_files(&dir, "mine", &STARTER_FILES);
     dir.write("mine/echo/util.go", "package echo\n\nvar x = unknown\n");
     let words = "run -S mine --count 3 --html page.html --markdown page.md";
-    let terminal = said(&dir, words, TESTS_FAILED);
-    // One is the line of progress.
+    let terminal = run_for_output(&dir, words, TESTS_FAILED);
+    // "does not build" appears twice, because the progress line also contains these words.
     assert_eq!(terminal.matches("does not build").count(), 2, "{terminal}");
     assert!(terminal.contains("\n3 runs in "), "{terminal}");
     let page = read(&dir.path("page.html"));
-    let page = page.split_once("<main").and_then(|(_, it)| it.split_once("</main>")).expect("main");
+    let page =
+        page.split_once("<main").and_then(|(_, rest)| rest.split_once("</main>")).expect("main");
     for text in [&terminal, page.0, &read(&dir.path("page.md"))] {
         assert_eq!(text.matches("util.go:3:9: undefined: unknown").count(), 1, "{text}");
         assert!(text.contains("its 2 tests fail without a run"), "{text}");
@@ -185,10 +191,10 @@ fn a_build_error_is_one_failure_of_its_lab() {
 #[test]
 #[ignore = "slow"]
 fn a_course_is_told_what_to_do_about_its_hand_out() {
-    let dir = dir();
-    write(&dir, "course", &HANDED_OUT);
-    write(&dir, "class/ann", &HANDED_OUT);
-    let refusal = said(&dir, "class class --tests course", USAGE);
+    let dir = dir_with_go_course();
+    write_files(&dir, "course", &STARTER_FILES);
+    write_files(&dir, "class/ann", &STARTER_FILES);
+    let refusal = run_for_output(&dir, "class class --tests course", USAGE);
     let files = "These ask for code: echo/echo.go, vote/vote.go. Students may also change \
                  echo/util.go\n";
     assert!(refusal.contains(files), "{refusal}");
@@ -197,24 +203,25 @@ fn a_course_is_told_what_to_do_about_its_hand_out() {
         std::fs::remove_file(dir.path("course").join(file)).expect("removed");
     }
     dir.write("class/ann/echo/util.go", "package echo\n\nconst Debug = true\n");
-    said(&dir, "class class --tests course --count 1", 0);
+    run_for_output(&dir, "class class --tests course --count 1", 0);
     let note = "|the course's files are used in place of changed ones: echo/util.go\n";
-    assert!(summary(&dir).contains(note), "{}", summary(&dir));
+    assert!(normalized_summary(&dir).contains(note), "{}", normalized_summary(&dir));
 
-    // It matters most where the submission no longer builds.
+    // The note about replaced files must also appear if the submission does not build, because the
+    // student needs it most then.
     dir.write("class/ann/echo/echo.go", "package echo\n\nfunc Mode() bool { return Debug }\n");
     for suites in ["echo", "echo,vote"] {
         dir.write("grader.toml", "count = 1\n[go]\ntests = 'course'\n");
         std::fs::remove_dir_all(dir.path("class-grades")).expect("removed");
-        said(&dir, &format!("class class {suites}"), CLASS_UNFINISHED);
-        assert!(summary(&dir).contains(&note[1..]), "{}", summary(&dir));
+        run_for_output(&dir, &format!("class class {suites}"), CLASS_UNFINISHED);
+        assert!(normalized_summary(&dir).contains(&note[1..]), "{}", normalized_summary(&dir));
     }
 
     let starter = "package echo\nimport \"syscall\"\nfunc Mode() int { return syscall.SHUT_WR }\n";
     dir.write("class/ann/echo/echo.go", starter);
     let words = "run -S class/ann/echo --tests course";
-    let refusal = said(&dir, words, BUILD_FAILED);
+    let refusal = run_for_output(&dir, words, BUILD_FAILED);
     assert!(refusal.contains("`allow-unsafe = true` below [build]"), "{refusal}");
     dir.write("grader.toml", "[build]\nallow-unsafe = true\n");
-    said(&dir, words, 0);
+    run_for_output(&dir, words, 0);
 }

@@ -1,33 +1,40 @@
-//! A question is asked only if an answer can change the grade, and then with the grades.
+//! Tests students who have several versions of their work, such as branches or repeated uploads.
+//! `grader class` asks which version to grade only if the answer can change the grade. The question
+//! shows the grade of each version.
 
 use snapbox::{assert_data_eq, str};
 
-use super::repositories::{commit, git};
-use super::review::{paste, questions};
-use super::untested::held;
-use super::{LATE, MANIFEST, file, package, put, rows, said, tar, zip};
-use crate::toolkit::{dir_with_toolkit, library};
-use crate::{TestDir, read, read_json, read_valid};
+use super::repositories::{add_commits, run_git};
+use super::review::{extract_questions, paste_answer};
+use super::untested::ids_under_review;
+use super::{
+    LATE_SETTINGS, MANIFEST, file, package_files, run_for_output, summary_rows, tar_gz,
+    write_files, zip,
+};
+use crate::toolkit::{dir_with_toolkit, lib_source};
+use crate::{TestDir, read, read_json, read_validated_json};
 
-/// Adds the branch `name` with `commits` to what is checked out, and goes back.
-fn branch(dir: &TestDir, student: &str, name: &str, commits: &[(&str, &str)]) {
-    git(dir, student, &format!("checkout -q -B {name}"), "01T01:00");
-    commit(dir, student, commits);
-    git(dir, student, "checkout -q -", "01T01:00");
+/// Creates the branch `name` from the current checkout, adds `commits` to it, and switches back.
+fn add_branch(dir: &TestDir, student: &str, name: &str, commits: &[(&str, &str)]) {
+    run_git(dir, student, &format!("checkout -q -B {name}"), "01T01:00");
+    add_commits(dir, student, commits);
+    run_git(dir, student, "checkout -q -", "01T01:00");
 }
 
-/// The points of each row, with a question mark if it is under review.
-fn points(dir: &TestDir) -> String {
-    let of = |row: &str| {
+/// Returns the ID and the points of each summary row. A question mark follows the points of a row
+/// that is under review.
+fn points_summary(dir: &TestDir) -> String {
+    let format_row = |row: &str| {
         let cells: Vec<&str> = row.split('|').collect();
         format!("{} {}", cells[0], cells[2])
     };
-    rows(dir).lines().map(of).collect::<Vec<_>>().join(", ")
+    summary_rows(dir).lines().map(format_row).collect::<Vec<_>>().join(", ")
 }
 
-/// The choice in `text` that has this `meaning`.
-fn choice(text: &str, meaning: &str) -> String {
-    let line = text.lines().skip_while(|line| !line.contains(meaning)).nth(1).expect(text);
+/// Finds the option in the `grader` output `text` whose description contains `description`. Returns
+/// the value that selects this option in `--answer`.
+fn find_choice(text: &str, description: &str) -> String {
+    let line = text.lines().skip_while(|line| !line.contains(description)).nth(1).expect(text);
     line.rsplit('=').next().expect("a choice").trim_end_matches('\'').to_owned()
 }
 
@@ -35,26 +42,26 @@ fn choice(text: &str, meaning: &str) -> String {
 #[ignore = "slow"]
 fn one_question_has_all_branches_with_their_grades_and_dates() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
+    dir.write("grader.toml", LATE_SETTINGS);
     for (student, way) in [("full", "good"), ("many", "bad"), ("worse", "half")] {
-        commit(&dir, student, &[("01T08:00", way)]);
+        add_commits(&dir, student, &[("01T08:00", way)]);
     }
-    branch(&dir, "full", "next", &[("01T09:00", "half")]);
-    branch(&dir, "worse", "try", &[("01T09:00", "bad")]);
-    branch(&dir, "worse", "lab4", &[("09T09:00", "good")]);
-    branch(&dir, "many", "first", &[("01T09:00", "half")]);
-    branch(&dir, "many", "second", &[("02T09:00", "good")]);
-    branch(&dir, "many", "lab4", &[("09T09:00", "good")]);
+    add_branch(&dir, "full", "next", &[("01T09:00", "half")]);
+    add_branch(&dir, "worse", "try", &[("01T09:00", "bad")]);
+    add_branch(&dir, "worse", "lab4", &[("09T09:00", "good")]);
+    add_branch(&dir, "many", "first", &[("01T09:00", "half")]);
+    add_branch(&dir, "many", "second", &[("02T09:00", "good")]);
+    add_branch(&dir, "many", "lab4", &[("09T09:00", "good")]);
     dir.write("class/many/src/lib.rs", "not committed");
 
-    let before = said(&dir, "class class --no-run", 124);
+    let before = run_for_output(&dir, "class class --no-run", 124);
     assert!(
         before.contains("3 questions may fall away") && !before.contains("for you"),
         "{before}"
     );
-    let text = said(&dir, "class class", 124);
+    let text = run_for_output(&dir, "class class", 124);
     assert_data_eq!(
-        questions(&text),
+        extract_questions(&text),
         str![[r#"
 1 question for you; paste one line below each:
 
@@ -71,52 +78,55 @@ fn one_question_has_all_branches_with_their_grades_and_dates() {
 
 "#]]
     );
-    let summary = read_valid(&dir.path("class-grades/summary.json"), "class-1");
+    let summary = read_validated_json(&dir.path("class-grades/summary.json"), "class-1");
     for answer in summary["submissions"][1]["questions"][0]["answers"].as_array().expect("some") {
         let report = dir.path("class-grades").join(answer["report"].as_str().expect("a report"));
         assert!(read(&report).starts_with("many: "), "{answer}");
     }
     assert!(!dir.path("class-grades/reports/full/logs").exists(), "nothing beats all points");
-    assert!(!said(&dir, "class class", 124).contains("other version"), "each is graded once");
-    paste(&dir, &text, &choice(&text, "the branch second"), 0);
-    assert_eq!(points(&dir), "full 4.0, many 3.6, worse 3.0");
+    assert!(
+        !run_for_output(&dir, "class class", 124).contains("other version"),
+        "each is graded once"
+    );
+    paste_answer(&dir, &text, &find_choice(&text, "the branch second"), 0);
+    assert_eq!(points_summary(&dir), "full 4.0, many 3.6, worse 3.0");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_chosen_branch_counts_until_other_work_gives_more() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
-    commit(&dir, "ann", &[("01T08:00", "bad")]);
-    branch(&dir, "ann", "lab3", &[("01T09:00", "half")]);
-    let first = said(&dir, "class class", 124);
-    let chosen = choice(&first, "the branch lab3");
-    paste(&dir, &first, &chosen, 0);
-    paste(&dir, &first, "accept", 0);
-    assert_eq!(points(&dir), "ann 0.0", "the first lines still change the answer");
-    paste(&dir, &first, &chosen, 0);
+    dir.write("grader.toml", LATE_SETTINGS);
+    add_commits(&dir, "ann", &[("01T08:00", "bad")]);
+    add_branch(&dir, "ann", "lab3", &[("01T09:00", "half")]);
+    let first = run_for_output(&dir, "class class", 124);
+    let chosen = find_choice(&first, "the branch lab3");
+    paste_answer(&dir, &first, &chosen, 0);
+    paste_answer(&dir, &first, "accept", 0);
+    assert_eq!(points_summary(&dir), "ann 0.0", "the first lines still change the answer");
+    paste_answer(&dir, &first, &chosen, 0);
 
-    git(&dir, "ann", "checkout -q lab3", "01T01:00");
-    commit(&dir, "ann", &[("02T09:00", "bad"), ("09T09:00", "good")]);
-    git(&dir, "ann", "checkout -q -", "01T01:00");
-    branch(&dir, "ann", "notes", &[("03T09:00", "half")]);
-    paste(&dir, &first, &chosen, 0);
-    assert_eq!(points(&dir), "ann 3.0");
+    run_git(&dir, "ann", "checkout -q lab3", "01T01:00");
+    add_commits(&dir, "ann", &[("02T09:00", "bad"), ("09T09:00", "good")]);
+    run_git(&dir, "ann", "checkout -q -", "01T01:00");
+    add_branch(&dir, "ann", "notes", &[("03T09:00", "half")]);
+    paste_answer(&dir, &first, &chosen, 0);
+    assert_eq!(points_summary(&dir), "ann 3.0");
 
-    commit(&dir, "ann", &[("02T10:00", "good")]);
-    assert!(said(&dir, "class class", 124).contains("new work since you chose"));
-    said(&dir, "class class --answer all=accept", 0);
-    assert_eq!(points(&dir), "ann 3.0");
+    add_commits(&dir, "ann", &[("02T10:00", "good")]);
+    assert!(run_for_output(&dir, "class class", 124).contains("new work since you chose"));
+    run_for_output(&dir, "class class --answer all=accept", 0);
+    assert_eq!(points_summary(&dir), "ann 3.0");
 
-    git(&dir, "ann", "branch -q -D lab3", "01T01:00");
-    said(&dir, "class class", 0);
-    assert_eq!(points(&dir), "ann 3.0", "git still has the commit");
+    run_git(&dir, "ann", "branch -q -D lab3", "01T01:00");
+    run_for_output(&dir, "class class", 0);
+    assert_eq!(points_summary(&dir), "ann 3.0", "git still has the commit");
     for words in ["reflog expire --expire=now --all", "prune"] {
-        git(&dir, "ann", words, "01T01:00");
+        run_git(&dir, "ann", words, "01T01:00");
     }
-    assert!(said(&dir, "class class", 124).contains("lab3, which you chose, is gone"));
-    said(&dir, "class class --answer all=accept", 0);
-    assert_eq!(points(&dir), "ann 3.6");
+    assert!(run_for_output(&dir, "class class", 124).contains("lab3, which you chose, is gone"));
+    run_for_output(&dir, "class class --answer all=accept", 0);
+    assert_eq!(points_summary(&dir), "ann 3.6");
 }
 
 #[test]
@@ -124,14 +134,14 @@ fn work_that_was_merged_in_any_way_is_no_candidate() {
     let dir = dir_with_toolkit();
     let ways = ["cherry-pick work", "merge -q --no-edit work", "merge -q --squash work"];
     for (student, words) in ["picked", "merged", "squashed"].into_iter().zip(ways) {
-        commit(&dir, student, &[("01T08:00", "bad")]);
-        branch(&dir, student, "work", &[("01T09:00", "good")]);
+        add_commits(&dir, student, &[("01T08:00", "bad")]);
+        add_branch(&dir, student, "work", &[("01T09:00", "good")]);
         dir.write(&format!("class/{student}/src/log.rs"), "");
-        commit(&dir, student, &[("01T10:00", "bad")]);
-        git(&dir, student, words, "01T11:00");
-        commit(&dir, student, &[("01T11:00", "good"), ("01T12:00", "half")]);
+        add_commits(&dir, student, &[("01T10:00", "bad")]);
+        run_git(&dir, student, words, "01T11:00");
+        add_commits(&dir, student, &[("01T11:00", "good"), ("01T12:00", "half")]);
     }
-    said(&dir, "class class --no-run", 0);
+    run_for_output(&dir, "class class --no-run", 0);
 }
 
 #[test]
@@ -139,32 +149,32 @@ fn work_that_was_merged_in_any_way_is_no_candidate() {
 fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
     let dir = dir_with_toolkit();
     let plot = "fn main() {\n    let log = std::io::stdin();\n    draw(log);\n}\n";
-    put(
+    write_files(
         &dir,
         &[
-            file("class/again.tar.gz", tar(&[package("", "bad")], 1_700_000_000)),
-            file("class/again (1).tar.gz", tar(&[package("", "half")], 1_700_100_000)),
-            file("class/broke.tar.gz", tar(&[package("", "good")], 1_700_000_000)),
-            file("class/broke (1).tar.gz", tar(&[package("", "half")], 1_700_100_000)),
-            package("class/backup/lab/", "half"),
-            package("class/backup/lab (copy)/", "bad"),
-            package("class/equal/a/", "half"),
-            package("class/equal/b/", "half"),
-            file("class/equal/b/src/lib.rs", library("half") + "// b\n"),
-            package("class/final/", "half"),
-            file("class/final/src/lib_final.rs", library("good")),
-            package("class/old/", "half"),
-            file("class/old/src/lib_old.rs", library("bad")),
-            package("class/plot/", "half"),
+            file("class/again.tar.gz", tar_gz(&[package_files("", "bad")], 1_700_000_000)),
+            file("class/again (1).tar.gz", tar_gz(&[package_files("", "half")], 1_700_100_000)),
+            file("class/broke.tar.gz", tar_gz(&[package_files("", "good")], 1_700_000_000)),
+            file("class/broke (1).tar.gz", tar_gz(&[package_files("", "half")], 1_700_100_000)),
+            package_files("class/backup/lab/", "half"),
+            package_files("class/backup/lab (copy)/", "bad"),
+            package_files("class/equal/a/", "half"),
+            package_files("class/equal/b/", "half"),
+            file("class/equal/b/src/lib.rs", lib_source("half") + "// b\n"),
+            package_files("class/final/", "half"),
+            file("class/final/src/lib_final.rs", lib_source("good")),
+            package_files("class/old/", "half"),
+            file("class/old/src/lib_old.rs", lib_source("bad")),
+            package_files("class/plot/", "half"),
             file("class/plot/plot_lib.rs", plot),
         ],
     );
-    let before = said(&dir, "class class --no-run", 124);
+    let before = run_for_output(&dir, "class class --no-run", 124);
     assert!(before.contains("only if they can give more points: final, old\n"), "{before}");
-    let text = said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "broke final");
+    let text = run_for_output(&dir, "class class", 124);
+    assert_eq!(ids_under_review(&dir), "broke final");
     assert_data_eq!(
-        questions(&text),
+        extract_questions(&text),
         str![[r#"
 2 questions for you; paste one line below each:
 
@@ -186,27 +196,30 @@ fn attempts_packages_and_copies_of_files_are_graded_before_anybody_is_asked() {
 
 "#]]
     );
-    let text = paste(&dir, &text, "src/lib_final.rs", 124);
-    paste(&dir, &text, "broke.tar.gz", 0);
+    let text = paste_answer(&dir, &text, "src/lib_final.rs", 124);
+    paste_answer(&dir, &text, "broke.tar.gz", 0);
     assert_eq!(
-        points(&dir),
+        points_summary(&dir),
         "again 3.0, backup/lab 3.0, broke 4.0, equal/a 3.0, equal/b 3.0, final 4.0, old 3.0, \
          plot 3.0"
     );
-    assert_eq!(read(&dir.path("class/final/src/lib.rs")), library("half"));
+    assert_eq!(read(&dir.path("class/final/src/lib.rs")), lib_source("half"));
 }
 
 #[test]
 #[ignore = "slow"]
 fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
     let dir = dir_with_toolkit();
-    put(&dir, &[package("class/ann/", "half")]);
+    write_files(&dir, &[package_files("class/ann/", "half")]);
     for copy in 0..11 {
-        dir.write(&format!("class/ann/src/lib{copy}.rs"), &format!("{}//{copy}\n", library("bad")));
+        dir.write(
+            &format!("class/ann/src/lib{copy}.rs"),
+            &format!("{}//{copy}\n", lib_source("bad")),
+        );
     }
-    let text = said(&dir, "class class --count 1", 124);
+    let text = run_for_output(&dir, "class class --count 1", 124);
     assert_eq!(text.matches("(0 of 4 points)").count(), 10, "{text}");
-    assert!(said(&dir, "class class --count 1", 124).contains("(not graded)"));
+    assert!(run_for_output(&dir, "class class --count 1", 124).contains("(not graded)"));
     let summary = read_json(&dir.path("class-grades/summary.json"));
     assert_eq!(summary["submissions"][0]["questions"][0]["is_tentative"], serde_json::Value::Null);
 }
@@ -215,76 +228,87 @@ fn at_most_ten_alternatives_are_graded_and_the_others_hold_the_row() {
 #[ignore = "slow"]
 fn all_answers_that_were_shown_go_into_one_command() {
     let dir = dir_with_toolkit();
-    let copy = file("src/lib_final.rs", library("good"));
-    put(
+    let copy = file("src/lib_final.rs", lib_source("good"));
+    write_files(
         &dir,
         &[
-            file("class/a_LATE_1_11_lab.zip", zip(&[package("", "half"), copy.clone()])),
-            file("class/b_LATE_2_21_lab.zip", zip(&[package("", "half")])),
-            file("class/b_LATE_2_22_new.zip", zip(&[package("", "bad"), copy])),
-            file("class/c_LATE_3_31_lab.zip", zip(&[package("", "half")])),
-            file("class/d_LATE_4_41_lab.zip", zip(&[package("a/", "bad"), package("b/", "half")])),
-            file("grader.toml", LATE),
+            file("class/a_LATE_1_11_lab.zip", zip(&[package_files("", "half"), copy.clone()])),
+            file("class/b_LATE_2_21_lab.zip", zip(&[package_files("", "half")])),
+            file("class/b_LATE_2_22_new.zip", zip(&[package_files("", "bad"), copy])),
+            file("class/c_LATE_3_31_lab.zip", zip(&[package_files("", "half")])),
+            file(
+                "class/d_LATE_4_41_lab.zip",
+                zip(&[package_files("a/", "bad"), package_files("b/", "half")]),
+            ),
+            file("grader.toml", LATE_SETTINGS),
         ],
     );
-    let text = said(&dir, "class class", 124);
-    let is_chosen = |it: &&str| {
-        ["=src/lib_final.rs'", "_21_lab.zip'", "=b'"].iter().any(|end| it.ends_with(end))
+    let text = run_for_output(&dir, "class class", 124);
+    let is_chosen = |line: &&str| {
+        ["=src/lib_final.rs'", "_21_lab.zip'", "=b'"].iter().any(|end| line.ends_with(end))
     };
     let late = text.lines().skip_while(|line| !line.contains("one day for all")).nth(1);
     let answer = |line: &str| format!(" --answer {}", line.split('\'').nth(1).expect("an answer"));
     let words: String = text.lines().filter(is_chosen).chain(late).map(answer).collect();
     assert_eq!(words.matches("--answer").count(), 5, "{text}");
-    assert!(said(&dir, &format!("class class{words}"), 0).contains("lib_final.rs is not used"));
-    assert_eq!(points(&dir), "1 3.6, 2 2.7, 3 2.7, 4/b 2.7");
+    assert!(
+        run_for_output(&dir, &format!("class class{words}"), 0)
+            .contains("lib_final.rs is not used")
+    );
+    assert_eq!(points_summary(&dir), "1 3.6, 2 2.7, 3 2.7, 4/b 2.7");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_commit_that_is_too_late_leaves_an_exception_alone() {
     let dir = dir_with_toolkit();
-    commit(&dir, "ann", &[("01T08:00", "bad")]);
-    put(&dir, &[file("grader.toml", LATE), file("ex.csv", "id,points\nann,2\n")]);
+    add_commits(&dir, "ann", &[("01T08:00", "bad")]);
+    write_files(&dir, &[file("grader.toml", LATE_SETTINGS), file("ex.csv", "id,points\nann,2\n")]);
     for time in ["09T08:00", "10T08:00"] {
-        said(&dir, "class class --exceptions ex.csv", 0);
-        commit(&dir, "ann", &[(time, "half")]);
+        run_for_output(&dir, "class class --exceptions ex.csv", 0);
+        add_commits(&dir, "ann", &[(time, "half")]);
     }
-    git(&dir, "ann", "reset -q --hard HEAD~2", "02T08:00");
-    commit(&dir, "ann", &[("02T08:00", "half")]);
-    assert!(said(&dir, "class class --exceptions ex.csv", 124).contains("since an exception"));
+    run_git(&dir, "ann", "reset -q --hard HEAD~2", "02T08:00");
+    add_commits(&dir, "ann", &[("02T08:00", "half")]);
+    assert!(
+        run_for_output(&dir, "class class --exceptions ex.csv", 124).contains("since an exception")
+    );
 }
 
 #[test]
 fn a_branch_that_is_deleted_after_a_late_squash_keeps_its_time() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
-    commit(&dir, "ann", &[("01T08:00", "bad")]);
-    branch(&dir, "ann", "work", &[("01T09:00", "good")]);
-    commit(&dir, "ann", &[("09T09:00", "good")]);
-    said(&dir, "class class", 0);
-    git(&dir, "ann", "branch -q -D work", "09T09:00");
-    said(&dir, "class class", 0);
-    assert_eq!(points(&dir), "ann 4.0");
+    dir.write("grader.toml", LATE_SETTINGS);
+    add_commits(&dir, "ann", &[("01T08:00", "bad")]);
+    add_branch(&dir, "ann", "work", &[("01T09:00", "good")]);
+    add_commits(&dir, "ann", &[("09T09:00", "good")]);
+    run_for_output(&dir, "class class", 0);
+    run_git(&dir, "ann", "branch -q -D work", "09T09:00");
+    run_for_output(&dir, "class class", 0);
+    assert_eq!(points_summary(&dir), "ann 4.0");
 }
 
 #[test]
 #[ignore = "slow"]
 fn an_upload_that_is_too_late_does_not_replace_a_grade() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
+    dir.write("grader.toml", LATE_SETTINGS);
     let call = |way, day: u8, more: &str, code| {
-        put(&dir, &[package("class/ann/", way)]);
+        write_files(&dir, &[package_files("class/ann/", way)]);
         dir.write("list.csv", &format!("login,submitted\nann,2026-12-0{day} 10:00\n"));
-        said(&dir, &format!("class class --list list.csv {more}"), code)
+        run_for_output(&dir, &format!("class class --list list.csv {more}"), code)
     };
     call("half", 1, "", 0);
     for more in ["", "--again ann"] {
         call("good", 9, more, 0);
-        assert!(rows(&dir).starts_with("ann||3.0|of 2 attempts, the latest that is not too late"));
+        assert!(
+            summary_rows(&dir)
+                .starts_with("ann||3.0|of 2 attempts, the latest that is not too late")
+        );
     }
     dir.write("ex.csv", "id,due,reason\nann,2026-12-09,was ill\n");
     call("good", 9, "--exceptions ex.csv", 0);
-    assert_eq!(rows(&dir), "ann||4.0|an exception: was ill\n");
+    assert_eq!(summary_rows(&dir), "ann||4.0|an exception: was ill\n");
     let refused = call("good", 9, "--out later --take-over class-grades", 2);
     assert!(refused.contains("earlier exceptions are missing"), "{refused}");
 }
@@ -293,18 +317,18 @@ fn an_upload_that_is_too_late_does_not_replace_a_grade() {
 #[ignore = "slow"]
 fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
-    commit(&dir, "ann", &[("01T10:00", "bad")]);
-    branch(&dir, "ann", "lab3", &[("01T11:00", "good")]);
+    dir.write("grader.toml", LATE_SETTINGS);
+    add_commits(&dir, "ann", &[("01T10:00", "bad")]);
+    add_branch(&dir, "ann", "lab3", &[("01T11:00", "good")]);
     let answer = r#""8bdea14d": {"question": "", "choice": "796e6ad600"}"#;
     let stored = format!(r#"{{"schema": "lab-class-answers/1", "answers": {{{answer}}}}}"#);
     dir.write("class-grades/answers.json", &stored);
     for (words, expected) in [("", "ann 4.0"), ("--answer 8bdea14d=accept", "ann 0.0")] {
-        said(&dir, &format!("class class {words}"), 0);
-        assert_eq!(points(&dir), expected);
+        run_for_output(&dir, &format!("class class {words}"), 0);
+        assert_eq!(points_summary(&dir), expected);
     }
-    commit(&dir, "ann", &[("09T10:00", "half")]);
-    said(&dir, "class class", 0);
+    add_commits(&dir, "ann", &[("09T10:00", "half")]);
+    run_for_output(&dir, "class class", 0);
 }
 
 #[test]
@@ -312,14 +336,14 @@ fn a_branch_that_was_chosen_under_version_1_1_stays_chosen() {
 fn a_tag_on_an_earlier_commit_is_a_candidate() {
     let dir = dir_with_toolkit();
     for (student, tagged, last) in [("ann", "good", "bad"), ("bob", "bad", "half")] {
-        commit(&dir, student, &[("01T08:00", tagged)]);
-        git(&dir, student, "tag final", "01T08:00");
-        commit(&dir, student, &[("01T09:00", last)]);
+        add_commits(&dir, student, &[("01T08:00", tagged)]);
+        run_git(&dir, student, "tag final", "01T08:00");
+        add_commits(&dir, student, &[("01T09:00", last)]);
     }
-    let text = said(&dir, "class class", 124);
-    paste(&dir, &text, &choice(&text, "grade the tag final"), 0);
-    said(&dir, "class class", 0);
-    assert_eq!(points(&dir), "ann 4.0, bob 3.0");
+    let text = run_for_output(&dir, "class class", 124);
+    paste_answer(&dir, &text, &find_choice(&text, "grade the tag final"), 0);
+    run_for_output(&dir, "class class", 0);
+    assert_eq!(points_summary(&dir), "ann 4.0, bob 3.0");
 }
 
 #[test]
@@ -327,17 +351,17 @@ fn a_tag_on_an_earlier_commit_is_a_candidate() {
 fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
     let dir = dir_with_toolkit();
     let way = |way: &str| format!("pub const WAY: &str = \"{way}\";\n");
-    let own = library("good").replace("\"good\"", "way::WAY") + "mod way;\n";
+    let modular_lib = lib_source("good").replace("\"good\"", "way::WAY") + "mod way;\n";
     let whole = |folder: &str, library: &str, result| {
         let sources = [("lib", library.to_owned()), ("way", way(result))];
         let sources = sources.map(|(name, text)| file(&format!("{folder}src/{name}.rs"), text));
         [file(&format!("{folder}Cargo.toml"), MANIFEST), sources.concat()].concat()
     };
-    let (first, fixed) = (zip(&[whole("", &own, "half")]), way("good"));
-    put(
+    let (first, fixed) = (zip(&[whole("", &modular_lib, "half")]), way("good"));
+    write_files(
         &dir,
         &[
-            whole("starter/", &(library("bad") + "mod way;\n"), "bad"),
+            whole("starter/", &(lib_source("bad") + "mod way;\n"), "bad"),
             file("grader.toml", "starter = 'starter'"),
             file("class/L_ann_attempt_2026-03-01-10-00-00_lab.zip", &first),
             file("class/L_ann_attempt_2026-03-01-10-00-00_way.rs", &fixed),
@@ -345,52 +369,54 @@ fn a_file_that_is_handed_in_after_a_package_is_tested_in_it() {
             file("class/L_bob_attempt_2026-03-01-11-00-00_way.rs", &fixed),
         ],
     );
-    let text = said(&dir, "class class", 124);
+    let text = run_for_output(&dir, "class class", 124);
     assert!(text.contains("2 questions for you"), "{text}");
-    let text = paste(&dir, &text, "way.rs", 124);
+    let text = paste_answer(&dir, &text, "way.rs", 124);
     let id = text.lines().skip_while(|line| !line.contains("(4 of 4 points)")).nth(1).expect(&text);
     let answer = id.split('\'').nth(1).expect("an answer");
-    said(&dir, &format!("class class --answer {answer}"), 0);
-    assert_eq!(points(&dir), "ann 4.0, bob 4.0");
+    run_for_output(&dir, &format!("class class --answer {answer}"), 0);
+    assert_eq!(points_summary(&dir), "ann 4.0, bob 4.0");
 }
 
 #[test]
 #[ignore = "slow"]
 fn files_that_were_chosen_count_when_they_are_committed_too_late() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
-    commit(&dir, "ann", &[("01T08:00", "bad")]);
-    dir.write("class/ann/src/lib.rs", &library("good"));
-    paste(&dir, &said(&dir, "class class", 124), "files", 0);
-    commit(&dir, "ann", &[("09T08:00", "good")]);
-    said(&dir, "class class", 0);
-    assert_eq!(points(&dir), "ann 4.0");
-    commit(&dir, "ann", &[("10T08:00", "half")]);
-    assert!(said(&dir, "class class", 124).contains("The files that you chose have changed"));
-    said(&dir, "class class --answer all=accept", 0);
-    said(&dir, "class class", 0);
+    dir.write("grader.toml", LATE_SETTINGS);
+    add_commits(&dir, "ann", &[("01T08:00", "bad")]);
+    dir.write("class/ann/src/lib.rs", &lib_source("good"));
+    paste_answer(&dir, &run_for_output(&dir, "class class", 124), "files", 0);
+    add_commits(&dir, "ann", &[("09T08:00", "good")]);
+    run_for_output(&dir, "class class", 0);
+    assert_eq!(points_summary(&dir), "ann 4.0");
+    add_commits(&dir, "ann", &[("10T08:00", "half")]);
+    assert!(
+        run_for_output(&dir, "class class", 124).contains("The files that you chose have changed")
+    );
+    run_for_output(&dir, "class class --answer all=accept", 0);
+    run_for_output(&dir, "class class", 0);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_detached_head_hides_no_work_that_is_on_time() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
+    dir.write("grader.toml", LATE_SETTINGS);
     for (student, time) in [("ann", "01T09:00"), ("bob", "02T09:00")] {
-        commit(&dir, student, &[("01T08:00", "half"), (time, "good")]);
-        git(&dir, student, "checkout -q HEAD~", time);
+        add_commits(&dir, student, &[("01T08:00", "half"), (time, "good")]);
+        run_git(&dir, student, "checkout -q HEAD~", time);
     }
-    said(&dir, "class class", 124);
-    assert_eq!(points(&dir), "ann 3.0?, bob 3.0");
+    run_for_output(&dir, "class class", 124);
+    assert_eq!(points_summary(&dir), "ann 3.0?, bob 3.0");
 }
 
 #[test]
 fn a_late_squash_of_worse_work_hides_nothing() {
     let dir = dir_with_toolkit();
-    dir.write("grader.toml", LATE);
-    commit(&dir, "ann", &[("01T08:00", "good")]);
-    branch(&dir, "ann", "lab4", &[("01T09:00", "bad")]);
-    commit(&dir, "ann", &[("09T09:00", "bad")]);
-    said(&dir, "class class", 0);
-    assert_eq!(points(&dir), "ann 4.0");
+    dir.write("grader.toml", LATE_SETTINGS);
+    add_commits(&dir, "ann", &[("01T08:00", "good")]);
+    add_branch(&dir, "ann", "lab4", &[("01T09:00", "bad")]);
+    add_commits(&dir, "ann", &[("09T09:00", "bad")]);
+    run_for_output(&dir, "class class", 0);
+    assert_eq!(points_summary(&dir), "ann 4.0");
 }

@@ -1,4 +1,5 @@
-//! Archives that are damaged, too large, or lead elsewhere.
+//! Tests submitted archives that are damaged, are too large, or contain paths that escape the
+//! target folder.
 
 use std::io::Write;
 
@@ -7,11 +8,11 @@ use flate2::write::GzEncoder;
 use snapbox::{assert_data_eq, str};
 use tar::{EntryType, Header};
 
-use super::{file, package, put, rows, said, zip};
+use super::{file, package_files, run_for_output, summary_rows, write_files, zip};
 use crate::toolkit::dir_with_toolkit;
 
-/// A tar header that claims whatever it is told to.
-fn header(name: &str, kind: EntryType, size: u64) -> Vec<u8> {
+/// Returns a raw tar header with the given name, entry type and size. The values are not validated.
+fn raw_tar_header(name: &str, kind: EntryType, size: u64) -> Vec<u8> {
     let mut header = Header::new_gnu();
     header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
     header.set_entry_type(kind);
@@ -26,10 +27,11 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     gzip.write_all(bytes).and_then(|()| gzip.finish()).expect("written")
 }
 
-/// A zip file whose one entry claims to have `size` bytes.
-fn claiming(size: u32) -> Vec<u8> {
+/// Returns a zip file with a single entry of 1000 bytes, whose declared uncompressed size is
+/// `size`.
+fn zip_with_declared_size(size: u32) -> Vec<u8> {
     let mut bytes = zip(&[file("src/lib.rs", [b' '; 1000])]);
-    let index = bytes.windows(4).position(|it| it == b"PK\x01\x02").expect("an index");
+    let index = bytes.windows(4).position(|window| window == b"PK\x01\x02").expect("an index");
     bytes[index + 24..index + 28].copy_from_slice(&size.to_le_bytes());
     bytes
 }
@@ -38,30 +40,32 @@ fn claiming(size: u32) -> Vec<u8> {
 #[ignore = "slow"]
 fn a_bad_archive_holds_only_its_own_row() {
     let dir = dir_with_toolkit();
-    let empty = |name| header(name, EntryType::Regular, 0);
+    let empty = |name| raw_tar_header(name, EntryType::Regular, 0);
     let outside = dir.path("escaped").display().to_string();
-    let link = header("up", EntryType::Symlink, 0);
+    let link = raw_tar_header("up", EntryType::Symlink, 0);
     let escapes = [link, empty("up/escaped"), empty("../../../../escaped"), empty(&outside)];
-    let deep = (0..5).fold(zip(&[package("", "good")]), |inner, _| zip(&[file("in.zip", inner)]));
-    let long_name = [header("././@LongLink", EntryType::GNULongName, 1 << 40), vec![b'a'; 2 << 20]];
+    let deep =
+        (0..5).fold(zip(&[package_files("", "good")]), |inner, _| zip(&[file("in.zip", inner)]));
+    let long_name =
+        [raw_tar_header("././@LongLink", EntryType::GNULongName, 1 << 40), vec![b'a'; 2 << 20]];
     let download = zip(&[
-        file("clash.zip", zip(&[file("src", ""), package("", "good")])),
-        file("cut.tar.gz", gzip(&header("a", EntryType::Regular, 5000))),
+        file("clash.zip", zip(&[file("src", ""), package_files("", "good")])),
+        file("cut.tar.gz", gzip(&raw_tar_header("a", EntryType::Regular, 5000))),
         file("deep.zip", deep),
         file("escapes.tar", escapes.concat()),
-        package("good/", "good"),
+        package_files("good/", "good"),
         file("good/../../../../escaped", ""),
-        file("huge.tar.gz", gzip(&header("log", EntryType::Regular, 2 << 30))),
-        file("large.zip", claiming(2 << 30)),
-        file("lies.zip", claiming(10)),
+        file("huge.tar.gz", gzip(&raw_tar_header("log", EntryType::Regular, 2 << 30))),
+        file("large.zip", zip_with_declared_size(2 << 30)),
+        file("lies.zip", zip_with_declared_size(10)),
         file("long.tgz", gzip(&long_name.concat())),
         file("many.tgz", gzip(&empty("target/a").repeat(200_001))),
         file(&format!("steep/{}a", "a/".repeat(50)), ""),
     ]);
-    put(&dir, &[file("class.zip", download)]);
-    said(&dir, "class class.zip", 124);
+    write_files(&dir, &[file("class.zip", download)]);
+    run_for_output(&dir, "class class.zip", 124);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 clash||0.0?|`clash.zip` has `src/lib.rs`, which cannot be made (File exists (os error 17)); rename it
 cut||0.0?|`cut.tar.gz` cannot be unpacked (a file has another size than its header says); pack it again as a zip or tar.gz file

@@ -1,10 +1,14 @@
-//! The shapes in which classes come.
+//! Tests the different formats in which the submissions of a class arrive, such as platform
+//! downloads and plain folders.
 
 use snapbox::{assert_data_eq, str};
 
-use super::{LATE, MANIFEST, file, overview, package, put, rows, said, tar, zip};
+use super::{
+    LATE_SETTINGS, MANIFEST, file, package_files, run_for_output, run_for_overview, summary_rows,
+    tar_gz, write_files, zip,
+};
 use crate::read;
-use crate::toolkit::{dir_with_toolkit, library};
+use crate::toolkit::{dir_with_toolkit, lib_source};
 
 #[test]
 fn gradescope_names_partners_times_and_attempts() {
@@ -21,11 +25,11 @@ fn gradescope_names_partners_times_and_attempts() {
         + &submission(4, "01 10:00:00", &["dee"]);
     let export = zip(&[
         file("assignment_7_export/submission_metadata.yml", metadata),
-        package("assignment_7_export/submission_1/", "good"),
-        package("assignment_7_export/submission_2/", "good"),
-        file("assignment_7_export/submission_3/lab.zip", zip(&[package("raft/", "half")])),
+        package_files("assignment_7_export/submission_1/", "good"),
+        package_files("assignment_7_export/submission_2/", "good"),
+        file("assignment_7_export/submission_3/lab.zip", zip(&[package_files("raft/", "half")])),
     ]);
-    put(&dir, &[file("class.zip", export), file("grader.toml", LATE)]);
+    write_files(&dir, &[file("class.zip", export), file("grader.toml", LATE_SETTINGS)]);
     dir.write(
         "roster.csv",
         "First Name,Last Name,SID,Email,Role\n\
@@ -33,7 +37,7 @@ fn gradescope_names_partners_times_and_attempts() {
          Bob,Lee,2,BOB@example.edu,Student\nAnn,Lee,1,ann@example.edu,Student\n",
     );
     assert_data_eq!(
-        overview(&dir, "class class.zip --list roster.csv", 124),
+        run_for_overview(&dir, "class class.zip --list roster.csv", 124),
         str![[r#"
 warning: not used in class.zip: submission_2 (an earlier attempt)
 warning: handed in but not in roster.csv, and graded all the same: cy@example.edu (cy Lee), dee@example.edu (dee Lee); if they enrolled later, download the list again
@@ -44,7 +48,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 eve@example.edu|Eve Oh|0.0|nothing was handed in
 bob@example.edu|Bob Lee|4.0|handed in with ann Lee
@@ -54,19 +58,20 @@ dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
 
 "#]]
     );
-    // Partners have the same runs.
+    // Partners share one set of runs, so their reports have the same start time.
     let started = |id: &str| {
         let summary = crate::read_json(&dir.path("class-grades/summary.json"));
-        let row = summary["submissions"].as_array().expect("rows").iter().find(|it| it["id"] == id);
+        let row =
+            summary["submissions"].as_array().expect("rows").iter().find(|row| row["id"] == id);
         let reports = row.expect(id)["reports"].as_str().expect("a folder").to_owned();
         crate::read_json(&dir.path(&format!("class-grades/{reports}/report.json")))["started"]
             .clone()
     };
     assert_eq!(started("ann@example.edu"), started("bob@example.edu"));
     dir.write("ex.csv", "Email,Extension\ncy@example.edu,\"Dec 2, 2026\"\n");
-    let again = said(&dir, "class class.zip --exceptions ex.csv", 124);
+    let again = run_for_output(&dir, "class class.zip --exceptions ex.csv", 124);
     assert!(
-        again.contains("4 of them graded before") && rows(&dir).contains("|cy Lee|3.0|"),
+        again.contains("4 of them graded before") && summary_rows(&dir).contains("|cy Lee|3.0|"),
         "{again}"
     );
 }
@@ -75,40 +80,43 @@ dee@example.edu|dee Lee|0.0?|the export has no folder submission_4
 #[ignore = "slow"]
 fn a_folder_may_mix_all_that_students_hand_in() {
     let dir = dir_with_toolkit();
-    let nested = zip(&[file("a/in.tar.gz", tar(&[package("./lab/raft/", "good")], 1))]);
-    let module = library("good").replace("\"good\"", "way::NAME") + "mod way;\n";
+    let nested = zip(&[file("a/in.tar.gz", tar_gz(&[package_files("./lab/raft/", "good")], 1))]);
+    let module = lib_source("good").replace("\"good\"", "way::NAME") + "mod way;\n";
     let way = "pub const NAME: &str = \"half\";\n";
-    put(
+    write_files(
         &dir,
         &[
             file(
                 "class/ann.ZIP",
                 zip(&[file("final.zip", nested), file("__MACOSX/._final.zip", "")]),
             ),
-            file("class/bob/lab3a-handin.tar.gz", tar(&[package("", "good")], 2000)),
-            file("class/bob/lab3b-handin.tar.gz", tar(&[package("", "bad")], 1000)),
+            file("class/bob/lab3a-handin.tar.gz", tar_gz(&[package_files("", "good")], 2000)),
+            file("class/bob/lab3b-handin.tar.gz", tar_gz(&[package_files("", "bad")], 1000)),
             file("class/cy/way.rs", way),
             file("class/cy/notes.rs", ""),
-            package("class/dee/", "bad"),
-            file("class/dee.zip", zip(&[package("", "good")])),
+            package_files("class/dee/", "bad"),
+            file("class/dee.zip", zip(&[package_files("", "good")])),
             file("class/eve.rar", "Rar!"),
             file("class/fay/handout/Cargo.toml", MANIFEST),
             file("class/fay/handout/src/lib.rs", module.replace('\n', "\r\n")),
             file("class/fay/handout/src/way.rs", way.replace("half", "bad")),
-            package("class/fay/mine/", "good"),
+            package_files("class/fay/mine/", "good"),
             file("class/fay/mine/backup.zip", "never opened"),
             file(
                 "class/gus.zip",
-                zip(&[file("raft\\Cargo.toml", MANIFEST), file("raft\\lib.rs", library("good"))]),
+                zip(&[
+                    file("raft\\Cargo.toml", MANIFEST),
+                    file("raft\\lib.rs", lib_source("good")),
+                ]),
             ),
-            package("class/hal/lab2/", "bad"),
+            package_files("class/hal/lab2/", "bad"),
             file("class/hal/lab3.zip", ""),
             file("class/ida/Cargo.toml", MANIFEST),
             file("class/ida/src/lib.rs", &module),
             file("class/ida/src/way.rs", way.replace("half", "bad")),
             file("class/ida/way.rs", way),
             file("class/jo/Cargo.toml", MANIFEST),
-            file("class/jo/src/lib.rs", library("good") + "mod way;\n"),
+            file("class/jo/src/lib.rs", lib_source("good") + "mod way;\n"),
             file("class/lab_3_1001_raft.zip", ""),
             file("class/lab_3_1002_raft.zip", ""),
             file("class/README.txt", ""),
@@ -120,7 +128,7 @@ fn a_folder_may_mix_all_that_students_hand_in() {
         ],
     );
     assert_data_eq!(
-        overview(&dir, "class class --starter starter --html", 124),
+        run_for_overview(&dir, "class class --starter starter --html", 124),
         str![[r#"
 warning: not used in class: README.txt, __MACOSX, labs (a copy of the toolkit)
 class: 5 archives; 7 folders
@@ -128,7 +136,7 @@ class: 5 archives; 7 folders
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 ann||4.0|
 bob||4.0|of all that was handed in, `lab3a-handin.tar.gz` counts
@@ -146,9 +154,9 @@ lab_3_1002_raft||0.0?|`lab_3_1002_raft.zip` is no zip or tar.gz file; hand in on
 "#]]
     );
     for (submission, code) in [("class/ann.ZIP", 0), ("class/cy --starter starter", 100)] {
-        said(&dir, &format!("run -S {submission}"), code);
+        run_for_output(&dir, &format!("run -S {submission}"), code);
     }
-    let refused = said(&dir, "run -S class/eve.rar", 2);
+    let refused = run_for_output(&dir, "run -S class/eve.rar", 2);
     assert_eq!(refused, "error: `eve.rar` is no zip or tar.gz file; hand in one of those\n");
 }
 
@@ -160,13 +168,13 @@ fn students_pages_have_name_and_points_and_no_path_of_this_machine() {
         file("src/lib.rs", "pub fn submission() -> u32 { \"<b>\" }"),
     ];
     let download = zip(&[
-        file("leeann_LATE_501_9001_a.zip", zip(&[package("raft/", "half")])),
+        file("leeann_LATE_501_9001_a.zip", zip(&[package_files("raft/", "half")])),
         file("ohbob_502_9002_a.zip", zip(&broken)),
         file("wucy_503_9003_notes.pdf", "%PDF"),
     ]);
-    put(&dir, &[file("class.zip", download), file("grader.toml", LATE)]);
+    write_files(&dir, &[file("class.zip", download), file("grader.toml", LATE_SETTINGS)]);
     dir.write("list.csv", "ID,Name\n501,Ann <i>Lée\n502,Bob Oh\n503,Cy Wu\n504,Dee\n");
-    said(&dir, "class class.zip --list list.csv --html --answer all=accept", 0);
+    run_for_output(&dir, "class class.zip --list list.csv --html --answer all=accept", 0);
     let page = |id: u32| read(&dir.path(&format!("class-grades/reports/{id}/student.html")));
     assert!(page(501).contains("<h1>Ann &lt;i&gt;Lée (501)</h1>"));
     assert!(page(501).contains("</span> 2.7 of 4 points; 1 of 2 tests passed"));
@@ -182,20 +190,20 @@ fn students_pages_have_name_and_points_and_no_path_of_this_machine() {
 #[test]
 fn a_download_that_would_give_everybody_nothing_is_refused() {
     let dir = dir_with_toolkit();
-    put(
+    write_files(
         &dir,
         &[
             file("class/ann/report.pdf", ""),
-            file("one.zip", zip(&[package("", "good")])),
-            file("cut.zip", &zip(&[package("ann/", "good")])[..99]),
+            file("one.zip", zip(&[package_files("", "good")])),
+            file("cut.zip", &zip(&[package_files("ann/", "good")])[..99]),
             file("export/submission_metadata.yml", "submission_1:\n  :created_at: soon\n"),
-            package("other/ann/", "good"),
+            package_files("other/ann/", "good"),
             file("list.csv", "login\nbob\ncy\n"),
         ],
     );
     let all =
         ["class", "one.zip", "cut.zip", "export", "other --list list.csv", "other --export moodle"];
-    let refusals = all.map(|words| said(&dir, &format!("class {words}"), 2)).concat();
+    let refusals = all.map(|words| run_for_output(&dir, &format!("class {words}"), 2)).concat();
     assert_data_eq!(
         refusals,
         str![[r#"

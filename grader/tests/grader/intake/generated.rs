@@ -1,19 +1,21 @@
-//! Classes whose true grades are known, in each platform's shape, disturbed as people do it.
-//! `LAB_CLASSES=20` makes so many of each shape.
+//! Grades randomly generated classes whose correct grades are known. Each class uses the download
+//! format of one platform, and includes irregularities that real students cause.
+//!
+//! Set `LAB_CLASSES=20` to generate 20 classes per format.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::gradebooks::{canvas_imports, moodle_imports};
-use super::repositories::{commit, git};
-use super::{Files, LATE, file, package, put, said, tar, zip};
-use crate::toolkit::{dir_with_toolkit, grader, library};
+use super::gradebooks::{read_canvas_export, read_moodle_export};
+use super::repositories::{add_commits, run_git};
+use super::{Files, LATE_SETTINGS, file, package_files, run_for_output, tar_gz, write_files, zip};
+use crate::toolkit::{dir_with_toolkit, grader, lib_source};
 use crate::{TestDir, read_json};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Shape {
+enum DownloadShape {
     Canvas,
     Moodle,
     Gradescope,
@@ -24,6 +26,7 @@ enum Shape {
     Repositories,
 }
 
+/// An irregularity in how a generated student submits the lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Disturbance {
     None,
@@ -35,11 +38,11 @@ enum Disturbance {
     Renamed,
     WithReport,
     Resubmitted,
-    /// A late merge hides the solution behind its second parent.
+    /// The solution is committed on time on a branch, and that branch is merged after the deadline.
     Merged,
-    /// Hands in with the student before, and the list says so.
+    /// The student submits together with another student, and the class list records their team.
     Partner,
-    // The input does not settle those below.
+    // For the remaining variants, the download and the class list do not determine the grade.
     UnlistedPartner,
     OddId,
     WithBackup,
@@ -47,28 +50,29 @@ enum Disturbance {
     OnABranch,
 }
 
-use {Disturbance as D, Shape as S};
+use {Disturbance as D, DownloadShape as S};
 
-impl Shape {
-    fn disturbances(self) -> Vec<Disturbance> {
-        let files = [D::Deep, D::Nested, D::Renamed, D::WithReport, D::WithBackup, D::Unreadable];
-        let own: &[Disturbance] = match self {
+impl DownloadShape {
+    fn possible_disturbances(self) -> Vec<Disturbance> {
+        let file_disturbances =
+            [D::Deep, D::Nested, D::Renamed, D::WithReport, D::WithBackup, D::Unreadable];
+        let platform_specific: &[Disturbance] = match self {
             S::Canvas => &[D::Late, D::Partner, D::UnlistedPartner],
             S::Moodle => &[D::Late, D::Extension, D::Partner, D::UnlistedPartner],
             S::Gradescope | S::Blackboard | S::Brightspace => &[D::Late, D::Resubmitted, D::OddId],
             S::Autolab | S::Folders => &[D::Resubmitted, D::OddId],
             S::Repositories => return vec![D::Absent, D::Late, D::Merged, D::OnABranch, D::OddId],
         };
-        [&[D::Absent][..], &files, own].concat()
+        [&[D::Absent][..], &file_disturbances, platform_specific].concat()
     }
 }
 
 struct Student {
     number: usize,
     name: String,
-    way: &'static str,
+    outcome: &'static str,
     disturbance: Disturbance,
-    /// The number in the name of the student's team.
+    /// The number in the name of the student's team, or `None` if the student works alone.
     team: Option<usize>,
 }
 
@@ -81,80 +85,97 @@ impl Student {
         format!("s_{}x", self.number).replace("s_", ["s", "s_", "s."][self.number % 3])
     }
 
-    /// The true grade, of 100.
-    fn grade(&self) -> f64 {
-        let points = [("good", 100.0), ("half", 75.0)].into_iter().find(|it| it.0 == self.way);
-        let part = match self.disturbance {
+    /// Returns the student's correct grade, out of 100.
+    fn expected_grade(&self) -> f64 {
+        let points =
+            [("good", 100.0), ("half", 75.0)].into_iter().find(|entry| entry.0 == self.outcome);
+        let factor = match self.disturbance {
             D::Absent => 0.0,
             D::Late => 0.9,
             _ => 1.0,
         };
-        points.map_or(0.0, |it| it.1) * part
+        points.map_or(0.0, |entry| entry.1) * factor
     }
 
-    fn day(&self) -> u8 {
+    fn submission_day(&self) -> u8 {
         if matches!(self.disturbance, D::Late | D::Extension) { 2 } else { 1 }
     }
 
-    /// The files of the attempt that counts.
-    fn files(&self, shape: Shape) -> Files {
-        let whole = |folder| zip(&[package(folder, self.way)]);
+    /// Returns the files of the student's attempt that should be graded.
+    fn submitted_files(&self, shape: DownloadShape) -> Files {
+        let zipped_package = |folder| zip(&[package_files(folder, self.outcome)]);
         match self.disturbance {
-            D::Deep => file("lab.zip", whole("../Users/s/Documents/a/b/c/lab/")),
-            D::Nested => file("lab.zip", zip(&[file("in.tgz", tar(&[package("", self.way)], 1))])),
+            D::Deep => file("lab.zip", zipped_package("../Users/s/Documents/a/b/c/lab/")),
+            D::Nested => file(
+                "lab.zip",
+                zip(&[file("in.tgz", tar_gz(&[package_files("", self.outcome)], 1))]),
+            ),
             D::Renamed if shape == S::Canvas => {
-                file("lib-3f1c2a9e-7b4d-4c1a-9e55-0a1b2c3d4e5f.rs", library(self.way))
+                file("lib-3f1c2a9e-7b4d-4c1a-9e55-0a1b2c3d4e5f.rs", lib_source(self.outcome))
             }
-            D::Renamed => file("lib (1).rs", library(self.way)),
+            D::Renamed => file("lib (1).rs", lib_source(self.outcome)),
             D::WithReport => {
-                [file("lab.zip", whole("")), file("z.zip", zip(&[file("a.txt", "a")]))].concat()
+                [file("lab.zip", zipped_package("")), file("z.zip", zip(&[file("a.txt", "a")]))]
+                    .concat()
             }
-            D::WithBackup => file("lab.zip", zip(&[package("a/", "bad"), package("b/", self.way)])),
+            D::WithBackup => file(
+                "lab.zip",
+                zip(&[package_files("a/", "bad"), package_files("b/", self.outcome)]),
+            ),
             D::Unreadable => file("lab.7z", "7z"),
-            _ => file("lab.zip", whole(["", "raft/"][self.number % 2])),
+            _ => file("lab.zip", zipped_package(["", "raft/"][self.number % 2])),
         }
     }
 }
 
-/// `size` students, of whom two in three are disturbed if the class is.
-fn students(shape: Shape, seed: u64, size: usize, is_disturbed: bool) -> Vec<Student> {
-    let (mut left, mut all) = (shape.disturbances(), Vec::<Student>::new());
+/// Generates `size` students. If `is_disturbed` is true, up to two thirds of them are assigned a
+/// random `Disturbance`, and each kind is drawn at most once.
+fn generate_students(
+    shape: DownloadShape,
+    seed: u64,
+    size: usize,
+    is_disturbed: bool,
+) -> Vec<Student> {
+    let (mut unused, mut students) = (shape.possible_disturbances(), Vec::<Student>::new());
     for number in 0..size {
-        let draw = |what: &str, of: usize| {
-            xxh3_64_with_seed(format!("{shape:?} {number} {what}").as_bytes(), seed) as usize % of
+        let random_below = |label: &str, bound: usize| {
+            xxh3_64_with_seed(format!("{shape:?} {number} {label}").as_bytes(), seed) as usize
+                % bound
         };
         let mut disturbance = D::None;
-        if is_disturbed && number % 3 > 0 && !left.is_empty() {
-            disturbance = left.swap_remove(draw("disturbance", left.len()));
+        if is_disturbed && number % 3 > 0 && !unused.is_empty() {
+            disturbance = unused.swap_remove(random_below("disturbance", unused.len()));
         }
-        let first = ["Ann", "José", "Wei", "Mary-Ann", "Oğuz"][draw("name", 5)];
-        let last: String = number.to_string().bytes().map(|it| char::from(it + 49)).collect();
+        let first = ["Ann", "José", "Wei", "Mary-Ann", "Oğuz"][random_below("name", 5)];
+        let last: String = number.to_string().bytes().map(|digit| char::from(digit + 49)).collect();
         let name = format!("{first} O'L{last}");
-        let mut way = ["good", "half"][draw("way", 2)];
+        let mut outcome = ["good", "half"][random_below("way", 2)];
         let mut team = None;
         if matches!(disturbance, D::Partner | D::UnlistedPartner) {
-            let is_free = |it: &&mut Student| it.disturbance == D::None && it.team.is_none();
-            match all.iter_mut().rev().find(is_free) {
-                // Moodle's id for a team may be that of any participant.
+            let is_free =
+                |student: &&mut Student| student.disturbance == D::None && student.team.is_none();
+            match students.iter_mut().rev().find(is_free) {
+                // Moodle's ID for a team may be equal to the ID of any participant.
                 Some(other) => {
-                    (team, way) = (Some(number), other.way);
+                    (team, outcome) = (Some(number), other.outcome);
                     (other.team, other.disturbance) = (team, disturbance);
                 }
                 None => disturbance = D::None,
             }
         }
-        all.push(Student { number, name, way, disturbance, team });
+        students.push(Student { number, name, outcome, disturbance, team });
     }
-    all
+    students
 }
 
-/// The name that the platform gives to a file of `student`, in an `attempt` on `day`.
-fn name(
-    shape: Shape,
+/// Returns the path that the platform's download uses for one file of `student`. The file belongs
+/// to attempt number `attempt`, which was submitted on `day`.
+fn path_in_download(
+    shape: DownloadShape,
     student: &Student,
     (attempt, day): (usize, u8),
-    at: usize,
-    own: &str,
+    file_index: usize,
+    file_name: &str,
 ) -> String {
     let (id, is_odd) = (student.id(), student.disturbance == D::OddId);
     let (login, name) =
@@ -165,49 +186,53 @@ fn name(
             let name = name.split(' ').rev().collect::<String>().replace(['\'', '-'], "");
             let late = if day > 1 { "_LATE" } else { "" };
             format!(
-                "{}{late}_{id}_{}_{own}",
+                "{}{late}_{id}_{}_{file_name}",
                 team.unwrap_or(name).to_lowercase(),
-                9000 + 2 * id + at
+                9000 + 2 * id + file_index
             )
         }
         S::Moodle => match student.team {
-            Some(team) => format!("Team {team}_{}_assignsubmission_file/{own}", 499 + team),
-            None => format!("{name}_{id}_assignsubmission_file/{own}"),
+            Some(team) => format!("Team {team}_{}_assignsubmission_file/{file_name}", 499 + team),
+            None => format!("{name}_{id}_assignsubmission_file/{file_name}"),
         },
-        S::Gradescope => format!("submission_{id}{attempt}/{own}"),
-        S::Blackboard => format!("Lab_3_{login}_attempt_2026-12-0{day}-0{attempt}-00-00_{own}"),
-        S::Brightspace => format!("4{id}-77 - {name} - Dec {day}, 2026 {attempt}00 AM/{own}"),
-        S::Autolab => format!("{login}@example.edu_{}_{own}", attempt + 1),
-        S::Folders | S::Repositories if attempt == 9 => format!("{login}/{own}"),
-        S::Folders | S::Repositories => format!("{login}/old-{own}"),
+        S::Gradescope => format!("submission_{id}{attempt}/{file_name}"),
+        S::Blackboard => {
+            format!("Lab_3_{login}_attempt_2026-12-0{day}-0{attempt}-00-00_{file_name}")
+        }
+        S::Brightspace => format!("4{id}-77 - {name} - Dec {day}, 2026 {attempt}00 AM/{file_name}"),
+        S::Autolab => format!("{login}@example.edu_{}_{file_name}", attempt + 1),
+        S::Folders | S::Repositories if attempt == 9 => format!("{login}/{file_name}"),
+        S::Folders | S::Repositories => format!("{login}/old-{file_name}"),
     }
 }
 
 fn write_repository(dir: &TestDir, student: &Student) {
-    let who = if student.disturbance == D::OddId { "who".to_owned() } else { student.login() };
-    let who = &format!("lab3-{who}");
-    let time = &format!("0{}T09:00", student.day());
-    commit(dir, who, &[("01T01:00", "bad")]);
+    let repo_name =
+        if student.disturbance == D::OddId { "who".to_owned() } else { student.login() };
+    let repo_name = &format!("lab3-{repo_name}");
+    let time = &format!("0{}T09:00", student.submission_day());
+    add_commits(dir, repo_name, &[("01T01:00", "bad")]);
     if matches!(student.disturbance, D::Merged | D::OnABranch) {
-        git(dir, who, "checkout -q -b work", time);
-        commit(dir, who, &[(time, student.way)]);
-        git(dir, who, "checkout -q -", time);
-        git(dir, who, "commit -q --allow-empty -m notes", "01T20:00");
+        run_git(dir, repo_name, "checkout -q -b work", time);
+        add_commits(dir, repo_name, &[(time, student.outcome)]);
+        run_git(dir, repo_name, "checkout -q -", time);
+        run_git(dir, repo_name, "commit -q --allow-empty -m notes", "01T20:00");
     } else {
-        commit(dir, who, &[(time, student.way)]);
+        add_commits(dir, repo_name, &[(time, student.outcome)]);
     }
     if student.disturbance == D::Merged {
-        git(dir, who, "merge -q --no-edit work", "09T09:00");
+        run_git(dir, repo_name, "merge -q --no-edit work", "09T09:00");
     }
 }
 
-/// Writes the download, the list and the settings. Returns the command that grades them.
-fn write_class(dir: &TestDir, shape: Shape, students: &[Student]) -> String {
+/// Writes the download, the class list and `grader.toml` for `students`. Returns the `grader`
+/// arguments that grade this class.
+fn write_class(dir: &TestDir, shape: DownloadShape, students: &[Student]) -> String {
     for folder in ["class", "class-grades"] {
         let _ = std::fs::remove_dir_all(dir.path(folder));
     }
     let (mut files, mut metadata, mut teams) = (Vec::new(), String::new(), Vec::new());
-    for student in students.iter().filter(|it| it.disturbance != D::Absent) {
+    for student in students.iter().filter(|student| student.disturbance != D::Absent) {
         if shape == S::Repositories {
             write_repository(dir, student);
             continue;
@@ -215,13 +240,19 @@ fn write_class(dir: &TestDir, shape: Shape, students: &[Student]) -> String {
             continue;
         }
         teams.extend(student.team);
-        let mut attempts = vec![((9, student.day()), student.files(shape))];
+        let mut attempts = vec![((9, student.submission_day()), student.submitted_files(shape))];
         if student.disturbance == D::Resubmitted {
-            attempts.push(((8, 1), file("lab.zip", zip(&[package("", "bad")]))));
+            attempts.push(((8, 1), file("lab.zip", zip(&[package_files("", "bad")]))));
         }
-        for (when, own) in attempts {
-            for (at, (own, content)) in own.into_iter().enumerate() {
-                files.push((format!("class/{}", name(shape, student, when, at, &own)), content));
+        for (when, attempt_files) in attempts {
+            for (file_index, (file_name, content)) in attempt_files.into_iter().enumerate() {
+                files.push((
+                    format!(
+                        "class/{}",
+                        path_in_download(shape, student, when, file_index, &file_name)
+                    ),
+                    content,
+                ));
             }
             let email = if student.disturbance == D::OddId {
                 "who@else.org".to_owned()
@@ -240,17 +271,22 @@ fn write_class(dir: &TestDir, shape: Shape, students: &[Student]) -> String {
     if shape == S::Gradescope {
         files.extend(file("class/submission_metadata.yml", metadata));
     }
-    let late = if matches!(shape, S::Autolab | S::Folders) { "" } else { LATE };
+    let late = if matches!(shape, S::Autolab | S::Folders) { "" } else { LATE_SETTINGS };
     let settings = file("grader.toml", format!("starter = 'starter'\n{late}"));
-    put(
+    write_files(
         dir,
-        &[files, settings, package("starter/", "bad"), file("list.csv", list(shape, students))],
+        &[
+            files,
+            settings,
+            package_files("starter/", "bad"),
+            file("list.csv", class_list_csv(shape, students)),
+        ],
     );
     let platform = if shape == S::Moodle { "moodle" } else { "canvas" };
     format!("class class --count 1 --list list.csv --export {platform}")
 }
 
-fn list(shape: Shape, students: &[Student]) -> String {
+fn class_list_csv(shape: DownloadShape, students: &[Student]) -> String {
     let mut text = String::from(if shape == S::Moodle {
         "Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (submission)\n"
     } else {
@@ -260,7 +296,7 @@ fn list(shape: Shape, students: &[Student]) -> String {
         let team = student.team.filter(|_| student.disturbance == D::Partner);
         let team = team.map_or(String::new(), |team| format!("Team {team}"));
         let (id, name, login) = (student.id(), &student.name, student.login());
-        let time = format!("\"{} December 2026, 9:00 AM\"", student.day());
+        let time = format!("\"{} December 2026, 9:00 AM\"", student.submission_day());
         let (status, time) = match student.disturbance {
             D::Absent => ("No submission", "-"),
             D::Late => ("Submitted for grading - 9 hours 1 min late -  - ", &*time),
@@ -280,14 +316,15 @@ fn list(shape: Shape, students: &[Student]) -> String {
     text
 }
 
-fn check(shape: Shape) {
+fn check_generated_classes(shape: DownloadShape) {
     let dir = dir_with_toolkit();
-    let classes = std::env::var("LAB_CLASSES").map_or(1, |it| it.parse().expect("a number"));
+    let classes = std::env::var("LAB_CLASSES").map_or(1, |value| value.parse().expect("a number"));
     let size = if shape == S::Repositories && classes == 1 { 20 } else { 300 };
-    let ordinary = write_class(&dir, shape, &students(shape, 0, size, false));
-    said(&dir, &format!("{ordinary} --no-run"), 0);
+    let ordinary = write_class(&dir, shape, &generate_students(shape, 0, size, false));
+    run_for_output(&dir, &format!("{ordinary} --no-run"), 0);
     for seed in 0..classes {
-        let students = students(shape, seed, if shape == S::Repositories { 8 } else { 12 }, true);
+        let students =
+            generate_students(shape, seed, if shape == S::Repositories { 8 } else { 12 }, true);
         let output = grader(&dir, &write_class(&dir, shape, &students)).output().expect("it ran");
         let context = format!(
             "seed {seed}: {}",
@@ -298,14 +335,15 @@ fn check(shape: Shape) {
         let is_held = rows.iter().any(|row| row["status"] == "review");
         assert_eq!(output.status.code(), Some(if is_held { 124 } else { 0 }), "{context}");
         let exported: BTreeMap<String, f64> = match shape {
-            S::Moodle => {
-                moodle_imports(&dir, 100.0).iter().map(|(id, it)| (id.to_string(), *it)).collect()
-            }
-            _ => canvas_imports(&dir).1,
+            S::Moodle => read_moodle_export(&dir, 100.0)
+                .iter()
+                .map(|(id, grade)| (id.to_string(), *grade))
+                .collect(),
+            _ => read_canvas_export(&dir).1,
         };
         for student in &students {
-            let (id, what) = (student.id().to_string(), student.disturbance);
-            let may_be_absent = match what {
+            let (id, disturbance) = (student.id().to_string(), student.disturbance);
+            let may_be_absent = match disturbance {
                 D::Absent => summary["unmatched"] != 0,
                 D::Resubmitted => shape == S::Folders,
                 D::Late => shape == S::Canvas,
@@ -316,9 +354,14 @@ fn check(shape: Shape) {
             };
             match exported.get(&id) {
                 Some(grade) => {
-                    assert!((grade - student.grade()).abs() < 0.01, "{id}, {what:?}, {context}");
+                    assert!(
+                        (grade - student.expected_grade()).abs() < 0.01,
+                        "{id}, {disturbance:?}, {context}"
+                    );
                 }
-                None => assert!(may_be_absent && is_held, "{id}, {what:?}, is held; {context}"),
+                None => {
+                    assert!(may_be_absent && is_held, "{id}, {disturbance:?}, is held; {context}")
+                }
             }
         }
     }
@@ -329,7 +372,7 @@ macro_rules! shapes {
         #[test]
         #[ignore = "slow"]
         fn $test() {
-            check($shape);
+            check_generated_classes($shape);
         }
     )*};
 }

@@ -1,16 +1,21 @@
-//! Exported grades, read by the rules of the platforms' importers.
+//! Tests the grade files that are exported for Canvas and Moodle. The tests parse each file by the
+//! rules of that platform's importer.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use snapbox::{assert_data_eq, str};
 
-use super::{LATE, file, overview, package, put, rows, said, zip};
-use crate::toolkit::{dir_with_toolkit, library};
+use super::{
+    LATE_SETTINGS, file, package_files, run_for_output, run_for_overview, summary_rows,
+    write_files, zip,
+};
+use crate::toolkit::{dir_with_toolkit, lib_source};
 use crate::{TestDir, read};
 
-/// The lines of an export. Excel needs its mark, and computes none of its cells.
-pub(super) fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
+/// Parses the exported CSV file `file` into rows of cells. Asserts that the file starts with the
+/// byte order mark that Excel needs, and that no cell looks like a formula.
+pub(super) fn read_export_rows(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
     let text = read(&dir.path("class-grades").join(file));
     let text = text.strip_prefix('\u{feff}').expect("a mark");
     assert!(!text.starts_with('"'), "behind the mark, a quotation mark is malformed");
@@ -21,9 +26,10 @@ pub(super) fn lines(dir: &TestDir, file: &str) -> Vec<Vec<String>> {
     lines
 }
 
-/// The assignment that Canvas would fill, and the grades by the students' ids.
-pub(super) fn canvas_imports(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
-    let lines = lines(dir, "canvas.csv");
+/// Parses `canvas.csv` as Canvas would. Returns the heading of the assignment column and the grades
+/// by student ID.
+pub(super) fn read_canvas_export(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
+    let lines = read_export_rows(dir, "canvas.csv");
     let (assignment, ids) = lines[0].split_last().expect("headings");
     let accepted = [
         "Student,ID,Section",
@@ -37,27 +43,28 @@ pub(super) fn canvas_imports(dir: &TestDir) -> (String, BTreeMap<String, f64>) {
     (assignment.clone(), lines[2..].iter().map(grade).collect())
 }
 
-/// The grades that Moodle would import, by the participants' numbers.
-pub(super) fn moodle_imports(dir: &TestDir, most: f64) -> BTreeMap<u64, f64> {
-    let lines = lines(dir, "moodle.csv");
+/// Parses `moodle.csv` as Moodle would, and returns the grades by participant number. Asserts that
+/// each grade is between 0 and `max_grade`.
+pub(super) fn read_moodle_export(dir: &TestDir, max_grade: f64) -> BTreeMap<u64, f64> {
+    let lines = read_export_rows(dir, "moodle.csv");
     let [id, grade, _] = ["Identifier", "Grade", "Last modified (grade)"]
-        .map(|heading| lines[0].iter().position(|it| it == heading).expect(heading));
-    let read = |line: &Vec<String>| {
+        .map(|heading| lines[0].iter().position(|cell| cell == heading).expect(heading));
+    let parse_row = |line: &Vec<String>| {
         let points = line[grade].parse().expect("a number");
-        assert!((0.0..=most).contains(&points));
+        assert!((0.0..=max_grade).contains(&points));
         (line[id]["Participant ".len()..].parse().expect("a number"), points)
     };
-    lines[1..].iter().map(read).collect()
+    lines[1..].iter().map(parse_row).collect()
 }
 
 #[test]
 fn from_canvas_back_to_canvas() {
     let dir = dir_with_toolkit();
     let download = zip(&[
-        file("leeann_501_9001_raft.zip", zip(&[package("", "bad")])),
-        file("leeann_501_9007_raft-1.zip", zip(&[package("", "good")])),
-        file("müllerjo_LATE_502_9002_lib-2.rs", library("half")),
-        file("müllerjo_502_8000_old.zip", zip(&[package("", "good")])),
+        file("leeann_501_9001_raft.zip", zip(&[package_files("", "bad")])),
+        file("leeann_501_9007_raft-1.zip", zip(&[package_files("", "good")])),
+        file("müllerjo_LATE_502_9002_lib-2.rs", lib_source("half")),
+        file("müllerjo_502_8000_old.zip", zip(&[package_files("", "good")])),
         file("goneguy_599_9003_text.html", ""),
     ]);
     let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (71),Lab 2 (72),\
@@ -66,11 +73,16 @@ fn from_canvas_back_to_canvas() {
         \"Müller, Jo\",502,501,jo,A,7.00,,70\n=cmd(),503,U3,cy,A,,,\n\
         \"Lee, Ann\",501,U1,ann,B,9.00,,90\n\
         Excused,504,U4,dee,B,,EX,\nBy mail,505,U5,eve,B,,18.00,\n";
-    let starter =
-        [package("starter/", "bad"), file("grader.toml", format!("starter = 'starter'\n{LATE}"))];
-    put(&dir, &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()]);
+    let starter = [
+        package_files("starter/", "bad"),
+        file("grader.toml", format!("starter = 'starter'\n{LATE_SETTINGS}")),
+    ];
+    write_files(
+        &dir,
+        &[file("class.zip", download), file("gradebook.csv", gradebook), starter.concat()],
+    );
     assert_data_eq!(
-        overview(&dir, "class class.zip --list gradebook.csv", 124),
+        run_for_overview(&dir, "class class.zip --list gradebook.csv", 124),
         str![[r#"
 warning: handed in but not in gradebook.csv, and graded all the same: 599 (goneguy); if they enrolled later, download the list again
 class.zip: a download from Canvas, with 3 uploads
@@ -80,7 +92,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 502|Müller, Jo|2.7?|Canvas marks it as late without a time, so it counts as handed in 1 day late, which takes off 10 %; of 2 attempts, the latest counts; combined with the course's starter: lib.rs
 503|=cmd()|0.0|nothing was handed in
@@ -92,14 +104,14 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 "#]]
     );
     assert_data_eq!(
-        said(&dir, "report class-grades --export canvas", 2),
+        run_for_output(&dir, "report class-grades --export canvas", 2),
         str![[r#"
 error: --export canvas needs to know which assignment gets the grades; the gradebook has `Lab 1 (71)`, `Lab 2 (72)`; name one with --assignment, by its title or its id
 
 "#]]
     );
     assert_data_eq!(
-        said(&dir, "report class-grades --export canvas --assignment 72", 124),
+        run_for_output(&dir, "report class-grades --export canvas --assignment 72", 124),
         str![[r#"
 warning: left out of canvas.csv: 502 (under review), 503 (no submission, but an upload has no student yet), 504 (keeps the platform's EX), 505 (no submission, but an upload has no student yet), 599 (not on the platform's list)
 1 grade to import in class-grades/canvas.csv, in the column `Lab 2 (72)`, scaled from 4 points to its 20
@@ -107,12 +119,12 @@ feedback for 1 student in class-grades/canvas-feedback.zip, for "Re-Upload Submi
 
 "#]]
     );
-    assert_eq!(canvas_imports(&dir).1.len(), 1);
-    // The list and the assignment are remembered.
-    let asked = said(&dir, "class class.zip --answer all=accept", 0);
+    assert_eq!(read_canvas_export(&dir).1.len(), 1);
+    // `grader` remembers the class list and the assignment from the earlier calls.
+    let asked = run_for_output(&dir, "class class.zip --answer all=accept", 0);
     assert!(asked.contains("3 grades to import"), "{asked}");
     let grades = ["501", "502", "503"].map(str::to_owned).into_iter().zip([20.0, 13.5, 0.0]);
-    assert_eq!(canvas_imports(&dir), ("Lab 2 (72)".to_owned(), grades.collect()));
+    assert_eq!(read_canvas_export(&dir), ("Lab 2 (72)".to_owned(), grades.collect()));
     assert_data_eq!(
         read(&dir.path("class-grades/canvas.csv")).replace(['\r', '\u{feff}'], ""),
         str![[r#"
@@ -124,7 +136,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 
 "#]]
     );
-    let refused = said(&dir, "report class-grades --export canvas --assignment Lab", 2);
+    let refused = run_for_output(&dir, "report class-grades --export canvas --assignment Lab", 2);
     assert!(refused.contains("which has `Lab 1 (71)`, `Lab 2 (72)`"), "{refused}");
 }
 
@@ -133,9 +145,9 @@ Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (72)
 fn from_moodle_back_to_moodle() {
     let dir = dir_with_toolkit();
     let download = zip(&[
-        file("Ann Lee_11_assignsubmission_file_/raft.zip", zip(&[package("raft/", "good")])),
+        file("Ann Lee_11_assignsubmission_file_/raft.zip", zip(&[package_files("raft/", "good")])),
         file("Ann Lee_11_assignsubmission_onlinetext_/onlinetext.html", ""),
-        package("Team A_14_assignsubmission_file/", "half"),
+        package_files("Team A_14_assignsubmission_file/", "half"),
     ]);
     let worksheet = "\u{feff}Identifier,\"Full name\",Group,Grade,\"Maximum grade\",\
         \"Last modified (submission)\",\"Last modified (grade)\",\"Feedback comments\"\n\
@@ -144,16 +156,16 @@ fn from_moodle_back_to_moodle() {
         \"Tuesday, 1 December 2026, 11:59 PM\",-,\n\
         \"Participant 13\",\"Cy Wu\",\"Team A\",,100.00,\"Tuesday, 1 December 2026, 11:59 PM\",-,\n\
         \"Participant 14\",\"Dee Fox\",\"Team B\",,100.00,-,-,\n";
-    put(
+    write_files(
         &dir,
         &[
             file("class/lab3.zip", download),
             file("sheet.csv", worksheet),
-            file("grader.toml", LATE),
+            file("grader.toml", LATE_SETTINGS),
         ],
     );
     assert_data_eq!(
-        overview(&dir, "class class --list sheet.csv --export moodle", 0),
+        run_for_overview(&dir, "class class --list sheet.csv --export moodle", 0),
         str![[r#"
 warning: some versions of Moodle do not import a grade of 0; afterwards, check 14 (Dee Fox)
 class: a download from Moodle, with 2 uploads
@@ -163,7 +175,7 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 11|Ann Lee|3.6|handed in 1 day late, which takes off 10 % (at 2026-12-02 00:10 EST, due 2026-12-01 23:59 EST)
 12|Bob Oh|3.0|handed in by the group 14 (Team A)
@@ -172,12 +184,16 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 
 "#]]
     );
-    assert_eq!(moodle_imports(&dir, 100.0), [(11, 90.0), (12, 75.0), (13, 75.0), (14, 0.0)].into());
-    // The export follows the grades, and Moodle takes nothing above its maximum.
+    assert_eq!(
+        read_moodle_export(&dir, 100.0),
+        [(11, 90.0), (12, 75.0), (13, 75.0), (14, 0.0)].into()
+    );
+    // The export is updated when a grade changes. The exported grade is capped, because Moodle
+    // rejects grades above its maximum.
     dir.write("ex.csv", "Full name,Points\n\"Lee, Ann\",+1\n");
-    let capped = said(&dir, "class class --list sheet.csv --exceptions ex.csv", 0);
+    let capped = run_for_output(&dir, "class class --list sheet.csv --exceptions ex.csv", 0);
     assert!(capped.contains("11 gets 100 points, since Moodle takes no more"), "{capped}");
-    assert_eq!(moodle_imports(&dir, 100.0).get(&11), Some(&100.0));
+    assert_eq!(read_moodle_export(&dir, 100.0).get(&11), Some(&100.0));
 }
 
 #[test]
@@ -185,14 +201,15 @@ fn a_group_on_moodle_may_have_a_participants_number() {
     let dir = dir_with_toolkit();
     let worksheet = "Identifier,Full name,Group,Grade,Maximum grade\n\
                      Participant 11,Ann Lee,,,4\nParticipant 12,Bob Oh,Team A,,4\n";
-    let ann = package("class/Ann Lee_11_assignsubmission_file/", "good");
-    let team = package("class/Team A_11_assignsubmission_file/", "half");
-    put(&dir, &[ann, team, file("sheet.csv", worksheet)]);
-    said(&dir, "class class --list sheet.csv --export moodle", 0);
-    assert_eq!(moodle_imports(&dir, 4.0), [(11, 4.0), (12, 3.0)].into());
+    let ann = package_files("class/Ann Lee_11_assignsubmission_file/", "good");
+    let team = package_files("class/Team A_11_assignsubmission_file/", "half");
+    write_files(&dir, &[ann, team, file("sheet.csv", worksheet)]);
+    run_for_output(&dir, "class class --list sheet.csv --export moodle", 0);
+    assert_eq!(read_moodle_export(&dir, 4.0), [(11, 4.0), (12, 3.0)].into());
 }
 
-/// A class of three on Canvas, and its gradebook with these grades of 4 points.
+/// Writes a Canvas gradebook with three students to `list.csv`. `grades` are their current grades,
+/// out of 4 points.
 fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
     let mut text = "Student,ID,Section,Lab (72)\nPoints Possible,,,4\n".to_owned();
     for ((name, id), grade) in [("ann", 501), ("bob", 502), ("cy", 503)].into_iter().zip(grades) {
@@ -206,31 +223,33 @@ fn write_gradebook(dir: &TestDir, grades: [&str; 3]) {
 fn an_export_replaces_only_its_own_grades() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
-    put(&dir, &ways.map(|(name, way)| package(&format!("class/{name}/"), way)));
+    write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
     let command = "class class --list list.csv --export canvas";
-    let exported = || canvas_imports(&dir).1.into_iter().map(|(id, of)| format!("{id}={of}"));
+    let exported =
+        || read_canvas_export(&dir).1.into_iter().map(|(id, grade)| format!("{id}={grade}"));
     let exported = || exported().collect::<Vec<_>>().join(" ");
     write_gradebook(&dir, ["", "", ""]);
-    said(&dir, command, 0);
+    run_for_output(&dir, command, 0);
 
     write_gradebook(&dir, ["4.00", "3.00", "3.50"]);
-    put(&dir, &[package("class/bob/", "good")]);
-    let asked = said(&dir, command, 124);
+    write_files(&dir, &[package_files("class/bob/", "good")]);
+    let asked = run_for_output(&dir, command, 124);
     assert!(asked.contains("has 3.50, which is not what was exported last: does 3"), "{asked}");
     assert_eq!(exported(), "501=4 502=4");
-    said(&dir, "report class-grades --export canvas", 124);
+    run_for_output(&dir, "report class-grades --export canvas", 124);
     assert_eq!(exported(), "501=4 502=4");
-    said(&dir, &format!("{command} --answer all=accept"), 0);
+    run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
     assert_eq!(exported(), "501=4 502=4 503=3");
-    // The answer is used up: after an appeal, the same grade is entered again.
+    // The answer applies only once. If the same grade is entered by hand again, for example after
+    // an appeal, `grader` asks again.
     for (grade, code) in [("3.00", 0), ("3.50", 124), ("3.00", 0)] {
         write_gradebook(&dir, ["4.00", "4.00", grade]);
-        said(&dir, command, code);
+        run_for_output(&dir, command, code);
     }
 
     dir.write("ex.csv", "id,points\nbob,40\n");
-    let said = said(&dir, &format!("{command} --exceptions ex.csv"), 0);
-    assert!(said.contains("left out of canvas.csv: bob (40 of 4 points"), "{said}");
+    let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv"), 0);
+    assert!(output.contains("left out of canvas.csv: bob (40 of 4 points"), "{output}");
 }
 
 #[test]
@@ -240,20 +259,20 @@ fn a_slip_that_costs_most_of_the_class_everything_is_one_question() {
     write_gradebook(&dir, ["", "", ""]);
     let command = "class class --list list.csv --export canvas";
     let asks = |words: &str, question: &str| {
-        let said = said(&dir, &format!("{command} {words}"), 124);
-        assert!(said.contains("1 question for you") && said.contains(question), "{said}");
-        canvas_imports(&dir).1.len()
+        let output = run_for_output(&dir, &format!("{command} {words}"), 124);
+        assert!(output.contains("1 question for you") && output.contains(question), "{output}");
+        read_canvas_export(&dir).1.len()
     };
-    put(&dir, &[package("class/ann/", "good")]);
+    write_files(&dir, &[package_files("class/ann/", "good")]);
     assert_eq!(asks("", "2 of 3 students have no submission"), 1);
-    put(&dir, &[package("class/bob/", "good"), package("class/cy/", "good")]);
-    put(&dir, &["bob", "cy"].map(|name| file(&format!("class/{name}/src/lib.rs"), name)));
+    write_files(&dir, &[package_files("class/bob/", "good"), package_files("class/cy/", "good")]);
+    write_files(&dir, &["bob", "cy"].map(|name| file(&format!("class/{name}/src/lib.rs"), name)));
     assert_eq!(asks("", "2 of 3 students do not build"), 1);
     assert!(read(&dir.path("class-grades/reports/bob/student.txt")).contains("provisional"));
-    said(&dir, &format!("{command} --answer all=accept"), 0);
-    assert_eq!(canvas_imports(&dir).1.len(), 3);
-    dir.write("grader.toml", LATE);
+    run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
+    assert_eq!(read_canvas_export(&dir).1.len(), 3);
+    dir.write("grader.toml", LATE_SETTINGS);
     dir.write("ex.csv", "id,submitted\nann,2027-12-01\nbob,2027-12-01\ncy,2027-12-01\n");
-    let said = said(&dir, &format!("{command} --exceptions ex.csv --no-run"), 124);
-    assert!(said.contains("3 of 3 students are too late for any points"), "{said}");
+    let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv --no-run"), 124);
+    assert!(output.contains("3 of 3 students are too late for any points"), "{output}");
 }

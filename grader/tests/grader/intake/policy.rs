@@ -1,11 +1,12 @@
-//! What a course states once: the hand-in and the branch that count, and the term's grace days.
+//! Tests course-wide grading settings: which upload is graded, which branch is graded, and the
+//! grace days for a term.
 
 use std::fs::{self, File};
 
 use snapbox::{assert_data_eq, str};
 
-use super::repositories::{commit, git};
-use super::{LATE, package, put, rows, said};
+use super::repositories::{add_commits, run_git};
+use super::{LATE_SETTINGS, package_files, run_for_output, summary_rows, write_files};
 use crate::toolkit::dir_with_toolkit;
 use crate::{TestDir, read};
 
@@ -18,17 +19,21 @@ fn a_team_s_latest_or_best_upload_counts_and_each_is_explained() {
         ("bob+2026-12-02 10.00", "half"),
         ("ann+2026-12-09 10.00", "bad"),
     ];
-    put(&dir, &uploads.map(|(name, way)| package(&format!("class/{name}+raft/"), way)));
-    let names = format!("{LATE}[class]\nfile-names = '{{login}}+%Y-%m-%d %H.%M+{{file}}'\n");
+    write_files(
+        &dir,
+        &uploads.map(|(name, way)| package_files(&format!("class/{name}+raft/"), way)),
+    );
+    let names =
+        format!("{LATE_SETTINGS}[class]\nfile-names = '{{login}}+%Y-%m-%d %H.%M+{{file}}'\n");
     dir.write("grader.toml", &names);
     dir.write("list.csv", "login,email,group\nann,al@u.edu,one\nbob,al@v.edu,one\n");
     let command = "class class --list list.csv --exceptions ex.csv --html";
     dir.write("ex.csv", "login,due\nbob,+1.5 days\n");
-    assert!(said(&dir, command, 2).contains("expected an extension such as `+2 days`"));
+    assert!(run_for_output(&dir, command, 2).contains("expected an extension such as `+2 days`"));
     dir.write("ex.csv", "login,due\nbob,+2 days\n");
-    said(&dir, &format!("{command} --answer all=accept"), 0);
+    run_for_output(&dir, &format!("{command} --answer all=accept"), 0);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 ann||2.7|handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the team, the latest that is not too late for any points counts
 bob||3.0|of 3 uploads of the team, the latest that is not too late for any points counts
@@ -36,9 +41,12 @@ bob||3.0|of 3 uploads of the team, the latest that is not too late for any point
 "#]]
     );
 
-    assert!(said(&dir, &format!("{command} --explain ann"), 0).contains("too late for any points"));
+    assert!(
+        run_for_output(&dir, &format!("{command} --explain ann"), 0)
+            .contains("too late for any points")
+    );
     assert_data_eq!(
-        said(&dir, "report class-grades --explain ann", 0),
+        run_for_output(&dir, "report class-grades --explain ann", 0),
         str![[r#"
 ann: 2.7 of 4 points, graded
   handed in 1 day late, which takes off 10 % (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST); of 3 uploads of the
@@ -57,10 +65,16 @@ ann: 2.7 of 4 points, graded
     );
     let page = read(&dir.path("class-grades/index.html"));
     assert!(page.contains("id=\"hand-ins\"") && page.contains("too late for any points"));
-    assert!(said(&dir, "report class-grades --explain AL@v.edu", 0).starts_with("bob: 3 of 4"));
-    assert!(said(&dir, "report class-grades --explain al", 2).contains("fits both ann and bob"));
+    assert!(
+        run_for_output(&dir, "report class-grades --explain AL@v.edu", 0)
+            .starts_with("bob: 3 of 4")
+    );
+    assert!(
+        run_for_output(&dir, "report class-grades --explain al", 2)
+            .contains("fits both ann and bob")
+    );
     assert_data_eq!(
-        said(&dir, "report class-grades --explain anne", 2),
+        run_for_output(&dir, "report class-grades --explain anne", 2),
         str![[r#"
 error: --explain: there is no submission `anne` in the class (did you mean `ann`?)
 
@@ -68,9 +82,9 @@ error: --explain: there is no submission `anne` in the class (did you mean `ann`
     );
 
     dir.write("grader.toml", &format!("{names}counts = 'best'\n"));
-    said(&dir, command, 0);
+    run_for_output(&dir, command, 0);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 ann||4.0|of 3 uploads of the team, the best counts
 bob||4.0|of 3 uploads of the team, the best counts
@@ -84,22 +98,22 @@ bob||4.0|of 3 uploads of the team, the best counts
 fn the_named_branch_counts_and_so_does_a_commit_of_the_staff() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
-        commit(&dir, student, &[("01T08:00", "half")]);
-        git(&dir, student, "checkout -q -b lab3", "01T08:00");
-        commit(&dir, student, &[("01T09:00", if student == "ann" { "good" } else { "bad" })]);
+        add_commits(&dir, student, &[("01T08:00", "half")]);
+        run_git(&dir, student, "checkout -q -b lab3", "01T08:00");
+        add_commits(&dir, student, &[("01T09:00", if student == "ann" { "good" } else { "bad" })]);
         if student == "bob" {
-            put(&dir, &[package("class/bob/", "good")]);
-            git(&dir, student, "commit -q -a -m fix --author=T<ta@example.edu>", "03T09:00");
+            write_files(&dir, &[package_files("class/bob/", "good")]);
+            run_git(&dir, student, "commit -q -a -m fix --author=T<ta@example.edu>", "03T09:00");
         }
-        git(&dir, student, "checkout -q -", "01T09:00");
+        run_git(&dir, student, "checkout -q -", "01T09:00");
     }
-    dir.write("grader.toml", LATE);
-    assert!(said(&dir, "class class", 124).contains("set `branch` in [class]"));
+    dir.write("grader.toml", LATE_SETTINGS);
+    assert!(run_for_output(&dir, "class class", 124).contains("set `branch` in [class]"));
     let policy = "[class]\nbranch = 'lab3'\nstaff = ['ta@example.edu']\n";
-    dir.write("grader.toml", &format!("{LATE}{policy}"));
-    said(&dir, "class class", 0);
+    dir.write("grader.toml", &format!("{LATE_SETTINGS}{policy}"));
+    run_for_output(&dir, "class class", 0);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 ann||4.0|commit f69e6c0f24; of the branch lab3
 bob||4.0|commit c3b0e08a52; of the branch lab3
@@ -113,19 +127,19 @@ bob||4.0|commit c3b0e08a52; of the branch lab3
 fn the_late_work_of_a_team_stays_late_whoever_commits_it() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
-        commit(&dir, student, &[("01T07:00", "bad"), ("01T08:00", "half")]);
+        add_commits(&dir, student, &[("01T07:00", "bad"), ("01T08:00", "half")]);
     }
-    git(&dir, "ann", "checkout -q -b lab3", "01T08:00");
-    commit(&dir, "ann", &[("02T20:00", "good")]);
-    git(&dir, "ann", "checkout -q -", "03T09:00");
-    git(&dir, "ann", "merge -q --squash lab3", "03T09:00");
-    git(&dir, "ann", "commit -q -m Lab(#1) --author=T<ta@example.edu>", "20T09:00");
-    put(&dir, &[package("class/bob/", "good")]);
-    git(&dir, "bob", "commit -q -a -m more --author=C<7+cy@users.example>", "02T20:00");
-    dir.write("grader.toml", &format!("{LATE}[class]\nstaff = ['ta@example.edu']\n"));
+    run_git(&dir, "ann", "checkout -q -b lab3", "01T08:00");
+    add_commits(&dir, "ann", &[("02T20:00", "good")]);
+    run_git(&dir, "ann", "checkout -q -", "03T09:00");
+    run_git(&dir, "ann", "merge -q --squash lab3", "03T09:00");
+    run_git(&dir, "ann", "commit -q -m Lab(#1) --author=T<ta@example.edu>", "20T09:00");
+    write_files(&dir, &[package_files("class/bob/", "good")]);
+    run_git(&dir, "bob", "commit -q -a -m more --author=C<7+cy@users.example>", "02T20:00");
+    dir.write("grader.toml", &format!("{LATE_SETTINGS}[class]\nstaff = ['ta@example.edu']\n"));
     dir.write("list.csv", "login,group\nann,\nbob,one\ncy,one\n");
-    said(&dir, "class class --list list.csv", 0);
-    assert_eq!(points(&dir), ["3.6"; 3]);
+    run_for_output(&dir, "class class --list list.csv", 0);
+    assert_eq!(row_points(&dir), ["3.6"; 3]);
 }
 
 #[test]
@@ -135,7 +149,7 @@ fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
     let upload = |name: &str| format!("class/{name}_assignsubmission_file/");
     let names = ["Ann Lee_11", "Bob Ohm_12", "Cy Ray_13", "Dee Fox_14"];
     for (name, way) in names.into_iter().zip(["good", "half", "half", "half"]) {
-        put(&dir, &[package(&(upload(name) + "lab/"), way)]);
+        write_files(&dir, &[package_files(&(upload(name) + "lab/"), way)]);
     }
     let worksheet = |of_cy: &str, remark: &str| {
         let text = format!(
@@ -147,25 +161,26 @@ fn a_worksheet_s_times_raise_one_question_and_only_if_they_are_in_doubt() {
         );
         dir.write("list.csv", &text);
     };
-    dir.write("grader.toml", LATE);
+    dir.write("grader.toml", LATE_SETTINGS);
     worksheet("2026-12-02 10:00", "");
-    let asked = said(&dir, "class class --list list.csv", 124);
+    let asked = run_for_output(&dir, "class class --list list.csv", 124);
     assert!(asked.contains("2 questions for you"), "{asked}");
     assert!(asked.contains("which is the latest") && asked.contains("of 2 students"), "{asked}");
-    said(&dir, "class class --list list.csv --answer all=accept", 0);
+    run_for_output(&dir, "class class --list list.csv --answer all=accept", 0);
 
-    // A report that is added later explains a later time, but only once.
+    // Cy adds `report.pdf` to the upload. The new file explains one change of the submission time,
+    // so `grader` asks only about the second change.
     dir.write(&(upload("Cy Ray_13") + "report.pdf"), "%PDF-1.4");
     worksheet("2026-12-02 11:00", " - 1 day late");
-    said(&dir, "class class --list list.csv", 0);
-    assert_eq!(points(&dir), ["4.0", "4.0", "2.7", "2.7"]);
+    run_for_output(&dir, "class class --list list.csv", 0);
+    assert_eq!(row_points(&dir), ["4.0", "4.0", "2.7", "2.7"]);
     worksheet("2026-12-02 12:00", " - 1 day late");
-    assert!(said(&dir, "class class --list list.csv", 124).contains("a later time"));
+    assert!(run_for_output(&dir, "class class --list list.csv", 124).contains("a later time"));
 }
 
-/// The points of each row.
-fn points(dir: &TestDir) -> Vec<String> {
-    rows(dir).lines().filter_map(|row| row.split('|').nth(2)).map(str::to_owned).collect()
+/// Returns the points of each row of the class summary.
+fn row_points(dir: &TestDir) -> Vec<String> {
+    summary_rows(dir).lines().filter_map(|row| row.split('|').nth(2)).map(str::to_owned).collect()
 }
 
 #[test]
@@ -173,17 +188,20 @@ fn points(dir: &TestDir) -> Vec<String> {
 fn grace_days_last_for_a_term_and_no_later_grade_changes_in_silence() {
     let dir = dir_with_toolkit();
     for lab in ["lab1", "class"] {
-        put(&dir, &["ann", "bob"].map(|name| package(&format!("{lab}/{name}/"), "good")));
+        write_files(
+            &dir,
+            &["ann", "bob"].map(|name| package_files(&format!("{lab}/{name}/"), "good")),
+        );
     }
-    dir.write("grader.toml", &format!("{LATE}grace-days = 3\n"));
+    dir.write("grader.toml", &format!("{LATE_SETTINGS}grace-days = 3\n"));
     dir.write("ex1.csv", "id,submitted\nann,2026-12-03 10:00\n");
     dir.write("ex2.csv", "id,submitted\nann,2026-12-03 10:00\nbob,2026-12-02 10:00\n");
     let first = "class lab1 --exceptions ex1.csv";
     let second = "class class --exceptions ex2.csv";
-    said(&dir, first, 0);
-    said(&dir, &format!("{second} --earlier lab1-grades"), 0);
+    run_for_output(&dir, first, 0);
+    run_for_output(&dir, &format!("{second} --earlier lab1-grades"), 0);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 ann||3.6|handed in 2 days late, which uses 1 grace day, and the rest takes off 10 % (at 2026-12-03 10:00 EST, due 2026-12-01 23:59 EST)
 bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, due 2026-12-01 23:59 EST)
@@ -193,7 +211,8 @@ bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, 
     let days = || {
         let mut table = csv::Reader::from_path(dir.path("class-grades/summary.csv")).expect("CSV");
         let headings = table.headers().expect("headings").clone();
-        let used = headings.iter().position(|one| one == "grace_days_used").expect("a column");
+        let used =
+            headings.iter().position(|heading| heading == "grace_days_used").expect("a column");
         let rows = table.records().map(|row| row.expect("a row"));
         rows.map(|row| format!("{} used, {} left", &row[used], &row[used + 1])).collect::<Vec<_>>()
     };
@@ -202,21 +221,21 @@ bob||4.0|handed in 1 day late, which uses 1 grace day (at 2026-12-02 10:00 EST, 
     assert!(report.contains("1 used") && report.contains("2 left"), "{report}");
 
     dir.write("ex1.csv", "id,submitted,due\nann,2026-12-03 10:00,+2 days\n");
-    said(&dir, first, 0);
-    assert!(said(&dir, second, 124).contains("had used 2 grace days when it was graded"));
-    said(&dir, &format!("{second} --answer all=accept"), 0);
-    assert!(rows(&dir).starts_with("ann||4.0|"));
+    run_for_output(&dir, first, 0);
+    assert!(run_for_output(&dir, second, 124).contains("had used 2 grace days when it was graded"));
+    run_for_output(&dir, &format!("{second} --answer all=accept"), 0);
+    assert!(summary_rows(&dir).starts_with("ann||4.0|"));
     assert_eq!(days(), ["2 used, 1 left", "1 used, 2 left"]);
 
     assert_data_eq!(
-        said(&dir, &format!("{second} --earlier lab0-grades"), 2),
+        run_for_output(&dir, &format!("{second} --earlier lab0-grades"), 2),
         str![[r#"
 error: --earlier: the class summary lab0-grades/summary.json cannot be read: No such file or directory (os error 2); name the grades folders of the term's earlier labs
 due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time-zone` says
 
 "#]]
     );
-    said(&dir, second, 0);
+    run_for_output(&dir, second, 0);
 }
 
 #[test]
@@ -224,35 +243,35 @@ due 2026-12-01 23:59 EST; times without a zone are in America/New_York, as `time
 fn a_late_squash_is_asked_about_unless_its_commits_were_seen() {
     let dir = dir_with_toolkit();
     for student in ["ann", "bob"] {
-        commit(&dir, student, &[("01T08:00", "bad")]);
-        git(&dir, student, "checkout -q -b lab3", "01T08:00");
-        commit(&dir, student, &[("02T09:00", "good")]);
-        git(&dir, student, "checkout -q -", "01T08:00");
+        add_commits(&dir, student, &[("01T08:00", "bad")]);
+        run_git(&dir, student, "checkout -q -b lab3", "01T08:00");
+        add_commits(&dir, student, &[("02T09:00", "good")]);
+        run_git(&dir, student, "checkout -q -", "01T08:00");
     }
     let squash = |student| {
         let steps = ["merge -q --squash lab3", "commit -q --no-edit", "branch -q -D lab3"];
         for words in steps {
-            git(&dir, student, words, "04T09:00");
+            run_git(&dir, student, words, "04T09:00");
         }
     };
-    dir.write("grader.toml", &format!("{LATE}[class]\nbranch = 'lab3'\n"));
+    dir.write("grader.toml", &format!("{LATE_SETTINGS}[class]\nbranch = 'lab3'\n"));
     squash("ann");
-    said(&dir, "class class", 124);
+    run_for_output(&dir, "class class", 124);
     squash("bob");
-    said(&dir, "class class", 124);
-    let rows = rows(&dir);
+    run_for_output(&dir, "class class", 124);
+    let rows = summary_rows(&dir);
     assert!(rows.starts_with("ann||2.8?|") && rows.contains("bob||3.6|"), "{rows}");
 }
 
 #[test]
 fn a_call_that_finds_the_folder_locked_writes_nothing() {
     let dir = dir_with_toolkit();
-    put(&dir, &[package("class/ann/", "good")]);
+    write_files(&dir, &[package_files("class/ann/", "good")]);
     fs::create_dir(dir.path("class-grades")).expect("a folder");
     let lock = File::create(dir.path("class-grades/.lock")).expect("a file");
     lock.lock().expect("locked");
     assert_data_eq!(
-        said(&dir, "class class --no-run", 2),
+        run_for_output(&dir, "class class --no-run", 2),
         str![[r#"
 error: another grader is writing to class-grades; wait for it, or choose another --out
 

@@ -1,14 +1,17 @@
-//! Lists and exceptions as people keep them.
+//! Tests reading class lists and exception tables in the varied formats that instructors use.
 
 use snapbox::{assert_data_eq, str};
 
-use super::{file, overview, package, put, rows, said, zip};
+use super::{
+    file, package_files, run_for_output, run_for_overview, summary_rows, write_files, zip,
+};
 use crate::toolkit::{dir_with_toolkit, grader};
 
-/// A workbook with one sheet; a number is shown as a date in the last column.
-fn workbook(rows: &[[&str; 3]]) -> Vec<u8> {
-    let cell = |(at, text): (usize, &&str)| match text.parse::<f64>() {
-        Ok(_) => format!("<c s=\"{}\"><v>{text}</v></c>", at / 2),
+/// Returns an Excel workbook with a single sheet that contains `rows`. Numbers in the last column
+/// are formatted as dates.
+fn excel_workbook(rows: &[[&str; 3]]) -> Vec<u8> {
+    let cell = |(column, text): (usize, &&str)| match text.parse::<f64>() {
+        Ok(_) => format!("<c s=\"{}\"><v>{text}</v></c>", column / 2),
         Err(_) => format!("<c t=\"inlineStr\"><is><t>{text}</t></is></c>"),
     };
     let row = |row: &[&str; 3]| {
@@ -17,9 +20,9 @@ fn workbook(rows: &[[&str; 3]]) -> Vec<u8> {
     };
     let rows: String = rows.iter().map(row).collect();
     let kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
-    let link = |kind: &str, to: &str| {
+    let link = |kind: &str, target: &str| {
         format!(
-            "<Relationships><Relationship Id=\"r\" Type=\"{kinds}/{kind}\" Target=\"{to}\"/>\
+            "<Relationships><Relationship Id=\"r\" Type=\"{kinds}/{kind}\" Target=\"{target}\"/>\
              </Relationships>"
         )
     };
@@ -42,19 +45,20 @@ fn workbook(rows: &[[&str; 3]]) -> Vec<u8> {
 fn tables_are_read_as_they_are_meant_or_refused_by_name() {
     let dir = dir_with_toolkit();
     let late = "[late]\ndue = '2026-12-01 23:59'\npenalty = 25\n";
-    let list = workbook(&[
+    let list = excel_workbook(&[
         ["Lab 3", "", ""],
         ["NetID", "Student ID", "Submission Time"],
         ["Ann", "17", "46357.999305555553"],
         ["bob", "18", "46358.5"],
         ["cy", "19", ""],
     ]);
-    let class = [package("class/lab3-ann/", "half"), package("class/lab3-bob/", "half")];
-    put(&dir, &[class.concat(), file("grader.toml", late), file("list.xlsx", list)]);
+    let class =
+        [package_files("class/lab3-ann/", "half"), package_files("class/lab3-bob/", "half")];
+    write_files(&dir, &[class.concat(), file("grader.toml", late), file("list.xlsx", list)]);
     let command = "class class --list list.xlsx";
     grader(&dir, command).env("TZ", "Asia/Tokyo").assert().success();
     assert_data_eq!(
-        overview(&dir, command, 0),
+        run_for_overview(&dir, command, 0),
         str![[r#"
 warning: list.xlsx: not used, since it names no student: line 1
 list.xlsx: 3 students, matched by `NetID`; times from `Submission Time`
@@ -63,7 +67,7 @@ due 2026-12-01 23:59 JST; times without a zone are in Asia/Tokyo, as when the cl
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 lab3-ann||3.0|
 lab3-bob||2.25|handed in 1 day late, which takes off 25 % (at 2026-12-02 12:00 JST, due 2026-12-01 23:59 JST)
@@ -74,9 +78,10 @@ cy||0.0|nothing was handed in
 
     let with = |exceptions: &str, code| {
         dir.write("ex.csv", exceptions);
-        let said = said(&dir, &format!("{command} --exceptions ex.csv"), code);
-        said.lines()
-            .filter(|it| it.contains("exception") || it.contains("ex.csv"))
+        let output = run_for_output(&dir, &format!("{command} --exceptions ex.csv"), code);
+        output
+            .lines()
+            .filter(|line| line.contains("exception") || line.contains("ex.csv"))
             .collect::<Vec<_>>()
             .join("\n")
             + "\n"
@@ -113,7 +118,7 @@ warning: an exception gives cy 5 points, more than the 4 that there are
 "#]]
     );
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r#"
 lab3-ann||3.5|+0.5 by hand
 lab3-bob||3.0|
@@ -124,9 +129,9 @@ cy||5.0|nothing was handed in; decided by hand
 
     with("login,points\nann,\nbob,\ncy,\n", 0);
     dir.write("bare.csv", "login,submitted\nann,2026-12-01\nbob,\n");
-    let mut lifted = said(&dir, "class class --list bare.csv", 2);
+    let mut lifted = run_for_output(&dir, "class class --list bare.csv", 2);
     dir.write("grader.toml", "");
-    lifted += &said(&dir, command, 2);
+    lifted += &run_for_output(&dir, command, 2);
     let errors: Vec<&str> = lifted.lines().filter(|line| line.starts_with("error")).collect();
     assert_data_eq!(
         errors.join("\n"),
@@ -141,25 +146,25 @@ error: penalties would be lifted for lab3-bob: there is no [late] in grader.toml
 #[ignore = "slow"]
 fn a_line_names_one_student_or_is_refused() {
     let dir = dir_with_toolkit();
-    let class = ["ann", "Ann", "bob"].map(|name| package(&format!("class/{name}/"), "half"));
+    let class = ["ann", "Ann", "bob"].map(|name| package_files(&format!("class/{name}/"), "half"));
     let list = "login,sid,name\nann,7,Ann Lee\nAnn,007,Lee Ann\nbob,8,Bob Kim\n";
     let points = "[points.suites]\ns = 10\n";
-    put(&dir, &[class.concat(), file("list.csv", list), file("grader.toml", points)]);
+    write_files(&dir, &[class.concat(), file("list.csv", list), file("grader.toml", points)]);
     let with = |exceptions: &str, code| {
         dir.write("ex.csv", exceptions);
-        said(&dir, "class class --list list.csv --exceptions ex.csv --html", code)
+        run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --html", code)
     };
     for line in ["ann,,Bob Kim", "ann,007,", "bob,8,Ann Lee"] {
-        let said = with(&format!("id,sid,name,points\n{line},1\n"), 2);
-        assert!(said.contains("line 2 names two students"), "{said}");
+        let output = with(&format!("id,sid,name,points\n{line},1\n"), 2);
+        assert!(output.contains("line 2 names two students"), "{output}");
     }
     for line in ["ANN,,", ",07,", ",,ann lee"] {
-        let said = with(&format!("id,sid,name,points\n{line},1\n"), 2);
-        assert!(said.contains("that fits several"), "{said}");
+        let output = with(&format!("id,sid,name,points\n{line},1\n"), 2);
+        assert!(output.contains("that fits several"), "{output}");
     }
     with("id,sid,name,points\n,007,,1\nANN,,Ann Lee,2\nBOB,08,Bobby,3\n", 0);
     assert_data_eq!(
-        rows(&dir),
+        summary_rows(&dir),
         str![[r"
 ann|Ann Lee|2.0|decided by hand
 Ann|Lee Ann|1.0|decided by hand
@@ -174,7 +179,7 @@ bob|Bob Kim|3.0|decided by hand
 
     let with_paths = |lines: &str, code| {
         dir.write("paths.csv", &format!("id,path\n{lines}"));
-        said(&dir, "class class --list paths.csv --out by-paths --no-run", code)
+        run_for_output(&dir, "class class --list paths.csv --out by-paths --no-run", code)
     };
     assert!(with_paths("ann,bob\nbob,ann\n", 2).contains("line 2 names two students"));
     assert!(with_paths("bob,bob\ncy,Bob\n", 2).contains("there is only one such submission"));

@@ -1,22 +1,25 @@
-//! No work goes untested in silence.
+//! Tests that `grader class` puts a row under review if the submission contains work that was not
+//! tested.
 
-use super::repositories::{commit, git};
-use super::{LATE, file, package, put, rows, said, tar, zip};
+use super::repositories::{add_commits, run_git};
+use super::{
+    LATE_SETTINGS, file, package_files, run_for_output, summary_rows, tar_gz, write_files, zip,
+};
 use crate::TestDir;
-use crate::toolkit::{dir_with_toolkit, library};
+use crate::toolkit::{dir_with_toolkit, lib_source};
 
-/// The ids of the rows under review.
-pub(super) fn held(dir: &TestDir) -> String {
-    let rows = rows(dir);
-    let held = rows.lines().filter(|row| row.contains("?|"));
-    held.filter_map(|row| row.split('|').next()).collect::<Vec<_>>().join(" ")
+/// Returns the IDs of the summary rows that are under review, separated by spaces.
+pub(super) fn ids_under_review(dir: &TestDir) -> String {
+    let rows = summary_rows(dir);
+    let under_review = rows.lines().filter(|row| row.contains("?|"));
+    under_review.filter_map(|row| row.split('|').next()).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
 #[ignore = "slow"]
 fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
     let dir = dir_with_toolkit();
-    let (good, whole) = (library("good"), zip(&[package("", "good")]));
+    let (good, whole) = (lib_source("good"), zip(&[package_files("", "good")]));
     let report = format!("# Design\nIt begins so:\n```\n{good}```\n");
     let starter = include_str!("../../../../labs/raft/starter/election.rs");
     let (earlier, begun) = (starter.replace('§', "section "), starter.replace("todo!", "panic!"));
@@ -34,22 +37,25 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
         ("b3", "lab/tests/own.rs", b"fn helper() {\n}\n"),
         ("b4", "lab/plot.py", b"def plot():\n    pass\n"),
         ("b5", "lab/logs.zip", &zip(&[file("log.txt", "a log")])),
-        ("b6", "lab/backup.zip", &zip(&[package("", "half")])),
-        ("b7", "lib.rs", &library("half").replace('\n', "\r\n").into_bytes()),
+        ("b6", "lab/backup.zip", &zip(&[package_files("", "half")])),
+        ("b7", "lib.rs", &lib_source("half").replace('\n', "\r\n").into_bytes()),
         ("b8", "lab/election.rs", earlier.as_bytes()),
     ];
     for (id, name, content) in others {
         let other = file(&format!("class/{id}/{name}"), content);
-        put(&dir, &[package(&format!("class/{id}/lab/"), "half"), other]);
+        write_files(&dir, &[package_files(&format!("class/{id}/lab/"), "half"), other]);
     }
-    put(&dir, &[package("class/c/", "good"), file("class/c/old.rs", library("bad"))]);
-    said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "a1 a2 a3 a4 a5 a6 a7 a8");
+    write_files(
+        &dir,
+        &[package_files("class/c/", "good"), file("class/c/old.rs", lib_source("bad"))],
+    );
+    run_for_output(&dir, "class class", 124);
+    assert_eq!(ids_under_review(&dir), "a1 a2 a3 a4 a5 a6 a7 a8");
 
-    said(&dir, "class class --answer all=accept", 0);
+    run_for_output(&dir, "class class --answer all=accept", 0);
     dir.write("class/a1/lib.rs", &good.replace("good", "best"));
-    said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "a1", "the same name and size, but another content");
+    run_for_output(&dir, "class class", 124);
+    assert_eq!(ids_under_review(&dir), "a1", "the same name and size, but another content");
 }
 
 #[test]
@@ -57,30 +63,30 @@ fn other_work_holds_a_row_that_loses_points_whatever_its_name_and_place() {
 fn a_repository_is_judged_by_all_its_references() {
     let dir = dir_with_toolkit();
     for student in ["archive", "old", "plain", "tag", "top"] {
-        commit(&dir, student, &[("01T08:00", "half")]);
+        add_commits(&dir, student, &[("01T08:00", "half")]);
     }
-    git(&dir, "plain", "tag part1", "01T08:00");
-    git(&dir, "tag", "checkout -q --detach", "01T09:00");
-    commit(&dir, "tag", &[("01T09:00", "good")]);
-    git(&dir, "tag", "tag -m final final", "01T09:00");
-    git(&dir, "old", "checkout -q -b upload", "01T09:00");
-    put(
+    run_git(&dir, "plain", "tag part1", "01T08:00");
+    run_git(&dir, "tag", "checkout -q --detach", "01T09:00");
+    add_commits(&dir, "tag", &[("01T09:00", "good")]);
+    run_git(&dir, "tag", "tag -m final final", "01T09:00");
+    run_git(&dir, "old", "checkout -q -b upload", "01T09:00");
+    write_files(
         &dir,
         &[
-            file("class/top/lib.rs", library("good")),
-            file("class/old/lib.rs", library("good")),
-            file("class/archive/final.tar.gz", tar(&[package("", "good")], 1)),
+            file("class/top/lib.rs", lib_source("good")),
+            file("class/old/lib.rs", lib_source("good")),
+            file("class/archive/final.tar.gz", tar_gz(&[package_files("", "good")], 1)),
         ],
     );
     for student in ["archive", "old", "top"] {
-        commit(&dir, student, &[("01T09:00", "half")]);
+        add_commits(&dir, student, &[("01T09:00", "half")]);
     }
     for student in ["old", "tag"] {
-        git(&dir, student, "checkout -q -", "01T09:00");
+        run_git(&dir, student, "checkout -q -", "01T09:00");
     }
-    dir.write("grader.toml", LATE);
-    let text = said(&dir, "class class", 124);
-    assert_eq!(held(&dir), "archive old tag top");
+    dir.write("grader.toml", LATE_SETTINGS);
+    let text = run_for_output(&dir, "class class", 124);
+    assert_eq!(ids_under_review(&dir), "archive old tag top");
     assert!(text.contains("4 questions") && text.contains("grade the tag final,"), "{text}");
 }
 
@@ -88,8 +94,8 @@ fn a_repository_is_judged_by_all_its_references() {
 #[ignore = "slow"]
 fn a_lone_document_implies_more_only_on_canvas() {
     let dir = dir_with_toolkit();
-    let work = zip(&[package("", "good")]);
-    put(
+    let work = zip(&[package_files("", "good")]);
+    write_files(
         &dir,
         &[
             file("class/a_501_9001_lab.zip", &work),
@@ -99,37 +105,47 @@ fn a_lone_document_implies_more_only_on_canvas() {
     );
     let name = |who: &str, end: &str| format!("other/L_{who}_attempt_2026-03-01-20-00-00{end}");
     for who in ["a_x", "b_x", "c_y"] {
-        let own = if who == "b_x" { &b"%PDF-1.4"[..] } else { &work };
-        put(&dir, &[file(&name(who, ".txt"), "Name: a student"), file(&name(who, "_lab"), own)]);
+        let content = if who == "b_x" { &b"%PDF-1.4"[..] } else { &work };
+        write_files(
+            &dir,
+            &[file(&name(who, ".txt"), "Name: a student"), file(&name(who, "_lab"), content)],
+        );
     }
-    assert!(said(&dir, "class class", 124).contains("only the last attempt"));
-    assert_eq!(held(&dir), "502");
-    assert!(rows(&dir).contains("503|c|4.0|"), "{}", rows(&dir));
-    assert!(said(&dir, "class other --no-run", 0).contains("Blackboard, with 3 uploads"));
+    assert!(run_for_output(&dir, "class class", 124).contains("only the last attempt"));
+    assert_eq!(ids_under_review(&dir), "502");
+    assert!(summary_rows(&dir).contains("503|c|4.0|"), "{}", summary_rows(&dir));
+    assert!(run_for_output(&dir, "class other --no-run", 0).contains("Blackboard, with 3 uploads"));
 }
 
 #[test]
 fn the_members_of_a_group_make_attempts_of_one_upload() {
     let dir = dir_with_toolkit();
-    put(
+    write_files(
         &dir,
         &[
-            package("class/401-77 - Team 1 - ann - 27 February 2026 926 PM/", "bad"),
-            package("class/402-77 - Team 1 - bob - 01 March 2026 926 PM/", "good"),
+            package_files("class/401-77 - Team 1 - ann - 27 February 2026 926 PM/", "bad"),
+            package_files("class/402-77 - Team 1 - bob - 01 March 2026 926 PM/", "good"),
             file("list.csv", "login,group\nann,Team 1\nbob,Team 1\n"),
         ],
     );
-    said(&dir, "class class --list list.csv", 0);
-    assert_eq!(rows(&dir).matches("|4.0|of 2 attempts").count(), 2, "{}", rows(&dir));
+    run_for_output(&dir, "class class --list list.csv", 0);
+    assert_eq!(
+        summary_rows(&dir).matches("|4.0|of 2 attempts").count(),
+        2,
+        "{}",
+        summary_rows(&dir)
+    );
 }
 
 #[test]
 fn names_from_an_unknown_platform_point_to_the_setting() {
     let dir = dir_with_toolkit();
     for (who, day) in [("ann", 1), ("bob", 2)] {
-        put(&dir, &[package(&format!("class/L{day}+{who}+2026-03-0{day}/"), "good")]);
+        write_files(&dir, &[package_files(&format!("class/L{day}+{who}+2026-03-0{day}/"), "good")]);
     }
     dir.write("list.csv", "login\nann\nbob\n");
-    assert!(said(&dir, "class class --no-run", 0).contains("`file-names`"));
-    assert!(said(&dir, "class class --no-run --list list.csv", 2).contains("`file-names`"));
+    assert!(run_for_output(&dir, "class class --no-run", 0).contains("`file-names`"));
+    assert!(
+        run_for_output(&dir, "class class --no-run --list list.csv", 2).contains("`file-names`")
+    );
 }

@@ -1,5 +1,5 @@
-//! Any sequence of operations answers, and leaves the balances, as a model does that is a map and
-//! wide numbers.
+//! Property test that compares the reference bank with a simple model, a map of `i128` balances.
+//! Any sequence of operations must give the same results and balances in both.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use contracts::bank::BankError::{DuplicateAccount, NegativeAmount, Overflow, Unk
 use contracts::bank::{AccountId, Amount, Bank as _, BankError};
 use proptest::prelude::*;
 
-/// Accounts that operations name; not all of them exist.
-const IDS: std::ops::Range<AccountId> = 0..4;
+/// The account IDs that generated operations use. Some of these accounts may not exist.
+const ACCOUNT_IDS: std::ops::Range<AccountId> = 0..4;
 
 #[derive(Clone, Debug)]
 enum Op {
@@ -20,10 +20,11 @@ enum Op {
     Compare(AccountId, Amount, Amount),
 }
 
-/// The result of any operation; `true` for one that returns no value.
-type Answer = Result<bool, BankError>;
+/// The result of any bank operation. An operation without a return value gives `Ok(true)` on
+/// success.
+type OpResult = Result<bool, BankError>;
 
-fn amount() -> impl Strategy<Value = Amount> {
+fn any_amount() -> impl Strategy<Value = Amount> {
     prop_oneof![
         8 => 0..100_i64,
         1 => -2..3_i64,
@@ -32,20 +33,21 @@ fn amount() -> impl Strategy<Value = Amount> {
     ]
 }
 
-fn op() -> impl Strategy<Value = Op> {
+fn any_op() -> impl Strategy<Value = Op> {
     prop_oneof![
-        2 => IDS.prop_map(Op::Create),
-        3 => (IDS, amount()).prop_map(|(id, amount)| Op::Deposit(id, amount)),
-        3 => (IDS, amount()).prop_map(|(id, amount)| Op::Withdraw(id, amount)),
-        6 => (IDS, IDS, amount(), any::<bool>()).prop_map(|(from, to, amount, allow_overdraw)| {
-            Op::Transfer { from, to, amount, allow_overdraw }
-        }),
-        1 => (IDS, amount(), amount())
+        2 => ACCOUNT_IDS.prop_map(Op::Create),
+        3 => (ACCOUNT_IDS, any_amount()).prop_map(|(id, amount)| Op::Deposit(id, amount)),
+        3 => (ACCOUNT_IDS, any_amount()).prop_map(|(id, amount)| Op::Withdraw(id, amount)),
+        6 => (ACCOUNT_IDS, ACCOUNT_IDS, any_amount(), any::<bool>())
+            .prop_map(|(from, to, amount, allow_overdraw)| {
+                Op::Transfer { from, to, amount, allow_overdraw }
+            }),
+        1 => (ACCOUNT_IDS, any_amount(), any_amount())
             .prop_map(|(id, amount, threshold)| Op::Compare(id, amount, threshold)),
     ]
 }
 
-fn apply(bank: &Bank, op: &Op) -> Answer {
+fn apply(bank: &Bank, op: &Op) -> OpResult {
     match *op {
         Op::Create(id) => bank.create_account(id).map(|()| true),
         Op::Deposit(id, amount) => bank.deposit(id, amount).map(|()| true),
@@ -61,62 +63,67 @@ fn apply(bank: &Bank, op: &Op) -> Answer {
 struct Model(BTreeMap<AccountId, i128>);
 
 impl Model {
-    fn apply(&mut self, op: &Op) -> Answer {
+    fn apply(&mut self, op: &Op) -> OpResult {
         match *op {
             Op::Create(id) if self.0.contains_key(&id) => Err(DuplicateAccount(id)),
             Op::Create(id) => Ok(self.0.insert(id, 0).is_none()),
-            Op::Deposit(id, amount) => self.change(amount, &[(id, 1)]).map(|()| true),
-            Op::Withdraw(id, amount) => self.unless_short(amount, id, false, &[(id, -1)]),
+            Op::Deposit(id, amount) => self.change_balances(amount, &[(id, 1)]).map(|()| true),
+            Op::Withdraw(id, amount) => self.change_if_funded(amount, id, false, &[(id, -1)]),
             Op::Transfer { from, to, amount, allow_overdraw } => {
                 let moves = [(from, -1), (to, 1)];
-                self.unless_short(amount, from, allow_overdraw, &moves)
+                self.change_if_funded(amount, from, allow_overdraw, &moves)
             }
             Op::Compare(id, amount, threshold) => {
-                self.change(amount, &[(id, 1)])?;
+                self.change_balances(amount, &[(id, 1)])?;
                 Ok(self.0[&id] >= i128::from(threshold))
             }
         }
     }
 
-    fn unless_short(
+    fn change_if_funded(
         &mut self,
         amount: Amount,
         from: AccountId,
         allow_overdraw: bool,
         moves: &[(AccountId, i128)],
-    ) -> Answer {
-        self.change(amount.min(0), moves)?;
+    ) -> OpResult {
+        self.change_balances(amount.min(0), moves)?;
         if self.0[&from] < i128::from(amount) && !allow_overdraw {
             return Ok(false);
         }
-        self.change(amount, moves).map(|()| true)
+        self.change_balances(amount, moves).map(|()| true)
     }
 
-    /// Adds the amount so many times to each account, or changes nothing.
-    fn change(&mut self, amount: Amount, moves: &[(AccountId, i128)]) -> Result<(), BankError> {
+    /// For each `(account, factor)` in `moves`, adds `factor * amount` to the account's balance.
+    /// Changes no balance if it returns an error.
+    fn change_balances(
+        &mut self,
+        amount: Amount,
+        moves: &[(AccountId, i128)],
+    ) -> Result<(), BankError> {
         if amount < 0 {
             return Err(NegativeAmount(amount));
         }
-        let mut after = self.0.clone();
-        for (id, times) in moves {
-            *after.get_mut(id).ok_or(UnknownAccount(*id))? += times * i128::from(amount);
+        let mut new_balances = self.0.clone();
+        for (id, factor) in moves {
+            *new_balances.get_mut(id).ok_or(UnknownAccount(*id))? += factor * i128::from(amount);
         }
-        let too_far = moves.iter().find(|(id, _)| Amount::try_from(after[id]).is_err());
-        if let Some((id, _)) = too_far {
+        let overflowing = moves.iter().find(|(id, _)| Amount::try_from(new_balances[id]).is_err());
+        if let Some((id, _)) = overflowing {
             return Err(Overflow(*id));
         }
-        self.0 = after;
+        self.0 = new_balances;
         Ok(())
     }
 }
 
 proptest! {
     #[test]
-    fn the_bank_does_as_the_model_does(ops in prop::collection::vec(op(), 1..80)) {
+    fn the_bank_does_as_the_model_does(ops in prop::collection::vec(any_op(), 1..80)) {
         let (bank, mut model) = (Bank::new(), Model::default());
         for op in &ops {
             prop_assert_eq!(apply(&bank, op), model.apply(op), "{:?}", op);
-            for id in IDS {
+            for id in ACCOUNT_IDS {
                 let balance = bank.balance(id).ok().map(i128::from);
                 prop_assert_eq!(balance, model.0.get(&id).copied(), "account {} after \
                                                                      {:?}", id, op);

@@ -21,7 +21,7 @@ use broken_raft::{RIGHT, closed};
 use labkit::Context;
 use raft_suite::{part1, part2, part3, part4};
 
-use run::run_with;
+use run::run_with_context;
 
 const DEFAULT_RUNS: u64 = 50;
 
@@ -65,8 +65,8 @@ fn measure_detection(bug: &str, adapt: fn(Context) -> Context) -> (u64, BTreeSet
     for suite in [&part1::SUITE, &part2::SUITE, &part3::SUITE, &part4::SUITE] {
         for test in suite.tests {
             for seed in 0..DEFAULT_RUNS {
-                let run = run_with(adapt, closed(bug), (suite, test), seed);
-                *failures_by_test.entry(test.id).or_default() += u64::from(run.failed.is_some());
+                let run = run_with_context(adapt, closed(bug), (suite, test), seed);
+                *failures_by_test.entry(test.id).or_default() += u64::from(run.failure.is_some());
                 properties.extend(run.property);
             }
         }

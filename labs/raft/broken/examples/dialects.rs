@@ -20,7 +20,7 @@ use std::process::Command;
 
 use broken_raft::{Dialect, RIGHT, bugs, closed};
 use contracts::Submission;
-use run::{About, Found, cluster_tests, run};
+use run::{BugInfo, SuiteTest, cluster_tests, run};
 
 const DEFAULT_RUNS: &str = "5";
 
@@ -49,8 +49,8 @@ fn main() {
 /// Prints `+` if the tests detect `bug` and `-` if they do not, first for the contract's messages
 /// and then for each dialect. Skips the dialects if the first result is `-`.
 fn print_row(bug: &str, runs: u64) {
-    let bug_info = About::of(bug);
-    let mut tests: Vec<Found> = bug_info.tests.iter().copied().chain(cluster_tests()).collect();
+    let bug_info = BugInfo::load(bug);
+    let mut tests: Vec<SuiteTest> = bug_info.tests.iter().copied().chain(cluster_tests()).collect();
     tests.retain(|(suite, _)| suite.id != "p2unit");
     let dialects = [None].into_iter().chain(Dialect::ALL.map(Some));
     for dialect in dialects {
@@ -59,9 +59,9 @@ fn print_row(bug: &str, runs: u64) {
         };
         // Ignore a result that also occurs with the correct Raft, because the dialect itself caused
         // it, for example by sending too many RPCs.
-        let detects_bug = |test: &Found, seed| {
-            bug_info.is_seen_in(&run(in_dialect(bug), *test, seed))
-                && !bug_info.is_seen_in(&run(in_dialect(RIGHT), *test, seed))
+        let detects_bug = |test: &SuiteTest, seed| {
+            bug_info.is_detected_by(&run(in_dialect(bug), *test, seed))
+                && !bug_info.is_detected_by(&run(in_dialect(RIGHT), *test, seed))
         };
         let test_index =
             (0..runs).find_map(|seed| tests.iter().position(|test| detects_bug(test, seed)));

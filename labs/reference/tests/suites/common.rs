@@ -1,4 +1,4 @@
-//! Runs one test of a suite in a world of its own.
+//! Helpers that look up a test of a suite and run it in a new simulation.
 
 use contracts::Submission;
 use harness::Work;
@@ -6,29 +6,32 @@ pub(crate) use harness::here::Run;
 use labkit::{Suite, Test};
 use labrt::world::Config;
 
-/// Runs `test` once in a world of its own, which the runtime must not have to end.
+/// Runs `test` once in a new simulation. Panics if the runtime has to stop the run.
 pub(crate) fn run(test: &'static Test, submission: Submission, config: Config) -> Run {
-    let run = harness::here::run(Work::Test(suite_of(test), test), submission, config, |same| same);
+    let run =
+        harness::here::run(Work::Test(suite_of(test), test), submission, config, |context| context);
     assert!(!run.is_verdict, "{}: {:?}", test.course_name, run.result);
     run
 }
 
-/// The test of that name.
-pub(crate) fn find(course_name: &str) -> &'static Test {
+/// Returns the test whose name in the course is `course_name`. Panics if there is no such test.
+pub(crate) fn find_test(course_name: &str) -> &'static Test {
     harness::suites()
         .flat_map(|suite| suite.tests)
         .find(|test| test.course_name == course_name)
         .unwrap_or_else(|| panic!("no test is named {course_name}"))
 }
 
-/// The suite that `test` belongs to.
+/// Returns the suite that contains `test`.
 fn suite_of(test: &Test) -> &'static Suite {
-    let has = |suite: &&Suite| suite.tests.iter().any(|t| t.course_name == test.course_name);
-    harness::suites().find(has).expect("a test belongs to a suite")
+    let contains_test =
+        |suite: &&Suite| suite.tests.iter().any(|t| t.course_name == test.course_name);
+    harness::suites().find(contains_test).expect("a test belongs to a suite")
 }
 
-/// The suites of Raft, those that drive a cluster and the one that looks inside a server.
+/// Returns the Raft suites, both the cluster suites and the suite that inspects the internal state
+/// of a server.
 pub(crate) fn raft_suites() -> impl Iterator<Item = &'static Suite> {
-    let is_its = |need| matches!(need, "raft" | "raft-internals");
-    harness::suites().filter(move |suite| suite.needs.is_some_and(is_its))
+    let is_raft = |need| matches!(need, "raft" | "raft-internals");
+    harness::suites().filter(move |suite| suite.needs.is_some_and(is_raft))
 }

@@ -1,5 +1,6 @@
-//! Scenarios drawn for exploration, played to the reference: it breaks no property and always
-//! recovers, and exploration is not idle.
+//! Runs randomly generated exploration scenarios on the reference Raft. The reference must violate
+//! no property and always recover. The scenarios must also cause real activity, such as commits and
+//! leader changes.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "lives outside the world")]
 
@@ -11,32 +12,36 @@ use labrt::world::Config;
 use raft_suite::explore;
 use scenario::{OptionalFault, Options, Scenario};
 
-fn run(scenario: &Scenario, submission: contracts::Submission, seed: u64) -> Run {
+fn run_scenario(scenario: &Scenario, submission: contracts::Submission, seed: u64) -> Run {
     here::run(
         Work::Scenario(explore::EXPLORER, scenario.clone()),
         submission,
         Config::sim(seed),
-        |same| same,
+        |context| context,
     )
 }
 
-/// Plays `scenario`. Returns what the player told, how the run ended, and how long it took from the
-/// healing on.
-fn play(scenario: &Scenario, seed: u64) -> (Vec<String>, Result<(), Failure>, Duration) {
-    let Run { result: ended, is_verdict, tally, stats } = run(scenario, raft::submission(), seed);
+/// Runs `scenario` on the reference Raft. Returns the history of events, the result of the run, and
+/// the simulated time from the healing of the network to the end of the run.
+fn run_on_reference(
+    scenario: &Scenario,
+    seed: u64,
+) -> (Vec<String>, Result<(), Failure>, Duration) {
+    let Run { result, is_verdict, tally, stats } = run_scenario(scenario, raft::submission(), seed);
     let history = tally.history;
-    assert!(!is_verdict, "{ended:?} after {history:#?}");
-    let healed = history.iter().find(|line| line.contains("the network heals")).expect("the end");
-    let healed: f64 =
-        healed.split_whitespace().next().and_then(|s| s.parse().ok()).expect("a time");
-    let healed = Duration::from_secs_f64(healed);
-    (history, ended, stats.time.saturating_sub(healed))
+    assert!(!is_verdict, "{result:?} after {history:#?}");
+    let heal_line =
+        history.iter().find(|line| line.contains("the network heals")).expect("the end");
+    let heal_secs: f64 =
+        heal_line.split_whitespace().next().and_then(|s| s.parse().ok()).expect("a time");
+    let heal_time = Duration::from_secs_f64(heal_secs);
+    (history, result, stats.time.saturating_sub(heal_time))
 }
 
-/// The terms in which a command was accepted.
-fn terms(history: &[String]) -> std::collections::BTreeSet<&str> {
-    let after = history.iter().flat_map(|line| line.split("in term ").skip(1));
-    after.filter_map(|rest| rest.split([',', ' ']).next()).collect()
+/// Returns the terms in which a command was accepted, according to `history`.
+fn terms_with_commands(history: &[String]) -> std::collections::BTreeSet<&str> {
+    let suffixes = history.iter().flat_map(|line| line.split("in term ").skip(1));
+    suffixes.filter_map(|rest| rest.split([',', ' ']).next()).collect()
 }
 
 #[test]
@@ -47,12 +52,12 @@ fn the_reference_passes_and_exploration_is_not_idle() {
     for seed in 0..RUNS {
         let options = Options { faults: OptionalFault::ALL.into(), ..Options::default() };
         let scenario = Scenario::draw(seed, &options);
-        let (history, ended, recovery) = play(&scenario, seed);
+        let (history, ended, recovery) = run_on_reference(&scenario, seed);
         slowest = slowest.max(recovery);
         assert_eq!(ended, Ok(()), "seed {seed}: {scenario}\n{history:#?}");
         let has = |text: &str| history.iter().any(|line| line.contains(text));
         committed += u64::from(!has("committed so far: 0"));
-        changed_leader += u64::from(terms(&history).len() > 1);
+        changed_leader += u64::from(terms_with_commands(&history).len() > 1);
         crashed_leader += u64::from(has("crash leader: server") || has("restart leader: server"));
     }
     eprintln!(
@@ -72,10 +77,10 @@ fn events_do_what_they_say() {
                 partition leader 1; 3.2 submit all x2; 3.4 heal; 4 crash 2; 4.1 crash 2; 4.2 \
                 start; 4.3 start; 5 cut leader to 3; 5.2 restart all; 5.21 restart voter; \
                 5.8 crash winner; 5.9 heal";
-    let (history, ended, _) = play(&text.parse().expect("a scenario"), 3);
+    let (history, ended, _) = run_on_reference(&text.parse().expect("a scenario"), 3);
     assert_eq!(ended, Ok(()));
     let history = history.join("\n");
-    for told in [
+    for expected in [
         "submit: server ",
         " accepts 1 at index 1 in term 1",
         "disconnect leader: server ",
@@ -92,19 +97,20 @@ fn events_do_what_they_say() {
         "the network heals; committed so far: ",
         "all servers are to agree on command ",
     ] {
-        assert!(history.contains(told), "{told:?} is not in\n{history}");
+        assert!(history.contains(expected), "{expected:?} is not in\n{history}");
     }
 }
 
 #[test]
 fn a_crashed_server_is_never_the_one_that_an_event_waits_for() {
-    // Crashes at many moments of the first election, so that some fall while a ballot is under way.
-    for at in (300..600).step_by(5) {
+    // Try many crash times during the first election, so that some crashes happen while a
+    // RequestVote call is in flight.
+    for millis in (300..600).step_by(5) {
         let text = format!(
-            "servers 3; latency 50ms; until 1s; 0.{at} crash 0; 0.{at} disconnect refuser; \
+            "servers 3; latency 50ms; until 1s; 0.{millis} crash 0; 0.{millis} disconnect refuser; \
              1 connect"
         );
-        let (history, ended, _) = play(&text.parse().expect("a scenario"), 1);
+        let (history, ended, _) = run_on_reference(&text.parse().expect("a scenario"), 1);
         assert_eq!(ended, Ok(()));
         assert!(!history.join("\n").contains("refuser: server 0"), "{history:#?}");
     }
@@ -117,14 +123,15 @@ fn no_progress_is_a_failure_of_its_own_kind() {
         ("; 0.5 crash 0", "no progress while a minority is away: ", "While a minority is away"),
     ] {
         let scenario: Scenario = format!("servers 3; until 1s{away}").parse().expect("a scenario");
-        let failure = run(&scenario, deaf::submission(), 1).result.expect_err("no progress");
+        let failure =
+            run_scenario(&scenario, deaf::submission(), 1).result.expect_err("no progress");
         assert_eq!(failure.kind, FailureKind::Liveness);
         assert!(failure.message.starts_with(message), "{failure}");
         assert_eq!(failure.step.as_deref(), Some(step));
     }
 }
 
-/// A Raft that does nothing wrong, and nothing else.
+/// A Raft that does nothing. It violates no safety property, but never makes progress.
 mod deaf {
     use std::sync::Arc;
 
@@ -132,13 +139,13 @@ mod deaf {
     use contracts::raft::{Command, Config, Raft, Started, Term};
     use labrpc::Service;
 
-    struct Deaf;
+    struct IdleRaft;
 
     pub(super) fn submission() -> Submission {
-        Submission::new("deaf").raft::<Deaf>()
+        Submission::new("deaf").raft::<IdleRaft>()
     }
 
-    impl Raft for Deaf {
+    impl Raft for IdleRaft {
         fn make(_: Config) -> Arc<Self> {
             Arc::new(Self)
         }

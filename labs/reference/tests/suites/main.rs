@@ -1,4 +1,4 @@
-//! The suites against the references, in this process.
+//! Tests that run the lab suites on the reference solutions, inside the test process.
 
 mod common;
 mod explore;

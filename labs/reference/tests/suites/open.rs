@@ -1,4 +1,5 @@
-//! Questions that the checkers may ask a server whose internals are open.
+//! Tests when the checkers may query the state of a server that exposes its internals
+//! (`RaftInternals`).
 
 use std::sync::Arc;
 
@@ -13,16 +14,15 @@ use labrt::thread;
 use labrt::time::Duration;
 use labrt::world;
 
-use crate::common::{self, find};
+use crate::common::{self, find_test};
 
-/// A correct Raft that takes its time to say what its state is, and cannot say it once it was
-/// killed.
-struct Shy {
+/// A correct Raft whose `RaftInternals::state` is slow, and panics if the server was killed.
+struct SlowStateRaft {
     server: Arc<raft::Server>,
     killed: AtomicBool,
 }
 
-impl Raft for Shy {
+impl Raft for SlowStateRaft {
     fn make(config: Config) -> Arc<Self> {
         Arc::new(Self { server: raft::Server::make(config), killed: AtomicBool::new(false) })
     }
@@ -45,7 +45,7 @@ impl Raft for Shy {
     }
 }
 
-impl RaftInternals for Shy {
+impl RaftInternals for SlowStateRaft {
     fn state(&self) -> State {
         thread::sleep(Duration::from_millis(20));
         assert!(!self.killed.load(Ordering::SeqCst), "asked after it was killed");
@@ -94,9 +94,9 @@ impl RaftInternals for Shy {
 fn nobody_asks_a_server_that_was_killed() {
     for course_name in ["TestRestartsInElectionsPlus", "TestBasicPersistencePart3"] {
         for seed in 0..10 {
-            let submission = Submission::new("shy").open_raft::<Shy>();
+            let submission = Submission::new("shy").open_raft::<SlowStateRaft>();
             let config = world::Config::sim(seed);
-            let run = common::run(find(course_name), submission, config);
+            let run = common::run(find_test(course_name), submission, config);
             assert_eq!(run.result, Ok(()), "{course_name} with seed {seed}");
         }
     }

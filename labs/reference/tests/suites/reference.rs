@@ -6,11 +6,11 @@ use labrt::time::Duration;
 use labrt::world::Config;
 use raft_suite::{Setup, on_cluster};
 
-use crate::common::{self, Run, find, raft_suites};
+use crate::common::{self, Run, find_test, raft_suites};
 
 fn run(test: &'static Test, config: Config) -> Run {
-    let both = raft::submission().bank::<bank::Bank>();
-    common::run(test, both, config)
+    let submission = raft::submission().bank::<bank::Bank>();
+    common::run(test, submission, config)
 }
 
 #[test]
@@ -22,7 +22,8 @@ fn the_reference_passes_every_test_on_the_simulated_clock() {
                 assert_eq!(result, Ok(()), "{} with seed {seed}", test.course_name);
                 assert!(stats.time.as_secs_f64() < test.time_limit_s, "{}", test.course_name);
                 assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
-                // Drawn scenarios name their steps as they come.
+                // Skip the test that runs random scenarios, because its steps depend on the
+                // scenario.
                 if suite.needs == Some("raft") && test.id != scenario::DRAWN_TEST {
                     assert_eq!(tally.steps.pop().as_deref(), Some("End: stop all servers"));
                     assert_eq!(tally.steps, test.steps, "{}", test.course_name);
@@ -44,13 +45,13 @@ fn the_same_seed_gives_the_same_run_and_another_seed_another() {
 
 #[test]
 fn commits_are_counted() {
-    let run = run(find("TestConsensusNoFailurePart2"), Config::sim(1));
+    let run = run(find_test("TestConsensusNoFailurePart2"), Config::sim(1));
     assert_eq!(run.tally.commits, 3);
 }
 
 #[test]
 fn demands_that_are_met_were_watched() {
-    let run = run(find("TestInitialElection4A"), Config::sim(1));
+    let run = run(find_test("TestInitialElection4A"), Config::sim(1));
     let checks = |demand: &str| {
         let mut watched = run.tally.watched.iter();
         let watched = watched.find(|watched| watched.property == demand).expect("a demand");
@@ -71,7 +72,8 @@ fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
     }
     for suite in harness::suites() {
         for test in suite.tests {
-            // The directed tests of these came after a release, and must not change its totals.
+            // The directed tests of the suites `snapshots` and `kv` may have 0 points, because they
+            // must not change the point totals that were already released.
             let is_drawn = test.id == scenario::DRAWN_TEST;
             let may_be_free = is_drawn || ["snapshots", "kv"].contains(&suite.id);
             assert!(test.points > 0 || may_be_free, "{test:?}");
@@ -82,8 +84,8 @@ fn every_id_and_course_name_is_unique_and_every_test_is_complete() {
     }
 }
 
-/// A test that allows any number of elections. The courses' tests expect a stable leader, which a
-/// busy machine does not guarantee on the real clock.
+/// A test of agreement that tolerates any number of elections. The course tests expect a stable
+/// leader, which a busy machine does not guarantee on the real clock.
 const EVENTUAL_AGREEMENT: &Test = &Test {
     id: "eventual-agreement",
     course_name: "TestEventualAgreement",
@@ -103,7 +105,7 @@ const EVENTUAL_AGREEMENT: &Test = &Test {
 fn the_reference_reaches_agreement_on_the_real_clock() {
     let suite = raft_suites().find(|suite| suite.id == "part2").expect("the suite part2");
     let work = Work::Test(suite, EVENTUAL_AGREEMENT);
-    let run = harness::here::run(work, raft::submission(), Config::real(1), |same| same);
+    let run = harness::here::run(work, raft::submission(), Config::real(1), |context| context);
     assert_eq!(run.result, Ok(()));
 }
 
@@ -117,7 +119,8 @@ fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
             assert_eq!(tally.steps, test.steps, "{}", test.course_name);
             assert_eq!(tally.warnings, [""; 0], "{}", test.course_name);
             for watched in tally.watched {
-                // Nobody counts logged lines in a test's own process.
+                // The `logging` check is not observed here, because log lines are not counted when
+                // the submission runs inside the test process.
                 let is_observed = test.id != "logging";
                 assert_eq!(watched.not_observed.is_none(), is_observed, "{watched:?}");
             }
@@ -128,7 +131,7 @@ fn the_reference_bank_passes_every_test_and_goes_through_its_steps() {
 #[test]
 fn the_reference_bank_passes_on_the_real_clock_what_takes_little() {
     for course_name in ["TestFewTransfers", "TestCreateAccountOnce", "TestMoneyIsConserved"] {
-        let run = run(find(course_name), Config::real(1));
+        let run = run(find_test(course_name), Config::real(1));
         assert_eq!(run.result, Ok(()), "{course_name}");
         assert_eq!(run.tally.warnings, [""; 0], "{course_name}");
     }
@@ -136,7 +139,7 @@ fn the_reference_bank_passes_on_the_real_clock_what_takes_little() {
 
 #[test]
 fn a_check_that_the_real_clock_cannot_make_is_said_to_be_left_out() {
-    let run = run(find("TestPausedTransfer"), Config::real(1));
+    let run = run(find_test("TestPausedTransfer"), Config::real(1));
     assert_eq!(run.result, Ok(()));
     let not_observed: Vec<_> =
         run.tally.watched.iter().map(|w| w.not_observed.as_deref()).collect();

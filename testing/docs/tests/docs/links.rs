@@ -1,4 +1,4 @@
-//! Links and anchors, and the table of contents.
+//! Tests the links, the anchors and the table of contents of the documentation.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,14 +6,14 @@ use std::path::Path;
 
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
-use crate::files::{pages, root};
+use crate::files::{markdown_files, repository_root};
 
-/// The links of a page, and the places in it that links can lead to.
+/// The links and the heading anchors of a Markdown page.
 #[derive(Debug, Default)]
 struct Page {
-    /// Targets of its links, as they are written.
+    /// The targets of the page's links, as written in the Markdown source.
     links: Vec<String>,
-    /// Anchors of its headings.
+    /// The anchors of the page's headings.
     anchors: BTreeSet<String>,
 }
 
@@ -31,10 +31,12 @@ impl Page {
                     page.links.push(dest_url.into_string());
                 }
                 Event::Start(Tag::Heading { .. }) => heading = Some(String::new()),
-                Event::End(TagEnd::Heading(_)) => page.add(&heading.take().expect("it began")),
-                Event::Text(words) | Event::Code(words) => {
+                Event::End(TagEnd::Heading(_)) => {
+                    page.add_anchor(&heading.take().expect("it began"));
+                }
+                Event::Text(text_part) | Event::Code(text_part) => {
                     if let Some(heading) = &mut heading {
-                        heading.push_str(&words);
+                        heading.push_str(&text_part);
                     }
                 }
                 _ => {}
@@ -43,56 +45,61 @@ impl Page {
         page
     }
 
-    /// Adds the anchor that GitHub and mdBook give to a heading.
-    fn add(&mut self, heading: &str) {
-        let kept = |c: &char| c.is_alphanumeric() || matches!(c, '-' | '_');
-        let words = heading.to_lowercase().replace(' ', "-");
-        let words: String = words.chars().filter(kept).collect();
-        let mut anchor = words.clone();
+    /// Adds the anchor that GitHub and mdBook generate for `heading`.
+    fn add_anchor(&mut self, heading: &str) {
+        let is_anchor_char = |c: &char| c.is_alphanumeric() || matches!(c, '-' | '_');
+        let slug = heading.to_lowercase().replace(' ', "-");
+        let slug: String = slug.chars().filter(is_anchor_char).collect();
+        let mut anchor = slug.clone();
         let mut number = 0;
         while !self.anchors.insert(anchor) {
             number += 1;
-            anchor = format!("{words}-{number}");
+            anchor = format!("{slug}-{number}");
         }
     }
 }
 
-/// Says what is wrong with a link in the page at `path`, if anything is.
-fn fault(path: &Path, link: &str) -> Option<String> {
+/// Checks `link`, which appears in the page at `path`. Returns an error message if the link is
+/// broken. External links are not checked.
+fn link_error(path: &Path, link: &str) -> Option<String> {
     if link.contains("://") {
         return None;
     }
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target = if file.is_empty() { path.to_owned() } else { path.with_file_name(file) };
-    let shown = path.strip_prefix(root()).expect("a page of ours").display();
+    let page_name = path.strip_prefix(repository_root()).expect("a page of ours").display();
     if !target.exists() {
-        return Some(format!("{shown}: {link}: there is no such file"));
+        return Some(format!("{page_name}: {link}: there is no such file"));
     }
     if file.starts_with("../grader/") {
-        return Some(format!("{shown}: {link}: in the release archive, `grader` is the command"));
+        return Some(format!(
+            "{page_name}: {link}: in the release archive, `grader` is the command"
+        ));
     }
-    let leads = anchor.is_empty() || Page::read(&target).anchors.contains(anchor);
-    (!leads).then(|| format!("{shown}: {link}: there is no such heading"))
+    let is_anchor_valid = anchor.is_empty() || Page::read(&target).anchors.contains(anchor);
+    (!is_anchor_valid).then(|| format!("{page_name}: {link}: there is no such heading"))
 }
 
 #[test]
 fn every_link_leads_to_a_file_and_a_heading() {
-    let pages = pages(root());
+    let pages = markdown_files(repository_root());
     assert!(pages.len() > 20, "only {} pages were found", pages.len());
     let faults: Vec<String> = pages
         .iter()
-        .flat_map(|path| Page::read(path).links.into_iter().filter_map(|link| fault(path, &link)))
+        .flat_map(|path| {
+            Page::read(path).links.into_iter().filter_map(|link| link_error(path, &link))
+        })
         .collect();
     assert!(faults.is_empty(), "{faults:#?}");
 }
 
 #[test]
 fn the_table_of_contents_has_every_page_once() {
-    let docs = root().join("docs");
+    let docs = repository_root().join("docs");
     let contents = docs.join("SUMMARY.md");
     let mut listed = Page::read(&contents).links;
     listed.sort();
-    let pages = pages(&docs).into_iter().filter(|path| *path != contents);
+    let pages = markdown_files(&docs).into_iter().filter(|path| *path != contents);
     let mut expected: Vec<String> = pages
         .map(|path| path.strip_prefix(&docs).expect("below it").display().to_string())
         .collect();

@@ -1,12 +1,13 @@
-//! The documentation leads where it says, and repeats the code word for word.
+//! Tests that the links in the documentation are valid, and that its generated sections match the
+//! code.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `files` | the pages of this repository |
-//! | `links` | links and anchors, and the table of contents |
-//! | `manifests` | which libraries have unit tests and doctests |
-//! | `repeated` | the parts of pages that the code writes |
-//! | `settings` | the keys of `grader.toml`, in such a part |
+//! | `files` | finds the Markdown files of this repository |
+//! | `links` | checks links, anchors and the table of contents |
+//! | `manifests` | checks that manifests declare which libraries have unit tests and doctests |
+//! | `repeated` | checks the sections of pages that are generated from the code |
+//! | `settings` | generates the section that lists the keys of `grader.toml` |
 
 #![allow(clippy::disallowed_methods, reason = "it reads files")]
 

@@ -1,24 +1,25 @@
-//! A library's manifest says truly whether it has unit tests and doctests. A test program without
-//! tests costs time, and a test without a program would never run.
+//! Tests that the manifest of each library correctly declares whether the library has unit tests
+//! and doctests. An empty test binary wastes build time, and a test without a test binary would
+//! never run.
 
 use std::fs;
 use std::path::Path;
 
 use toml::{Table, Value};
 
-use crate::files::root;
+use crate::files::repository_root;
 
 /// The languages of code blocks that rustdoc does not compile.
-const NOT_COMPILED: [&str; 6] = ["text", "toml", "json", "console", "sh", "ignore"];
+const UNCOMPILED_LANGUAGES: [&str; 6] = ["text", "toml", "json", "console", "sh", "ignore"];
 
-fn manifest(folder: &Path) -> Table {
+fn read_manifest(folder: &Path) -> Table {
     fs::read_to_string(folder.join("Cargo.toml")).expect("a manifest").parse().expect("TOML")
 }
 
-fn sources(folder: &Path) -> Vec<String> {
+fn read_sources(folder: &Path) -> Vec<String> {
     let paths = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("read").path());
     let texts = paths.flat_map(|path| match path.extension() {
-        None if path.is_dir() => sources(&path),
+        None if path.is_dir() => read_sources(&path),
         Some(kind) if kind == "rs" => vec![fs::read_to_string(&path).expect("a text")],
         _ => Vec::new(),
     });
@@ -34,20 +35,20 @@ fn has_doctest(source: &str) -> bool {
         line.trim_start().strip_prefix("///").or_else(|| line.trim_start().strip_prefix("//!"))
     });
     let mut openings = docs.filter_map(|line| line.trim_start().strip_prefix("```")).step_by(2);
-    openings.any(|language| !NOT_COMPILED.contains(&language))
+    openings.any(|language| !UNCOMPILED_LANGUAGES.contains(&language))
 }
 
 #[test]
 fn a_library_is_tested_exactly_if_it_has_tests() {
-    let workspace = manifest(root());
+    let workspace = read_manifest(repository_root());
     let mut wrong = Vec::new();
     for member in workspace["workspace"]["members"].as_array().expect("members") {
-        let folder = root().join(member.as_str().expect("a path"));
+        let folder = repository_root().join(member.as_str().expect("a path"));
         if !folder.join("src/lib.rs").exists() {
             continue;
         }
-        let manifest = manifest(&folder);
-        let sources = sources(&folder.join("src"));
+        let manifest = read_manifest(&folder);
+        let sources = read_sources(&folder.join("src"));
         for (key, is_in) in [("test", has_unit_test as fn(&str) -> bool), ("doctest", has_doctest)]
         {
             let set = manifest.get("lib").and_then(|lib| lib.get(key)).and_then(Value::as_bool);
@@ -62,13 +63,13 @@ fn a_library_is_tested_exactly_if_it_has_tests() {
 
 #[test]
 fn a_package_with_tests_depends_on_the_shared_features() {
-    let workspace = manifest(root());
+    let workspace = read_manifest(repository_root());
     let members = workspace["workspace"]["members"].as_array().expect("members");
     let lacks_them = |member: &&str| {
-        let folder = root().join(member);
+        let folder = repository_root().join(member);
         let has_tests = folder.join("tests").is_dir()
-            || sources(&folder.join("src")).iter().any(|source| has_unit_test(source));
-        let manifest = manifest(&folder);
+            || read_sources(&folder.join("src")).iter().any(|source| has_unit_test(source));
+        let manifest = read_manifest(&folder);
         let dependencies = manifest.get("dev-dependencies");
         has_tests && dependencies.and_then(|table| table.get("test-features")).is_none()
     };

@@ -1,4 +1,5 @@
-//! The keys of `grader.toml`, from the structs that read it. Also those of `lab.toml`.
+//! Generates the tables that document the keys of `grader.toml` and `lab.toml`, from the source of
+//! the structs that those files are parsed into.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,88 +7,96 @@ use std::mem::take;
 
 use reports::format::Format;
 
-use crate::files::root;
+use crate::files::repository_root;
 
-const HEAD: &str = "| key | what it says |\n| --- | --- |\n";
+const TABLE_HEADER: &str = "| key | what it says |\n| --- | --- |\n";
 
-/// A field of a struct.
+/// A struct field that corresponds to a key in a settings file.
 #[derive(Clone, Debug)]
 struct Field {
     key: String,
-    kind: String,
-    words: String,
+    type_name: String,
+    description: String,
     has_default: bool,
 }
 
-/// A table of the keys at the top of the file, and one for each table in it.
-pub(crate) fn describe() -> String {
+/// Returns the documentation of `grader.toml`: one Markdown table for the top-level keys, and one
+/// for each TOML table.
+pub(crate) fn describe_settings() -> String {
     let sources = [
         "grader/core/src/settings.rs",
         "grader/core/src/settings/tables.rs",
         "grader/core/src/settings/download.rs",
         "backends/go/src/settings.rs",
     ];
-    let source = sources.map(|file| fs::read_to_string(root().join(file)).expect("the source"));
+    let source =
+        sources.map(|file| fs::read_to_string(repository_root().join(file)).expect("the source"));
     let source = source.concat().replace("pub(crate) ", "pub ");
-    let structs = structs(&source);
-    let mut top = Vec::new();
+    let structs = parse_structs(&source);
+    let mut top_level_fields = Vec::new();
     let mut tables = Vec::new();
-    // The path of the file is no key in it.
-    for field in structs["Settings"].iter().filter(|field| field.kind != "Option<File>") {
-        let kind = field.kind.trim_start_matches("BTreeMap<String, ").trim_end_matches('>');
+    // Skip the field that stores the path of the settings file, because it is not a key in the
+    // file.
+    for field in structs["Settings"].iter().filter(|field| field.type_name != "Option<File>") {
+        let kind = field.type_name.trim_start_matches("BTreeMap<String, ").trim_end_matches('>');
         let command = if field.key == "class" { "class" } else { "run" };
         match structs.get(kind).filter(|_| kind != "Settings") {
             Some(inner) if !inner.is_empty() => {
-                let of_each = if kind == field.kind { "" } else { ".ID" };
-                let table = table(inner, command);
-                let Field { key, words, .. } = field;
-                tables.push(format!("\n### `[{key}{of_each}]`\n\n{words}\n\n{table}"));
+                let id_suffix = if kind == field.type_name { "" } else { ".ID" };
+                let table = markdown_table(inner, command);
+                let Field { key, description, .. } = field;
+                tables.push(format!("\n### `[{key}{id_suffix}]`\n\n{description}\n\n{table}"));
             }
-            _ if kind == "ReportFiles" => top.extend(reports::format::ALL.iter().map(format_key)),
-            _ => top.push(field.clone()),
+            _ if kind == "ReportFiles" => {
+                top_level_fields.extend(reports::format::ALL.iter().map(format_key));
+            }
+            _ => top_level_fields.push(field.clone()),
         }
     }
-    table(&top, "run") + &tables.concat()
+    markdown_table(&top_level_fields, "run") + &tables.concat()
 }
 
-/// The table of all keys of `lab.toml`.
+/// Returns a Markdown table of all keys of `lab.toml`.
 pub(crate) fn describe_lab() -> String {
-    let source = fs::read_to_string(root().join("grader/core/src/lab/mod.rs")).expect("the source");
+    let source = fs::read_to_string(repository_root().join("grader/core/src/lab/mod.rs"))
+        .expect("the source");
     let source = source.replace("pub(crate) ", "pub ");
-    let structs = structs(&source);
+    let structs = parse_structs(&source);
     let mut rows = vec!["| key | required | what it says |\n| --- | --- | --- |\n".to_owned()];
     for (name, table) in [("Lab", ""), ("Starter", "starter.")] {
-        for Field { key, words, has_default, .. } in &structs[name] {
+        for Field { key, description, has_default, .. } in &structs[name] {
             let required = if *has_default { "no" } else { "yes" };
-            rows.push(format!("| `{table}{key}` | {required} | {words} |\n"));
+            rows.push(format!("| `{table}{key}` | {required} | {description} |\n"));
         }
     }
     rows.concat()
 }
 
-/// The fields of each struct in a source that rustfmt has formatted.
-fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
+/// Returns the fields of each struct in `source`, by struct name. `source` must be formatted by
+/// rustfmt.
+fn parse_structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     let mut structs = BTreeMap::new();
     let mut name = "";
-    let (mut words, mut is_key, mut has_default) = (Vec::new(), true, false);
+    let (mut doc_lines, mut is_key, mut has_default) = (Vec::new(), true, false);
     for line in source.lines() {
         if let Some(rest) = line.strip_prefix("pub struct ") {
             name = rest.split([' ', '(']).next().unwrap_or_default();
             structs.insert(name, Vec::new());
-            words.clear();
+            doc_lines.clear();
         } else if let Some(text) = line.strip_prefix("    /// ") {
-            words.push(text);
+            doc_lines.push(text);
         } else if line == "    #[serde(skip)]" && name != "Settings" {
             is_key = false;
         } else if line.starts_with("    #[serde(default") {
             has_default = true;
         } else if let Some(field) = line.strip_prefix("    pub ")
-            && let Some((key, kind)) = field.strip_suffix(',').and_then(|it| it.split_once(": "))
+            && let Some((key, kind)) =
+                field.strip_suffix(',').and_then(|field| field.split_once(": "))
         {
             let field = Field {
                 key: if key == "x86_64" { key.to_owned() } else { key.replace('_', "-") },
-                kind: kind.to_owned(),
-                words: take(&mut words).join(" "),
+                type_name: kind.to_owned(),
+                description: take(&mut doc_lines).join(" "),
                 has_default: take(&mut has_default) || kind.starts_with("Option<"),
             };
             if std::mem::replace(&mut is_key, true) {
@@ -98,30 +107,30 @@ fn structs(source: &str) -> BTreeMap<&str, Vec<Field>> {
     structs
 }
 
-/// The table of `fields`. Keys that only refer to their flag of `command` share a row, since its
-/// help explains them.
-fn table(fields: &[Field], command: &str) -> String {
-    let help = root().join(format!("grader/tests/fixtures/help-{command}.txt"));
+/// Returns a Markdown table of `fields`. Keys whose description only refers to a flag of `command`
+/// share a row, because the help of that command explains them.
+fn markdown_table(fields: &[Field], command: &str) -> String {
+    let help = repository_root().join(format!("grader/tests/fixtures/help-{command}.txt"));
     let help = fs::read_to_string(help).expect("a page of help");
     let mut flags_by_remark: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     let mut others = Vec::new();
-    for Field { key, words, .. } in fields {
+    for Field { key, description, .. } in fields {
         let flag = format!("--{key}");
-        if let Some(remark) = words.strip_prefix(&format!("See `{flag}`")) {
+        if let Some(remark) = description.strip_prefix(&format!("See `{flag}`")) {
             assert!(help.split_whitespace().any(|word| word == flag), "no help for {flag}");
             flags_by_remark.entry(remark).or_default().push(key);
         } else {
-            others.push(format!("| `{key}` | {words} |\n"));
+            others.push(format!("| `{key}` | {description} |\n"));
         }
     }
     let flags = flags_by_remark.iter().map(|(remark, keys)| {
         format!("| `{}` | See `grader help {command}`{remark} |\n", keys.join("`, `"))
     });
-    std::iter::once(HEAD.to_owned()).chain(flags).chain(others).collect()
+    std::iter::once(TABLE_HEADER.to_owned()).chain(flags).chain(others).collect()
 }
 
-/// The key that a format of reports has.
+/// Returns the settings key that corresponds to a report format.
 fn format_key(&Format { name, .. }: &Format) -> Field {
-    let words = format!("See `--{name}`.");
-    Field { key: name.to_owned(), kind: String::new(), words, has_default: true }
+    let description = format!("See `--{name}`.");
+    Field { key: name.to_owned(), type_name: String::new(), description, has_default: true }
 }

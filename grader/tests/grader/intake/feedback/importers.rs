@@ -1,4 +1,4 @@
-//! Models of the rules by which Canvas and Moodle hand out the files of a zip.
+//! Models how Canvas and Moodle distribute the files of an uploaded feedback zip to students.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
@@ -7,35 +7,40 @@ use flate2::read::GzDecoder;
 
 use super::super::Files;
 
-/// The text of all that each student gets, by the platform's number for the student.
+/// The feedback text that each student receives, keyed by the student's ID on the platform.
 pub(super) type Inboxes = BTreeMap<u64, String>;
 
-/// One upload, as the platform knows it.
+/// The platform's record of one submitted file.
 #[derive(Clone, Debug)]
 pub(super) struct Upload {
-    /// The numbers of its students. On Canvas, the first has handed in.
+    /// The IDs of the students who own the upload. On Canvas, the first student is the submitter.
     pub(super) members: Vec<u64>,
-    /// Canvas's id of the file, or Moodle's of the group.
+    /// The file ID on Canvas, or the group ID on Moodle.
     pub(super) id: u64,
-    /// The name of the file.
+    /// The name of the submitted file.
     pub(super) name: String,
 }
 
 pub(super) fn unzip(bytes: &[u8]) -> Files {
     let mut zip = zip::ZipArchive::new(Cursor::new(bytes)).expect("a zip file");
-    let entry = |at| {
-        let (mut entry, mut content) = (zip.by_index(at).expect("an entry"), Vec::new());
+    let read_entry = |index| {
+        let (mut entry, mut content) = (zip.by_index(index).expect("an entry"), Vec::new());
         entry.read_to_end(&mut content).expect("its content");
         (entry.name().expect("a name").to_string(), content)
     };
-    (0..zip::ZipArchive::new(Cursor::new(bytes)).expect("a zip file").len()).map(entry).collect()
+    (0..zip::ZipArchive::new(Cursor::new(bytes)).expect("a zip file").len())
+        .map(read_entry)
+        .collect()
 }
 
-/// All that a student reads who opens `content` as a file called `name`.
-fn open(name: &str, content: &[u8]) -> String {
+/// Returns the text that a student sees after opening a file with this `name` and `content`.
+/// Archives are unpacked.
+fn extract_text(name: &str, content: &[u8]) -> String {
     let mut text = String::new();
     match name.rsplit('.').next() {
-        Some("zip") => text.extend(unzip(content).iter().map(|(name, inner)| open(name, inner))),
+        Some("zip") => {
+            text.extend(unzip(content).iter().map(|(name, inner)| extract_text(name, inner)))
+        }
         Some("gz") => {
             for entry in tar::Archive::new(GzDecoder::new(content)).entries().expect("a tar file") {
                 entry.expect("an entry").read_to_string(&mut text).expect("a text");
@@ -46,23 +51,37 @@ fn open(name: &str, content: &[u8]) -> String {
     text
 }
 
-/// The beginning of a name in Canvas's download. Canvas joins a number between underscores to its
-/// neighbours, and only then drops all but letters, digits and underscores.
-pub(super) fn on_canvas(owner: &str) -> String {
+/// Returns the prefix that Canvas puts on the downloaded files of the student or group `owner`.
+///
+/// Canvas first removes the underscores on both sides of a number. It then drops all characters
+/// except letters, digits and underscores.
+pub(super) fn canvas_name_prefix(owner: &str) -> String {
     let pieces: Vec<&str> = owner.split('_').collect();
-    let (mut name, mut at) = (pieces[0].to_owned(), 1);
-    while at < pieces.len() {
-        let is_joined = at + 1 < pieces.len() && pieces[at].parse::<u64>().is_ok();
-        name += &if is_joined { pieces[at..at + 2].concat() } else { ["_", pieces[at]].concat() };
-        at += 1 + usize::from(is_joined);
+    let (mut name, mut index) = (pieces[0].to_owned(), 1);
+    while index < pieces.len() {
+        let is_joined = index + 1 < pieces.len() && pieces[index].parse::<u64>().is_ok();
+        name += &if is_joined {
+            pieces[index..index + 2].concat()
+        } else {
+            ["_", pieces[index]].concat()
+        };
+        index += 1 + usize::from(is_joined);
     }
     name.to_lowercase().replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "")
 }
 
-/// Canvas takes the first two numbers between underscores for a user and one of that user's files,
-/// or else an id in `anonymous` and the number behind it. The user's whole group gets the file,
-/// under the name of the one that was handed in. Canvas would ignore a file for which this panics.
-pub(super) fn canvas(zip: &[u8], uploads: &[Upload], anonymous: &[(&str, u64)]) -> Inboxes {
+/// Distributes the files of a feedback zip as Canvas does. Panics on a file that Canvas would
+/// ignore.
+///
+/// Canvas reads the first two numbers between underscores in a file name as a user ID and the ID of
+/// one of that user's files. An anonymous file name instead contains an ID from `anonymous`,
+/// followed by the file ID. The user's whole group receives the feedback file, under the name of
+/// the submitted file.
+pub(super) fn deliver_on_canvas(
+    zip: &[u8],
+    uploads: &[Upload],
+    anonymous: &[(&str, u64)],
+) -> Inboxes {
     let mut inboxes = Inboxes::new();
     for (name, content) in unzip(zip) {
         let pieces: Vec<&str> = name.split('_').filter(|piece| *piece != "LATE").collect();
@@ -75,21 +94,25 @@ pub(super) fn canvas(zip: &[u8], uploads: &[Upload], anonymous: &[(&str, u64)]) 
             }
             _ => (numbers[0], numbers[1]),
         };
-        let is_meant = |upload: &&Upload| upload.id == file && upload.members.contains(&user);
-        let upload = uploads.iter().find(is_meant).expect(&name);
+        let is_target = |upload: &&Upload| upload.id == file && upload.members.contains(&user);
+        let upload = uploads.iter().find(is_target).expect(&name);
         for member in &upload.members {
-            let earlier = inboxes.insert(*member, open(&upload.name, &content));
+            let earlier = inboxes.insert(*member, extract_text(&upload.name, &content));
             assert!(earlier.is_none(), "{member} gets two comments");
         }
     }
     inboxes
 }
 
-/// Moodle cuts a name at its first four underscores, into a name, a number, the two parts of a
-/// plugin's name, and the file's name. `audiences` are the students behind each number: newer
-/// versions number the groups of an assignment for groups, and all others the participants. A file
-/// with any other number is ignored.
-pub(super) fn moodle(zip: &[u8], audiences: &BTreeMap<u64, Vec<u64>>) -> Inboxes {
+/// Distributes the files of a feedback zip as Moodle does.
+///
+/// Moodle splits a file name at its first four underscores. The parts are the owner's name, a
+/// number, the two parts of a plugin name, and the original file name.
+///
+/// `audiences` maps each number to the students who receive the file. Newer Moodle versions use
+/// group IDs for group assignments. In all other cases, the number is a participant ID. Files with
+/// an unknown number are ignored.
+pub(super) fn deliver_on_moodle(zip: &[u8], audiences: &BTreeMap<u64, Vec<u64>>) -> Inboxes {
     let mut inboxes = Inboxes::new();
     for (name, content) in unzip(zip) {
         let pieces: Vec<&str> = name.splitn(5, '_').collect();
@@ -97,15 +120,18 @@ pub(super) fn moodle(zip: &[u8], audiences: &BTreeMap<u64, Vec<u64>>) -> Inboxes
             panic!("Moodle ignores {name}")
         };
         for member in audiences.get(&number.parse().expect(&name)).into_iter().flatten() {
-            *inboxes.entry(*member).or_default() += &open(file, &content);
+            *inboxes.entry(*member).or_default() += &extract_text(file, &content);
         }
     }
     inboxes
 }
 
-/// Moodle replaces the comment of each participant who has a line, if the worksheet has the column.
+/// Imports the worksheet `lines` into `comments` as Moodle does. If the worksheet has a
+/// `Feedback comments` column, the comment of each listed participant is replaced.
 pub(super) fn import_comments(lines: &[Vec<String>], comments: &mut BTreeMap<u64, String>) {
-    let Some(column) = lines[0].iter().position(|it| it == "Feedback comments") else { return };
+    let Some(column) = lines[0].iter().position(|heading| heading == "Feedback comments") else {
+        return;
+    };
     for line in &lines[1..] {
         let number = line[0]["Participant ".len()..].parse().expect("a number");
         comments.insert(number, line[column].clone());

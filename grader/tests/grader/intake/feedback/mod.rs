@@ -1,4 +1,5 @@
-//! The feedback that goes back with an export, read by models of the platforms' importers.
+//! Tests the feedback files that `grader` exports along with the grades. The tests read these files
+//! with models of the Canvas and Moodle importers.
 
 mod importers;
 mod names;
@@ -9,20 +10,21 @@ use std::fs;
 
 use snapbox::{assert_data_eq, str};
 
-use super::gradebooks::lines;
-use super::{LATE, file, package, put, said, tar, zip};
-use crate::toolkit::{dir_with_toolkit, library};
+use super::gradebooks::read_export_rows;
+use super::{LATE_SETTINGS, file, package_files, run_for_output, tar_gz, write_files, zip};
+use crate::toolkit::{dir_with_toolkit, lib_source};
 use crate::{TestDir, read};
 use importers::Upload;
 
-fn feedback(dir: &TestDir, platform: &str) -> Vec<u8> {
+fn read_feedback_zip(dir: &TestDir, platform: &str) -> Vec<u8> {
     fs::read(dir.path(&format!("class-grades/{platform}-feedback.zip"))).expect("a zip file")
 }
 
-/// The lines of a call that follow the one on the exported grades.
-fn told(dir: &TestDir, words: &str, code: i32) -> String {
-    let said = said(dir, words, code);
-    let (_, rest) = said.split_once(" to import in ").expect(&said);
+/// Runs `grader` with `args`, and returns the output that follows the line about the exported
+/// grades.
+fn output_after_export(dir: &TestDir, args: &str, code: i32) -> String {
+    let output = run_for_output(dir, args, code);
+    let (_, rest) = output.split_once(" to import in ").expect(&output);
     rest.split_once('\n').expect("a line").1.to_owned()
 }
 
@@ -30,12 +32,12 @@ fn told(dir: &TestDir, words: &str, code: i32) -> String {
 #[ignore = "slow"]
 fn canvas_hands_each_page_to_its_students_alone() {
     let dir = dir_with_toolkit();
-    let (good, half) = (zip(&[package("", "good")]), zip(&[package("", "half")]));
+    let (good, half) = (zip(&[package_files("", "good")]), zip(&[package_files("", "half")]));
     let uploads = [
         ("leeann_501", &[501][..], "raft.zip", half.clone()),
-        ("team_2_502", &[502, 503], "raft.tar.gz", tar(&[package("", "half")], 1)),
-        ("foxdee_504", &[504], "lib.rs", library("good").into_bytes()),
-        // A group whose members are graded one by one.
+        ("team_2_502", &[502, 503], "raft.tar.gz", tar_gz(&[package_files("", "half")], 1)),
+        ("foxdee_504", &[504], "lib.rs", lib_source("good").into_bytes()),
+        // Students 505 and 506 form a group on Canvas, but are graded individually.
         ("ngeve_505", &[505, 506], "raft.zip", good),
         ("anon_xY3z1", &[507], "raft.zip", half),
     ];
@@ -43,7 +45,7 @@ fn canvas_hands_each_page_to_its_students_alone() {
     for ((owner, members, name, content), id) in uploads.into_iter().zip(9001..) {
         let twin = (members[0] == 505).then_some("okfay_506");
         for owner in twin.into_iter().chain([owner]) {
-            put(&dir, &[file(&format!("class/{owner}_{id}_{name}"), &content)]);
+            write_files(&dir, &[file(&format!("class/{owner}_{id}_{name}"), &content)]);
         }
         known.push(Upload { members: members.to_vec(), id, name: name.to_owned() });
     }
@@ -54,13 +56,18 @@ fn canvas_hands_each_page_to_its_students_alone() {
              \"Ng, Eve\",505,A,,\n\"Ok, Fay\",506,A,,\n\"Po, Gus\",507,A,,\n\"Ra, Hal\",508,A,,\n"
         )
     };
-    put(&dir, &[package("starter/", "bad"), file("class/foxdee_504_9100_notes.pdf", "%PDF-1.4")]);
+    write_files(
+        &dir,
+        &[package_files("starter/", "bad"), file("class/foxdee_504_9100_notes.pdf", "%PDF-1.4")],
+    );
     dir.write("grader.toml", "starter = 'starter'\nhidden = ['/two']\n");
     dir.write("ex.csv", "id,bonus,reason\n501,-1,Ann's\n502,-1,Bob's\n505,-1,Eve's\n");
     dir.write("list.csv", &gradebook(""));
     let command = "class class --list list.csv --exceptions ex.csv --export canvas --html";
-    said(&dir, command, 124);
-    let inboxes = || importers::canvas(&feedback(&dir, "canvas"), &known, &[("xY3z1", 507)]);
+    run_for_output(&dir, command, 124);
+    let inboxes = || {
+        importers::deliver_on_canvas(&read_feedback_zip(&dir, "canvas"), &known, &[("xY3z1", 507)])
+    };
     assert!(inboxes().into_keys().eq(501..=506), "a row under review gets nothing");
     let held = read(&dir.path("class-grades/reports/anon_xY3z1/student.txt"));
     assert!(held.contains("points for the tests shown, under review\n"), "{held}");
@@ -68,7 +75,7 @@ fn canvas_hands_each_page_to_its_students_alone() {
     let summary = crate::read_json(&dir.path("class-grades/summary.json"));
     let question = summary["submissions"][8]["questions"][0]["id"].as_str().expect("a question");
     assert_data_eq!(
-        told(&dir, &format!("{command} --answer {question}=507"), 0),
+        output_after_export(&dir, &format!("{command} --answer {question}=507"), 0),
         str![[r#"
 feedback for 7 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
 no feedback file for 508: Canvas takes it only for a file in its download
@@ -94,12 +101,12 @@ late penalties and exceptions are not shown here, so your own grade may differ
 "#]]
     );
 
-    let first = feedback(&dir, "canvas");
+    let first = read_feedback_zip(&dir, "canvas");
     fs::remove_file(dir.path("class-grades/canvas-feedback.zip")).expect("removed");
-    said(&dir, "report class-grades --export canvas", 0);
-    assert!(feedback(&dir, "canvas") == first, "the same content has the same bytes");
+    run_for_output(&dir, "report class-grades --export canvas", 0);
+    assert!(read_feedback_zip(&dir, "canvas") == first, "the same content has the same bytes");
 
-    // Without --export, too, the file follows the grades.
+    // `grader` updates the feedback zip when the grades change, even without `--export`.
     dir.write("list.csv", &gradebook("EX"));
     dir.write("ex.csv", "id,bonus,reason\n501,-1,Regraded\n502,-1,Bob's\n505,-1,Eve's\n");
     dir.write(
@@ -109,7 +116,7 @@ late penalties and exceptions are not shown here, so your own grade may differ
     dir.write("class-grades/reports/504/report.json", "damaged");
     let command = "class class --list list.csv --exceptions ex.csv";
     assert_data_eq!(
-        told(&dir, command, 0),
+        output_after_export(&dir, command, 0),
         str![[r#"
 feedback for 4 students in class-grades/canvas-feedback.zip, for "Re-Upload Submissions"
 no feedback file for 508: Canvas takes it only for a file in its download
@@ -120,8 +127,8 @@ no feedback file for 504: the page is missing; `grader class --again ID` writes 
     );
     assert!(inboxes().into_keys().eq([501, 505, 506, 507]) && inboxes()[&501].contains("Regraded"));
     fs::remove_file(dir.path("class-grades/canvas.csv")).expect("removed");
-    let said = said(&dir, command, 0);
-    assert!(said.contains("canvas-feedback.zip.old is out of date"), "{said}");
+    let output = run_for_output(&dir, command, 0);
+    assert!(output.contains("canvas-feedback.zip.old is out of date"), "{output}");
     assert!(!dir.path("class-grades/canvas-feedback.zip").exists());
 }
 
@@ -130,8 +137,8 @@ no feedback file for 504: the page is missing; `grader class --again ID` writes 
 fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
     let dir = dir_with_toolkit();
     let ways = [("ann", "good"), ("bob", "half"), ("cy", "half")];
-    put(&dir, &ways.map(|(name, way)| package(&format!("class/{name}/"), way)));
-    dir.write("grader.toml", &format!("hidden = ['/two']\n{LATE}"));
+    write_files(&dir, &ways.map(|(name, way)| package_files(&format!("class/{name}/"), way)));
+    dir.write("grader.toml", &format!("hidden = ['/two']\n{LATE_SETTINGS}"));
     let mut comments: BTreeMap<u64, String> = (11..=14).map(|id| (id, String::new())).collect();
     let grade = |comments: &mut BTreeMap<u64, String>, exceptions: &str| {
         let mut sheet = "Identifier,Full name,Grade,Maximum grade,Feedback comments\n".to_owned();
@@ -140,15 +147,18 @@ fn moodle_gets_files_and_comments_and_keeps_those_of_others() {
         }
         dir.write("sheet.csv", &sheet);
         dir.write("ex.csv", &format!("id,submitted,bonus,reason\ncy,2026-12-01\n{exceptions}"));
-        let told =
-            told(&dir, "class class --list sheet.csv --exceptions ex.csv --export moodle", 0);
+        let output = output_after_export(
+            &dir,
+            "class class --list sheet.csv --exceptions ex.csv --export moodle",
+            0,
+        );
         for file in ["moodle-comments.csv", "moodle.csv"] {
             if dir.path("class-grades").join(file).exists() {
-                importers::import_comments(&lines(&dir, file), comments);
+                importers::import_comments(&read_export_rows(&dir, file), comments);
             }
         }
         let shown = comments.iter().map(|(id, comment)| format!("{id}: {comment}\n"));
-        shown.chain([told]).collect::<String>()
+        shown.chain([output]).collect::<String>()
     };
     assert_data_eq!(
         grade(&mut comments, "ann,2026-12-02\nbob,2026-12-01\n"),
@@ -162,7 +172,7 @@ feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multipl
 "#]]
     );
     let participants = (11..=14).map(|id| (id, vec![id])).collect();
-    let inboxes = importers::moodle(&feedback(&dir, "moodle"), &participants);
+    let inboxes = importers::deliver_on_moodle(&read_feedback_zip(&dir, "moodle"), &participants);
     for (id, name) in (11..).zip(["ann", "bob", "cy"]) {
         assert_eq!(
             inboxes[&id],
@@ -170,7 +180,8 @@ feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multipl
         );
     }
 
-    // Moodle's editor has saved one comment, a person has added to one, and written a third.
+    // Simulate three changes on Moodle. The editor wraps the first comment in HTML, a person
+    // extends the second comment, and a person writes a new third comment.
     comments.insert(11, format!("<p>{}</p>", comments[&11]));
     comments.insert(12, format!("See me. {}", comments[&12]));
     comments.insert(14, "- ill,\n  excused".to_owned());
@@ -188,19 +199,20 @@ feedback for 4 students in class-grades/moodle-feedback.zip, for "Upload multipl
 
 "#]]
     );
-    assert_eq!(lines(&dir, "moodle.csv").len(), 5, "everybody has a grade");
+    assert_eq!(read_export_rows(&dir, "moodle.csv").len(), 5, "everybody has a grade");
     comments.values_mut().for_each(String::clear);
     grade(&mut comments, regraded);
     assert!(!dir.path("class-grades/moodle-comments.csv").exists());
     assert!(comments.values().all(|comment| comment.starts_with("Grade: ")));
 
-    // Canvas takes nothing for work that it has not seen.
+    // Canvas accepts no feedback files for work that was not submitted through Canvas.
     dir.write(
         "list.csv",
         "Student,ID,Section,Lab (72)\nPoints Possible,,,4\nann,1,A,\nbob,2,A,\ncy,3,A,\n",
     );
-    let said = said(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
-    assert!(said.contains("no feedback file for anybody: Canvas takes it only for"), "{said}");
+    let output =
+        run_for_output(&dir, "class class --list list.csv --exceptions ex.csv --export canvas", 0);
+    assert!(output.contains("no feedback file for anybody: Canvas takes it only for"), "{output}");
     for file in ["moodle.csv", "moodle-feedback.zip", "canvas-feedback.zip"] {
         assert!(!dir.path("class-grades").join(file).exists(), "{file}");
     }

@@ -1,23 +1,23 @@
-//! Processes that die, stand still, come too late or do not belong.
+//! Tests jobs in which processes crash, are suspended, finish too late or do not belong to the job.
 
 use std::fs;
 
 use rustix::process::{Signal, kill_process};
 
-use crate::processes::{Process, attempts, runs, stop, wait_for};
-use crate::{TestDir, program};
+use crate::processes::{Process, attempt_folders, is_alive, suspend_when, wait_for};
+use crate::{TestDir, program_path};
 
-/// Bytes of a book over which a map takes a while.
-const LONG_BOOK: usize = 1_000_000;
+/// Size in bytes of a book that is large enough to keep a map task busy for a while.
+const LONG_BOOK_BYTES: usize = 1_000_000;
 
-/// The output of the sequential runner for a word count.
-fn expected(dir: &TestDir, files: &str) -> Vec<String> {
+/// Runs the word count on `files` with the sequential runner, and returns the output lines.
+fn sequential_output(dir: &TestDir, files: &str) -> Vec<String> {
     dir.mapreduce(&format!("sequential --app wc --output out {files}")).assert().success();
-    dir.output()
+    dir.output_lines()
 }
 
-fn start_coordinator(dir: &TestDir, words: &str) -> Process {
-    let coordinator = Process::start(dir, &format!("coordinator --output out {words}"));
+fn start_coordinator(dir: &TestDir, args: &str) -> Process {
+    let coordinator = Process::start(dir, &format!("coordinator --output out {args}"));
     wait_for("a coordinator", || dir.path("out/mr.sock").exists().then_some(()));
     coordinator
 }
@@ -26,10 +26,11 @@ fn start_worker(dir: &TestDir) -> Process {
     Process::start(dir, "worker --app wc --output out")
 }
 
-/// Starts a worker for a running coordinator, and stops the worker in the middle of a task.
+/// Starts a worker for a running coordinator, and suspends the worker in the middle of a task.
 ///
-/// Until then the first book is a named pipe without a writer. Opening it blocks, so the worker
-/// cannot finish the job early. When the worker continues, it opens the restored book instead.
+/// Until the worker is suspended, the first book is replaced by a named pipe without a writer.
+/// Opening the pipe blocks, so the worker cannot finish the job early. When the worker resumes, it
+/// opens the restored book instead.
 fn start_stopped_worker(dir: &TestDir) -> Process {
     let book = dir.path("book-0.txt");
     let moved_book = dir.path("book-0.moved");
@@ -41,105 +42,106 @@ fn start_stopped_worker(dir: &TestDir) -> Process {
     worker
 }
 
-const WELL: (Option<i32>, String) = (Some(0), String::new());
+const CLEAN_EXIT: (Option<i32>, String) = (Some(0), String::new());
 
 #[test]
 fn a_worker_that_dies_in_a_task() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let expected = sequential_output(&dir, &books);
     let coordinator = start_coordinator(&dir, &format!("--reissue-after 200ms {books}"));
     let victim = start_stopped_worker(&dir);
     victim.signal(Signal::KILL);
-    assert_eq!(victim.end().0, None);
-    assert_eq!(attempts(&dir.path("out")).len(), 1, "what it leaves");
+    assert_eq!(victim.wait_for_exit().0, None);
+    assert_eq!(attempt_folders(&dir.path("out")).len(), 1, "what it leaves");
 
     let heir = start_worker(&dir);
-    assert_eq!(coordinator.end(), WELL);
-    assert_eq!(heir.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(coordinator.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(heir.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn a_worker_that_wakes_up_after_the_job() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let expected = sequential_output(&dir, &books);
     let coordinator = start_coordinator(&dir, &format!("--reissue-after 200ms {books}"));
     let sleeper = start_stopped_worker(&dir);
     let other = start_worker(&dir);
-    assert_eq!(coordinator.end(), WELL);
-    assert_eq!(other.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(coordinator.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(other.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 
     sleeper.signal(Signal::CONT);
-    assert_eq!(sleeper.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(sleeper.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn a_backup_task_does_not_wait_for_the_time_to_be_over() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let expected = sequential_output(&dir, &books);
     let words = format!("--reissue-after 1h --backup-tasks {books}");
     let coordinator = start_coordinator(&dir, &words);
     let _sleeper = start_stopped_worker(&dir);
     let other = start_worker(&dir);
-    assert_eq!(coordinator.end(), WELL);
-    assert_eq!(other.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(coordinator.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(other.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn a_coordinator_that_dies() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let expected = sequential_output(&dir, &books);
     let coordinator = start_coordinator(&dir, &books);
     let worker = start_stopped_worker(&dir);
     coordinator.signal(Signal::KILL);
-    assert_eq!(coordinator.end().0, None);
+    assert_eq!(coordinator.wait_for_exit().0, None);
     worker.signal(Signal::CONT);
-    // It notices that it is alone.
-    assert_eq!(worker.end(), WELL);
+    // The worker must notice that the coordinator is gone, and exit cleanly.
+    assert_eq!(worker.wait_for_exit(), CLEAN_EXIT);
 
-    let left = dir.files();
+    let left = dir.job_files();
     assert!(left.contains(&"mr.sock".to_owned()), "{left:?}");
     dir.mapreduce(&format!("run --app wc --output out {books}")).assert().success();
-    assert_eq!(dir.output(), expected);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn a_second_coordinator() {
     let dir = TestDir::new();
-    let books = dir.books(2, 10_000);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, 10_000);
+    let expected = sequential_output(&dir, &books);
     let first = start_coordinator(&dir, &books);
-    let why = "error: another coordinator listens at the socket `out/mr.sock`\n";
+    let message = "error: another coordinator listens at the socket `out/mr.sock`\n";
     for command in ["coordinator", "run --app wc"] {
         let second = dir.mapreduce(&format!("{command} --output out {books}"));
-        second.assert().code(1).stderr_eq(why);
+        second.assert().code(1).stderr_eq(message);
     }
     let elsewhere = dir.mapreduce(&format!("coordinator --output out --socket other {books}"));
     elsewhere.assert().code(1).stderr_eq("error: another job is running in the folder `out`\n");
 
-    assert_eq!(start_worker(&dir).end(), WELL);
-    assert_eq!(first.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(start_worker(&dir).wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(first.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn a_worker_of_another_build() {
     let dir = TestDir::new();
-    let books = dir.books(1, 10_000);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(1, 10_000);
+    let expected = sequential_output(&dir, &books);
     let coordinator = start_coordinator(&dir, &books);
-    // Not by this process: what it has open for writing, nobody can execute, and each process that
-    // another test starts has it open, too, for a moment.
+    // Copy the binary in a subprocess, because a file that is open for writing cannot be executed.
+    // If this process opened the file, processes that other tests spawn would briefly inherit the
+    // descriptor.
     let copied = snapbox::cmd::Command::new("sh")
         .args(["-c", "cp \"$0\" \"$1\" && printf x >> \"$1\""])
-        .args([program(), &dir.path("mapreduce")]);
+        .args([program_path(), &dir.path("mapreduce")]);
     copied.assert().success();
     let refused = snapbox::cmd::Command::new(dir.path("mapreduce"))
         .current_dir(dir.path(""))
@@ -149,67 +151,68 @@ fn a_worker_of_another_build() {
          the coordinator\n",
     );
 
-    assert_eq!(start_worker(&dir).end(), WELL);
-    assert_eq!(coordinator.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(start_worker(&dir).wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(coordinator.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn ctrl_c_ends_a_job_and_leaves_nothing() {
     for (signal, code) in [(Signal::INT, 130), (Signal::TERM, 143)] {
         let dir = TestDir::new();
-        let books = dir.books(1, LONG_BOOK);
+        let books = dir.write_books(1, LONG_BOOK_BYTES);
         let run = Process::start(&dir, &format!("run --app wc --workers 2 --output out {books}"));
         let workers = run.stop_workers_in_a_task(2, &dir);
         run.signal(signal);
-        assert_eq!(run.end(), (Some(code), "error: interrupted\n".to_owned()));
-        assert!(!workers.into_iter().any(runs));
-        assert_eq!(dir.files(), [""; 0]);
+        assert_eq!(run.wait_for_exit(), (Some(code), "error: interrupted\n".to_owned()));
+        assert!(!workers.into_iter().any(is_alive));
+        assert_eq!(dir.job_files(), [""; 0]);
     }
 }
 
 #[test]
 fn ctrl_c_ends_the_sequential_runner_and_leaves_nothing() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
     let run = Process::start(&dir, &format!("sequential --app wc --output out {books}"));
-    // Where it has not yet begun to reduce.
-    let maps = || {
-        let attempts = attempts(&dir.path("out"));
+    // Suspend the runner before it starts the reduce phase.
+    let is_mapping = || {
+        let attempts = attempt_folders(&dir.path("out"));
         attempts.len() == 1 && !attempts[0].join("mr-out-0").exists()
     };
-    stop(|| vec![run.pid()], maps);
+    suspend_when(|| vec![run.pid()], is_mapping);
     run.signal(Signal::INT);
     run.signal(Signal::CONT);
-    assert_eq!(run.end(), (Some(130), "error: interrupted\n".to_owned()));
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(run.wait_for_exit(), (Some(130), "error: interrupted\n".to_owned()));
+    assert_eq!(dir.job_files(), [""; 0]);
 }
 
 #[test]
 fn a_worker_of_a_run_is_replaced() {
     let dir = TestDir::new();
-    let books = dir.books(2, LONG_BOOK);
-    let expected = expected(&dir, &books);
+    let books = dir.write_books(2, LONG_BOOK_BYTES);
+    let expected = sequential_output(&dir, &books);
     let words = format!("run --app wc --workers 1 --reissue-after 200ms --output out {books}");
     let run = Process::start(&dir, &words);
     let workers = run.stop_workers_in_a_task(1, &dir);
     kill_process(workers[0], Signal::KILL).expect("it runs");
-    assert_eq!(run.end(), WELL);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(run.wait_for_exit(), CLEAN_EXIT);
+    assert_eq!(dir.output_lines(), expected);
 }
 
 #[test]
 fn workers_that_keep_dying_fail_the_job() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
-    // A process that writes to a file dies of it. The one that leads writes to none.
+    // With a file size limit of 0, a worker is killed as soon as it writes to a file. The parent
+    // process writes no file, so it survives.
     let script = format!(
         "ulimit -c 0; ulimit -f 0; exec '{}' run --app wc --workers 2 --reissue-after 10ms \
          --output out one.txt",
-        program().display()
+        program_path().display()
     );
     let shell = snapbox::cmd::Command::new("sh").current_dir(dir.path("")).args(["-c", &script]);
-    let why = "error: the workers keep dying: signal: 25 (SIGXFSZ)\n";
-    shell.assert().code(1).stderr_eq(why);
-    assert_eq!(dir.files(), [""; 0]);
+    let message = "error: the workers keep dying: signal: 25 (SIGXFSZ)\n";
+    shell.assert().code(1).stderr_eq(message);
+    assert_eq!(dir.job_files(), [""; 0]);
 }

@@ -1,4 +1,4 @@
-//! Processes that a test watches, holds up and kills.
+//! Helpers to observe, suspend and kill the processes that a test starts.
 
 use std::fs;
 use std::io::Read;
@@ -11,28 +11,29 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::TestDir;
 
-/// Longer than anything here takes on any machine.
-const LIMIT: Duration = Duration::from_mins(5);
+/// Timeout for every wait in these tests. It is long enough even for a slow machine.
+const WAIT_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Waits until `found` finds something.
-pub(crate) fn wait_for<T>(what: &str, mut found: impl FnMut() -> Option<T>) -> T {
+/// Calls `poll` repeatedly until it returns `Some`, and returns that value. Panics on timeout with
+/// a message that includes `description`.
+pub(crate) fn wait_for<T>(description: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let start = Instant::now();
     loop {
-        if let Some(found) = found() {
-            return found;
+        if let Some(value) = poll() {
+            return value;
         }
-        assert!(start.elapsed() < LIMIT, "waited in vain for {what}");
+        assert!(start.elapsed() < WAIT_TIMEOUT, "waited in vain for {description}");
         thread::sleep(Duration::from_millis(2));
     }
 }
 
-/// A process that a test started; gone when it is dropped.
+/// A child process that a test started. The process is killed when this value is dropped.
 pub(crate) struct Process(Child);
 
 impl Process {
-    /// `mapreduce WORDS`.
-    pub(crate) fn start(dir: &TestDir, words: &str) -> Self {
-        Self(dir.start(words))
+    /// Spawns `mapreduce` with the whitespace-separated `args` in `dir`.
+    pub(crate) fn start(dir: &TestDir, args: &str) -> Self {
+        Self(dir.spawn(args))
     }
 
     pub(crate) fn pid(&self) -> Pid {
@@ -43,37 +44,41 @@ impl Process {
         kill_process(self.pid(), signal).expect("it runs");
     }
 
-    /// Holds this process up in the middle of a task, which is the only one in progress.
+    /// Suspends this process in the middle of a task, while that task is the only one in progress.
     pub(crate) fn stop_in_a_task(&self, dir: &TestDir) {
-        stop(|| vec![self.pid()], || attempts(&dir.path("out")).len() == 1);
+        suspend_when(|| vec![self.pid()], || attempt_folders(&dir.path("out")).len() == 1);
     }
 
-    /// Holds this process's `number` workers up when at least one is in the middle of a task.
-    pub(crate) fn stop_workers_in_a_task(&self, number: usize, dir: &TestDir) -> Vec<Pid> {
-        let all = || self.workers().len() == number;
-        stop(|| self.workers(), || all() && !attempts(&dir.path("out")).is_empty())
+    /// Waits until this process has `count` workers and at least one task is in progress. Then
+    /// suspends the workers and returns their PIDs.
+    pub(crate) fn stop_workers_in_a_task(&self, count: usize, dir: &TestDir) -> Vec<Pid> {
+        let all_started = || self.workers().len() == count;
+        suspend_when(
+            || self.workers(),
+            || all_started() && !attempt_folders(&dir.path("out")).is_empty(),
+        )
     }
 
-    /// The worker processes that it has started and that run.
+    /// Returns the PIDs of this process's child processes (its workers) that are still alive.
     pub(crate) fn workers(&self) -> Vec<Pid> {
         let pid = self.0.id();
         let children = fs::read_to_string(format!("/proc/{pid}/task/{pid}/children"));
         let children = children.unwrap_or_default();
         let pids = children.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?));
-        pids.filter(|pid| runs(*pid)).collect()
+        pids.filter(|pid| is_alive(*pid)).collect()
     }
 
-    pub(crate) fn has_ended(&mut self) -> bool {
+    pub(crate) fn has_exited(&mut self) -> bool {
         self.0.try_wait().expect("a process").is_some()
     }
 
-    /// Waits until it has ended; its exit code and what it said on standard error.
-    pub(crate) fn end(mut self) -> (Option<i32>, String) {
-        wait_for("the end of a process", || self.has_ended().then_some(()));
-        let mut words = String::new();
+    /// Waits for the process to exit, and returns its exit code and its stderr output.
+    pub(crate) fn wait_for_exit(mut self) -> (Option<i32>, String) {
+        wait_for("the end of a process", || self.has_exited().then_some(()));
+        let mut stderr_text = String::new();
         let stderr = self.0.stderr.take().expect("a pipe");
-        std::io::BufReader::new(stderr).read_to_string(&mut words).expect("text");
-        (self.0.wait().expect("a status").code(), words)
+        std::io::BufReader::new(stderr).read_to_string(&mut stderr_text).expect("text");
+        (self.0.wait().expect("a status").code(), stderr_text)
     }
 }
 
@@ -84,55 +89,61 @@ impl Drop for Process {
     }
 }
 
-/// Holds up `processes` at a moment when `right`; the processes.
-pub(crate) fn stop(processes: impl Fn() -> Vec<Pid>, right: impl Fn() -> bool) -> Vec<Pid> {
+/// Suspends `processes` with `SIGSTOP` at a moment when `condition` holds, and returns their PIDs.
+pub(crate) fn suspend_when(
+    processes: impl Fn() -> Vec<Pid>,
+    condition: impl Fn() -> bool,
+) -> Vec<Pid> {
     wait_for("the right moment", || {
-        let stopped = right().then(&processes)?;
-        let all = |signal| {
+        let stopped = condition().then(&processes)?;
+        let signal_all = |signal| {
             for pid in &stopped {
                 let _ = kill_process(*pid, signal);
             }
         };
-        all(Signal::STOP);
+        signal_all(Signal::STOP);
         wait_for("processes that stand still", || {
-            stopped.iter().all(|pid| stands_still(*pid)).then_some(())
+            stopped.iter().all(|pid| is_stopped_or_gone(*pid)).then_some(())
         });
-        // Some time has passed.
-        let right = right();
-        if !right {
-            all(Signal::CONT);
+        // Check the condition again, because it may have changed before the processes stopped.
+        let still_holds = condition();
+        if !still_holds {
+            signal_all(Signal::CONT);
         }
-        right.then_some(stopped)
+        still_holds.then_some(stopped)
     })
 }
 
-/// Whether a process is stopped or gone.
-fn stands_still(pid: Pid) -> bool {
-    state_of(pid) == Some('T') || !runs(pid)
+/// Returns whether the process `pid` is suspended or has exited.
+fn is_stopped_or_gone(pid: Pid) -> bool {
+    process_state(pid) == Some('T') || !is_alive(pid)
 }
 
-/// Whether a process runs, and is not merely remembered.
-pub(crate) fn runs(pid: Pid) -> bool {
-    state_of(pid).is_some_and(|state| !matches!(state, 'Z' | 'X'))
+/// Returns whether the process `pid` exists and is not a zombie.
+pub(crate) fn is_alive(pid: Pid) -> bool {
+    process_state(pid).is_some_and(|state| !matches!(state, 'Z' | 'X'))
 }
 
-/// The state of a process, as the kernel abbreviates it.
-fn state_of(pid: Pid) -> Option<char> {
+/// Returns the one-letter state of a process from `/proc/<pid>/stat`, or `None` if the process does
+/// not exist.
+fn process_state(pid: Pid) -> Option<char> {
     let pid = pid.as_raw_nonzero();
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     stat.rsplit_once(") ")?.1.chars().next()
 }
 
-/// Folders of tasks in progress in the folder `out`.
-pub(crate) fn attempts(out: &Path) -> Vec<PathBuf> {
-    let jobs = inside(out, "mr-job-");
-    jobs.iter().flat_map(|job| inside(job, "attempt-")).collect()
+/// Returns the working folders of the task attempts that are in progress in the output folder
+/// `out`.
+pub(crate) fn attempt_folders(out: &Path) -> Vec<PathBuf> {
+    let jobs = entries_with_prefix(out, "mr-job-");
+    jobs.iter().flat_map(|job| entries_with_prefix(job, "attempt-")).collect()
 }
 
-/// Paths in `folder`, if it is there, whose names begin with `start`.
-fn inside(folder: &Path, start: &str) -> Vec<PathBuf> {
+/// Returns the paths in `folder` whose names start with `prefix`. The list is empty if the folder
+/// does not exist.
+fn entries_with_prefix(folder: &Path, prefix: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let named =
-        entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(start.as_bytes()));
-    named.map(|entry| entry.path()).collect()
+    let matching =
+        entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(prefix.as_bytes()));
+    matching.map(|entry| entry.path()).collect()
 }

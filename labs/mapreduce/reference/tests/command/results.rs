@@ -1,43 +1,45 @@
-//! A distributed job has the output of a sequential one, whatever the input looks like.
+//! Tests that a distributed job produces the same output as a sequential job, for many kinds of
+//! input.
 
 use snapbox::str;
 
-use crate::{TestDir, words};
+use crate::{TestDir, distinct_words};
 
-/// Runs the job both ways; the output.
-fn both(dir: &TestDir, words: &str) -> Vec<String> {
-    dir.mapreduce(&format!("sequential --output out {words}"))
+/// Runs a job sequentially and then with three workers. Asserts that both outputs are equal, and
+/// returns the output lines.
+fn run_both_ways(dir: &TestDir, args: &str) -> Vec<String> {
+    dir.mapreduce(&format!("sequential --output out {args}"))
         .assert()
         .success()
         .stdout_eq("")
         .stderr_eq("");
-    assert_eq!(dir.files(), ["mr-out-0"]);
-    let expected = dir.output();
-    dir.mapreduce(&format!("run --workers 3 --output out {words}"))
+    assert_eq!(dir.job_files(), ["mr-out-0"]);
+    let expected = dir.output_lines();
+    dir.mapreduce(&format!("run --workers 3 --output out {args}"))
         .assert()
         .success()
         .stdout_eq("")
         .stderr_eq("");
     let files: Vec<_> = (0..10).map(|reduce| format!("mr-out-{reduce}")).collect();
-    assert_eq!(dir.files(), files);
-    assert_eq!(dir.output(), expected);
+    assert_eq!(dir.job_files(), files);
+    assert_eq!(dir.output_lines(), expected);
     expected
 }
 
 #[test]
 fn books() {
     let dir = TestDir::new();
-    let books = dir.books(5, 40_000);
-    assert!(both(&dir, &format!("--app wc {books}")).len() > 1000);
-    assert!(both(&dir, &format!("--app indexer {books}")).len() > 1000);
+    let books = dir.write_books(5, 40_000);
+    assert!(run_both_ways(&dir, &format!("--app wc {books}")).len() > 1000);
+    assert!(run_both_ways(&dir, &format!("--app indexer {books}")).len() > 1000);
 }
 
 #[test]
 fn more_words_than_fit_in_memory() {
     let dir = TestDir::new();
-    dir.write("one.txt", &words(0..30_000));
-    dir.write("two.txt", &words(20_000..50_000));
-    let output = both(&dir, "--app wc --memory 1MiB one.txt two.txt");
+    dir.write("one.txt", &distinct_words(0..30_000));
+    dir.write("two.txt", &distinct_words(20_000..50_000));
+    let output = run_both_ways(&dir, "--app wc --memory 1MiB one.txt two.txt");
     assert_eq!(output.len(), 50_000);
     assert_eq!(output.iter().filter(|line| line.ends_with(" 2")).count(), 10_000);
 }
@@ -49,9 +51,9 @@ fn texts_as_they_come() {
     dir.write("empty.txt", "");
     dir.write("open.txt", "two");
     dir.write("odd.txt", "\u{feff}naïve Ελλάδα\0x \u{1F600}漢字\n\n\n");
-    let output = both(&dir, "--app wc crlf.txt empty.txt open.txt odd.txt open.txt");
+    let output = run_both_ways(&dir, "--app wc crlf.txt empty.txt open.txt odd.txt open.txt");
     assert_eq!(output, ["naïve 1", "one 1", "two 4", "x 1", "Ελλάδα 1", "漢字 1"]);
-    let output = both(&dir, "--app indexer crlf.txt empty.txt open.txt open.txt");
+    let output = run_both_ways(&dir, "--app indexer crlf.txt empty.txt open.txt open.txt");
     assert_eq!(output, ["one 1 crlf.txt", "two 3 crlf.txt,open.txt,open.txt"]);
 }
 
@@ -59,7 +61,7 @@ fn texts_as_they_come() {
 fn only_empty_files() {
     let dir = TestDir::new();
     dir.write("empty.txt", "");
-    assert_eq!(both(&dir, "--app wc empty.txt"), [""; 0]);
+    assert_eq!(run_both_ways(&dir, "--app wc empty.txt"), [""; 0]);
 }
 
 #[test]
@@ -69,7 +71,7 @@ fn tables_as_they_come() {
     dir.write("b.csv", &inputs::credit(2, 200).replace('\n', "\r\n"));
     dir.write("c.csv", "User ID,Agency,Year,Credit Score\n1,\"Yellow, \"\"Banana\"\"\",2023,401");
     dir.write("d.csv", "");
-    let output = both(&dir, "--app credit a.csv b.csv c.csv d.csv");
+    let output = run_both_ways(&dir, "--app credit a.csv b.csv c.csv d.csv");
     assert_eq!(output.len(), inputs::credit::AGENCIES.len() + 1);
     assert!(output.contains(&"Yellow, \"Banana\" 1".to_owned()), "{output:?}");
 }
@@ -80,7 +82,7 @@ fn files_with_odd_names() {
     dir.write("-a b-.txt", "word");
     let job = |words: &str| dir.mapreduce(words).args(["--", "-a b-.txt"]);
     job("run --app indexer --output out").assert().success();
-    assert_eq!(dir.output(), ["word 1 -a b-.txt"]);
+    assert_eq!(dir.output_lines(), ["word 1 -a b-.txt"]);
 }
 
 #[test]
@@ -88,11 +90,11 @@ fn intermediate_files_on_request() {
     let dir = TestDir::new();
     dir.write("one.txt", "a b");
     dir.mapreduce("run --app wc --keep --reduces 2 --output out one.txt").assert().success();
-    assert_eq!(dir.files(), ["mr-0-0", "mr-0-1", "mr-out-0", "mr-out-1"]);
-    // They are not taken for those of the next job.
+    assert_eq!(dir.job_files(), ["mr-0-0", "mr-0-1", "mr-out-0", "mr-out-1"]);
+    // The next job must not mistake the retained intermediate files for its own.
     dir.write("one.txt", "c");
     dir.mapreduce("run --app wc --reduces 1 --output out one.txt").assert().success();
-    assert_eq!(dir.output(), ["c 1"]);
+    assert_eq!(dir.output_lines(), ["c 1"]);
 }
 
 #[test]
@@ -107,7 +109,7 @@ fn a_socket_of_any_length() {
 error: cannot create the socket `out/xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx`: path must be shorter than SUN_LEN
 
 "#]]);
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(dir.job_files(), [""; 0]);
 }
 
 #[test]
@@ -121,5 +123,5 @@ fn the_bench_gives_its_figures_as_json() {
     for key in ["mr_wc_vs_sequential", "mr_wc_mb_s"] {
         assert!(figures[key].as_f64() > Some(0.0), "{figures}");
     }
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(dir.job_files(), [""; 0]);
 }

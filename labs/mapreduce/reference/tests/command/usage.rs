@@ -1,12 +1,12 @@
-//! Errors are reported in one line that names the culprit, with the documented exit code, and leave
-//! no files behind.
+//! Tests the error handling of the `mapreduce` command. Each error must print a one-line message
+//! that identifies the cause, exit with the documented code, and leave no files behind.
 
 use std::fs;
 
 use snapbox::cmd::Command;
 use snapbox::str;
 
-use crate::{TestDir, words};
+use crate::{TestDir, distinct_words};
 
 #[test]
 fn help_of_every_command() {
@@ -18,15 +18,15 @@ fn help_of_every_command() {
     }
 }
 
-fn refused(command: Command, code: i32, why: impl snapbox::IntoData) {
-    command.assert().code(code).stdout_eq("").stderr_eq(why);
+fn assert_fails(command: Command, code: i32, expected_stderr: impl snapbox::IntoData) {
+    command.assert().code(code).stdout_eq("").stderr_eq(expected_stderr);
 }
 
 #[test]
 fn bad_values() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
-    for (words, why) in [
+    for (words, expected_stderr) in [
         ("--app wcx one.txt", "error: invalid value 'wcx' for '--app <APP>'\n"),
         (
             "--app wc --workers 0 one.txt",
@@ -51,15 +51,15 @@ fn bad_values() {
              such as 10s or 500ms\n",
         ),
     ] {
-        refused(dir.mapreduce(&format!("run --output out {words}")), 2, why);
+        assert_fails(dir.mapreduce(&format!("run --output out {words}")), 2, expected_stderr);
     }
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(dir.job_files(), [""; 0]);
 }
 
 #[test]
 fn no_files() {
     let dir = TestDir::new();
-    let why = str![[r#"
+    let expected_stderr = str![[r#"
 error: the following required arguments were not provided:
   <FILE>...
 
@@ -68,7 +68,7 @@ Usage: mapreduce run --app <APP> <FILE>...
 For more information, try '--help'.
 
 "#]];
-    refused(dir.mapreduce("run --app wc"), 2, why);
+    assert_fails(dir.mapreduce("run --app wc"), 2, expected_stderr);
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn inputs_that_cannot_be_read() {
     dir.write("one.txt", "a");
     dir.write("bad.txt", b"good \xc3\x28 bad");
     for command in ["run", "sequential"] {
-        for (files, why) in [
+        for (files, expected_stderr) in [
             (
                 "one.txt nowhere.txt",
                 "error: cannot read the input `nowhere.txt`: No such file or directory (os error \
@@ -90,8 +90,12 @@ fn inputs_that_cannot_be_read() {
                 "error: the input `bad.txt` is not UTF-8: byte 5 (counted from 0) is wrong\n",
             ),
         ] {
-            refused(dir.mapreduce(&format!("{command} --app wc --output out {files}")), 1, why);
-            assert_eq!(dir.files(), [""; 0], "{command} {files}");
+            assert_fails(
+                dir.mapreduce(&format!("{command} --app wc --output out {files}")),
+                1,
+                expected_stderr,
+            );
+            assert_eq!(dir.job_files(), [""; 0], "{command} {files}");
         }
     }
 }
@@ -101,12 +105,16 @@ fn a_table_that_is_none() {
     let dir = TestDir::new();
     dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n\n1,Equifax,2023,high\n");
     for command in ["run", "sequential"] {
-        let why = str![[r#"
+        let expected_stderr = str![[r#"
 error: `bad.csv`, line 3: the field Credit Score is no whole number: `high`
 
 "#]];
-        refused(dir.mapreduce(&format!("{command} --app credit --output out bad.csv")), 1, why);
-        assert_eq!(dir.files(), [""; 0]);
+        assert_fails(
+            dir.mapreduce(&format!("{command} --app credit --output out bad.csv")),
+            1,
+            expected_stderr,
+        );
+        assert_eq!(dir.job_files(), [""; 0]);
     }
 }
 
@@ -115,7 +123,7 @@ fn an_output_folder_that_is_none() {
     let dir = TestDir::new();
     dir.write("one.txt", "a");
     for command in ["run", "sequential"] {
-        for (folder, why) in [
+        for (folder, expected_stderr) in [
             (
                 "nowhere",
                 "error: cannot use the folder `nowhere`: No such file or directory (os error 2)\n",
@@ -123,23 +131,23 @@ fn an_output_folder_that_is_none() {
             ("one.txt", "error: cannot use the folder `one.txt`: Not a directory (os error 20)\n"),
         ] {
             let words = format!("{command} --app wc --output {folder} one.txt");
-            refused(dir.mapreduce(&words), 1, why);
+            assert_fails(dir.mapreduce(&words), 1, expected_stderr);
         }
     }
 }
 
-/// With files of at most a few kilobytes, as on a disk that is full.
+/// Simulates a full disk by limiting the file size to a few kilobytes.
 #[test]
 fn a_full_disk() {
     let dir = TestDir::new();
-    dir.write("one.txt", &words(0..20_000));
+    dir.write("one.txt", &distinct_words(0..20_000));
     for command in ["run --workers 2", "sequential"] {
         let script = format!(
             "trap '' XFSZ; ulimit -f 8; exec '{}' {command} --app wc --output out one.txt",
-            crate::program().display()
+            crate::program_path().display()
         );
         let shell = Command::new("sh").current_dir(dir.path("")).args(["-c", &script]);
-        refused(
+        assert_fails(
             shell,
             1,
             str![[r#"
@@ -147,7 +155,7 @@ error: cannot write `[..]out/[..]`: File too large (os error 27)
 
 "#]],
         );
-        assert_eq!(dir.files(), [""; 0], "{command}");
+        assert_eq!(dir.job_files(), [""; 0], "{command}");
     }
 }
 
@@ -160,9 +168,9 @@ fn no_room_for_the_output() {
     dir.write("out/mr-out-0/mine.txt", "x");
     for command in ["run --reduces 1", "sequential"] {
         let words = format!("{command} --app wc --output out one.txt");
-        let why = "error: cannot write `out/mr-out-0`: Is a directory (os error 21)\n";
-        refused(dir.mapreduce(&words), 1, why);
-        assert_eq!(dir.files(), ["mr-out-0"]);
+        let expected_stderr = "error: cannot write `out/mr-out-0`: Is a directory (os error 21)\n";
+        assert_fails(dir.mapreduce(&words), 1, expected_stderr);
+        assert_eq!(dir.job_files(), ["mr-out-0"]);
         assert!(dir.path("out/mr-out-0/mine.txt").exists());
     }
 }
@@ -173,7 +181,7 @@ fn an_input_is_not_overwritten() {
     dir.write("out/mr-out-0", "a");
     for command in ["run", "sequential"] {
         let words = format!("{command} --app wc --output out out/mr-out-0");
-        refused(
+        assert_fails(
             dir.mapreduce(&words),
             1,
             str![[r#"
@@ -181,16 +189,16 @@ error: the input `out/mr-out-0` has the name of an output and is in the output's
 
 "#]],
         );
-        assert_eq!(dir.output(), ["a"]);
+        assert_eq!(dir.output_lines(), ["a"]);
     }
 }
 
 #[test]
 fn a_worker_without_a_coordinator() {
     let dir = TestDir::new();
-    let why = str![[r#"
+    let expected_stderr = str![[r#"
 error: no coordinator listens at the socket `out/mr.sock`
 
 "#]];
-    refused(dir.mapreduce("worker --app wc --output out"), 1, why);
+    assert_fails(dir.mapreduce("worker --app wc --output out"), 1, expected_stderr);
 }

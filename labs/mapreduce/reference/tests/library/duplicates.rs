@@ -1,4 +1,4 @@
-//! Tasks that two workers run, and workers that come too late.
+//! Tests tasks that two workers run at the same time, and workers that finish too late.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,115 +6,117 @@ use std::time::Duration;
 use contracts::mapreduce::Coordinator as _;
 use mapreduce::{Coordinator, Options};
 
-use crate::gates::{Gates, gate};
-use crate::{TestDir, ended};
+use crate::gates::{GatedWordCount, gate};
+use crate::{TestDir, wait_for_job};
 
-fn inputs(dir: &TestDir) -> Vec<PathBuf> {
+fn write_inputs(dir: &TestDir) -> Vec<PathBuf> {
     vec![dir.write("one.txt", "a b a"), dir.write("two.txt", "b c")]
 }
 
-const COUNTS: [&str; 3] = ["a 2", "b 2", "c 1"];
+const EXPECTED_COUNTS: [&str; 3] = ["a 2", "b 2", "c 1"];
 
 #[test]
 fn a_late_duplicate_does_no_harm() {
     let dir = TestDir::new();
     let ((map, slow_map), (reduce, slow_reduce)) = (gate(), gate());
-    let app = Gates::new(Some(map), Some(reduce));
-    let mut job = dir.job(inputs(&dir));
+    let app = GatedWordCount::new(Some(map), Some(reduce));
+    let mut job = dir.job(write_inputs(&dir));
     job.reissue_after = Duration::from_millis(50);
     let coordinator = Coordinator::make(job).expect("a coordinator");
 
-    let slow = dir.worker(app.clone());
-    slow_map.came.recv().expect("the first map begins");
-    let quick = dir.worker(app);
-    // So the second worker has both maps done, one of which the first one still has.
-    slow_reduce.came.recv().expect("the reduce begins");
+    let slow = dir.spawn_worker(app.clone());
+    slow_map.arrived.recv().expect("the first map begins");
+    let quick = dir.spawn_worker(app);
+    // When the reduce task starts, the second worker has finished both map tasks. The first worker
+    // is still paused in one of those tasks.
+    slow_reduce.arrived.recv().expect("the reduce begins");
     assert_eq!(coordinator.progress().maps_done, 2);
-    slow_map.go.send(()).expect("it waits");
-    // Now the first worker, too, says that its map is done, and asks for more: it gets the reduce,
-    // which is late, and finishes it.
-    ended(&coordinator).expect("done");
-    slow_reduce.go.send(()).expect("it waits");
+    slow_map.release.send(()).expect("it waits");
+    // The first worker also reports its map task as done, and requests more work. It gets the
+    // overdue reduce task and finishes the job.
+    wait_for_job(&coordinator).expect("done");
+    slow_reduce.release.send(()).expect("it waits");
 
     assert_eq!(slow.join().expect("no panic"), Ok(()));
     assert_eq!(quick.join().expect("no panic"), Ok(()));
-    assert_eq!(dir.output(), COUNTS);
-    assert_eq!(dir.files(), ["mr-out-0"]);
+    assert_eq!(dir.output_lines(), EXPECTED_COUNTS);
+    assert_eq!(dir.job_files(), ["mr-out-0"]);
 }
 
 #[test]
 fn a_worker_that_waits_has_nothing_to_do_before_the_time_is_over() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
-    let app = Gates::new(Some(map), None);
-    let coordinator = Coordinator::make(dir.job(inputs(&dir))).expect("a coordinator");
-    let slow = dir.worker(app.clone());
-    slow_map.came.recv().expect("the first map begins");
-    let quick = dir.worker(app);
+    let app = GatedWordCount::new(Some(map), None);
+    let coordinator = Coordinator::make(dir.job(write_inputs(&dir))).expect("a coordinator");
+    let slow = dir.spawn_worker(app.clone());
+    slow_map.arrived.recv().expect("the first map begins");
+    let quick = dir.spawn_worker(app);
     assert!(!coordinator.wait(Duration::from_millis(200)).expect("no failure"));
     assert_eq!(coordinator.progress().reduces_done, 0);
-    slow_map.go.send(()).expect("it waits");
-    ended(&coordinator).expect("done");
+    slow_map.release.send(()).expect("it waits");
+    wait_for_job(&coordinator).expect("done");
     for worker in [slow, quick] {
         assert_eq!(worker.join().expect("no panic"), Ok(()));
     }
-    assert_eq!(dir.output(), COUNTS);
+    assert_eq!(dir.output_lines(), EXPECTED_COUNTS);
 }
 
 #[test]
 fn a_backup_task_saves_a_job_from_a_straggler() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
-    let app = Gates::new(Some(map), None);
+    let app = GatedWordCount::new(Some(map), None);
     let options = Options { backup_tasks: true, ..Options::default() };
-    let coordinator = Coordinator::with(dir.job(inputs(&dir)), options).expect("a coordinator");
-    let slow = dir.worker(app.clone());
-    slow_map.came.recv().expect("the first map begins");
-    let quick = dir.worker(app);
-    ended(&coordinator).expect("done, while a map still waits");
+    let coordinator =
+        Coordinator::with(dir.job(write_inputs(&dir)), options).expect("a coordinator");
+    let slow = dir.spawn_worker(app.clone());
+    slow_map.arrived.recv().expect("the first map begins");
+    let quick = dir.spawn_worker(app);
+    wait_for_job(&coordinator).expect("done, while a map still waits");
     assert_eq!(quick.join().expect("no panic"), Ok(()));
     drop(coordinator);
 
-    slow_map.go.send(()).expect("it waits");
+    slow_map.release.send(()).expect("it waits");
     assert_eq!(slow.join().expect("no panic"), Ok(()));
-    assert_eq!(dir.output(), COUNTS);
-    assert_eq!(dir.files(), ["mr-out-0"]);
+    assert_eq!(dir.output_lines(), EXPECTED_COUNTS);
+    assert_eq!(dir.job_files(), ["mr-out-0"]);
 }
 
 #[test]
 fn a_worker_that_outlives_its_job_leaves_the_next_one_alone() {
     let dir = TestDir::new();
     let (map, slow_map) = gate();
-    let files = inputs(&dir);
+    let files = write_inputs(&dir);
     let options = Options { backup_tasks: true, ..Options::default() };
     let coordinator = Coordinator::with(dir.job(files.clone()), options).expect("a coordinator");
-    let slow = dir.worker(Gates::new(Some(map), None));
-    slow_map.came.recv().expect("the first map begins");
+    let slow = dir.spawn_worker(GatedWordCount::new(Some(map), None));
+    slow_map.arrived.recv().expect("the first map begins");
     drop(coordinator);
 
     let next = Coordinator::make(dir.job(files)).expect("another coordinator");
-    slow_map.go.send(()).expect("it waits");
+    slow_map.release.send(()).expect("it waits");
     assert_eq!(slow.join().expect("no panic"), Ok(()));
     assert_eq!(next.progress().maps_done, 0);
-    assert_eq!(dir.worker(Gates::new(None, None)).join().expect("no panic"), Ok(()));
-    ended(&next).expect("done");
-    assert_eq!(dir.output(), COUNTS);
-    assert_eq!(dir.files(), ["mr-out-0"]);
+    assert_eq!(dir.spawn_worker(GatedWordCount::new(None, None)).join().expect("no panic"), Ok(()));
+    wait_for_job(&next).expect("done");
+    assert_eq!(dir.output_lines(), EXPECTED_COUNTS);
+    assert_eq!(dir.job_files(), ["mr-out-0"]);
 }
 
 #[test]
 fn a_job_that_its_coordinator_gives_up_leaves_nothing() {
     let dir = TestDir::new();
     let (reduce, slow_reduce) = gate();
-    let mut job = dir.job(inputs(&dir));
+    let mut job = dir.job(write_inputs(&dir));
     job.reduces = 3;
     let coordinator = Coordinator::make(job).expect("a coordinator");
-    let worker = dir.worker(Gates::new(None, Some(reduce)));
-    slow_reduce.came.recv().expect("a reduce begins");
+    let worker = dir.spawn_worker(GatedWordCount::new(None, Some(reduce)));
+    slow_reduce.arrived.recv().expect("a reduce begins");
     coordinator.fail("enough");
     let error = coordinator.done().expect_err("failed");
     assert_eq!(error.to_string(), "enough");
-    slow_reduce.go.send(()).expect("it waits");
+    slow_reduce.release.send(()).expect("it waits");
     assert_eq!(worker.join().expect("no panic"), Ok(()));
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(dir.job_files(), [""; 0]);
 }

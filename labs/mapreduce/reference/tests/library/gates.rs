@@ -1,4 +1,4 @@
-//! An application that a test holds up.
+//! A MapReduce application that a test can pause in the middle of a task.
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
@@ -6,64 +6,65 @@ use std::sync::{Arc, Mutex};
 use contracts::mapreduce::apps::WordCount;
 use contracts::mapreduce::{Application, Error, Values};
 
-/// A word count that stops once in a map and once in a reduce, says so, and goes on when it is
-/// told.
-pub(crate) struct Gates {
+/// A word count application that can pause once in a map task and once in a reduce task. It
+/// notifies the test of each pause, and waits until the test releases it.
+pub(crate) struct GatedWordCount {
     map: Mutex<Option<Gate>>,
     reduce: Mutex<Option<Gate>>,
 }
 
-/// Where a task waits.
+/// A point at which a task notifies the test and then waits to be released.
 pub(crate) struct Gate {
-    came: Sender<()>,
-    go: Receiver<()>,
+    arrived: Sender<()>,
+    release: Receiver<()>,
 }
 
-/// The other side of it.
-pub(crate) struct Keeper {
-    pub(crate) came: Receiver<()>,
-    pub(crate) go: Sender<()>,
+/// The test's handle to a `Gate`. The test uses it to wait for a task to arrive, and to release the
+/// task.
+pub(crate) struct GateHandle {
+    pub(crate) arrived: Receiver<()>,
+    pub(crate) release: Sender<()>,
 }
 
-pub(crate) fn gate() -> (Gate, Keeper) {
-    let ((came, has_come), (go, may_go)) = (channel(), channel());
-    (Gate { came, go: may_go }, Keeper { came: has_come, go })
+pub(crate) fn gate() -> (Gate, GateHandle) {
+    let ((arrived, arrived_receiver), (release, release_receiver)) = (channel(), channel());
+    (Gate { arrived, release: release_receiver }, GateHandle { arrived: arrived_receiver, release })
 }
 
 impl Gate {
-    fn pass(self) {
-        let _ = self.came.send(());
-        // The test has ended if nobody answers.
-        let _ = self.go.recv();
+    fn arrive_and_wait(self) {
+        let _ = self.arrived.send(());
+        // Ignore a closed channel, which means that the test has finished.
+        let _ = self.release.recv();
     }
 }
 
-impl Gates {
+impl GatedWordCount {
     pub(crate) fn new(map: Option<Gate>, reduce: Option<Gate>) -> Arc<Self> {
         Arc::new(Self { map: Mutex::new(map), reduce: Mutex::new(reduce) })
     }
 }
 
-fn take(gate: &Mutex<Option<Gate>>) -> Option<Gate> {
+fn take_gate(gate: &Mutex<Option<Gate>>) -> Option<Gate> {
     gate.lock().expect("no panic").take()
 }
 
-impl Application for Gates {
+impl Application for GatedWordCount {
     fn map(
         &self,
         file: &str,
         contents: &str,
         emit: &mut dyn FnMut(&str, &str),
     ) -> Result<(), Error> {
-        if let Some(gate) = take(&self.map) {
-            gate.pass();
+        if let Some(gate) = take_gate(&self.map) {
+            gate.arrive_and_wait();
         }
         WordCount.map(file, contents, emit)
     }
 
     fn reduce(&self, key: &str, values: &mut dyn Values) -> Result<String, Error> {
-        if let Some(gate) = take(&self.reduce) {
-            gate.pass();
+        if let Some(gate) = take_gate(&self.reduce) {
+            gate.arrive_and_wait();
         }
         WordCount.reduce(key, values)
     }

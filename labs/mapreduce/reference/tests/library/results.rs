@@ -1,4 +1,5 @@
-//! The output of jobs: the same as from the sequential runner, or an error that says why not.
+//! Tests that a job either produces the same output as the sequential runner, or fails with an
+//! error that gives the reason.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,17 +10,17 @@ use contracts::mapreduce::{Application, Coordinator as _, Error, Values};
 use mapreduce::{Coordinator, Credit, Options, WorkerOptions};
 use proptest::prelude::*;
 
-use crate::{TestDir, ended, names, output};
+use crate::{TestDir, entry_names, read_output_lines, wait_for_job};
 
-/// The output of the sequential runner.
-fn sequential(app: &dyn Application, files: &[PathBuf], memory: usize) -> Vec<String> {
+/// Runs `app` on `files` with the sequential runner, and returns the sorted output lines.
+fn run_sequential(app: &dyn Application, files: &[PathBuf], memory: usize) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder");
     mapreduce::sequential(app, files, folder.path(), memory).expect("done");
-    assert_eq!(names(folder.path()), ["mr-out-0"]);
-    output(folder.path())
+    assert_eq!(entry_names(folder.path()), ["mr-out-0"]);
+    read_output_lines(folder.path())
 }
 
-fn distributed(
+fn run_distributed(
     dir: &TestDir,
     app: Arc<dyn Application>,
     files: Vec<PathBuf>,
@@ -29,17 +30,19 @@ fn distributed(
     let mut job = dir.job(files);
     job.reduces = reduces;
     let coordinator = Coordinator::make(job).expect("a coordinator");
-    let workers: Vec<_> = (0..workers).map(|_| dir.worker(Arc::clone(&app))).collect();
-    ended(&coordinator).expect("done");
+    let workers: Vec<_> = (0..workers).map(|_| dir.spawn_worker(Arc::clone(&app))).collect();
+    wait_for_job(&coordinator).expect("done");
     for worker in workers {
         assert_eq!(worker.join().expect("no panic"), Ok(()));
     }
 }
 
-/// Each line is a key and a value, with whatever is in them; reduces to the sorted values.
-struct Lines;
+/// An application whose keys and values may contain any text, including newlines. The input uses
+/// `\u{1e}` between records and `\u{1f}` between key and value. The reduce step lists the sorted
+/// values.
+struct RawRecordsApp;
 
-impl Application for Lines {
+impl Application for RawRecordsApp {
     fn map(&self, _: &str, contents: &str, emit: &mut dyn FnMut(&str, &str)) -> Result<(), Error> {
         for line in contents.split('\u{1e}') {
             let (key, value) = line.split_once('\u{1f}').unwrap_or((line, ""));
@@ -49,17 +52,17 @@ impl Application for Lines {
     }
 
     fn reduce(&self, _: &str, values: &mut dyn Values) -> Result<String, Error> {
-        let mut all = Vec::new();
+        let mut sorted_values = Vec::new();
         while let Some(value) = values.next() {
-            all.push(value.to_owned());
+            sorted_values.push(value.to_owned());
         }
-        all.sort();
-        Ok(format!("{all:?}"))
+        sorted_values.sort();
+        Ok(format!("{sorted_values:?}"))
     }
 }
 
 proptest! {
-    // A case is a job, with files and threads.
+    // Run only a few cases, because each case runs whole jobs with files and threads.
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
@@ -73,12 +76,12 @@ proptest! {
         let names = (0..texts.len()).map(|number| format!("input {number}.txt"));
         let files: Vec<_> = names.zip(&texts).map(|(name, text)| dir.write(&name, text)).collect();
         let apps: [Arc<dyn Application>; 3] =
-            [Arc::new(WordCount), Arc::new(Indexer), Arc::new(Lines)];
+            [Arc::new(WordCount), Arc::new(Indexer), Arc::new(RawRecordsApp)];
         for app in apps {
-            distributed(&dir, Arc::clone(&app), files.clone(), reduces, workers);
+            run_distributed(&dir, Arc::clone(&app), files.clone(), reduces, workers);
             let expected: Vec<_> = (0..reduces).map(|reduce| format!("mr-out-{reduce}")).collect();
-            prop_assert_eq!(dir.files(), expected);
-            prop_assert_eq!(dir.output(), sequential(app.as_ref(), &files, memory));
+            prop_assert_eq!(dir.job_files(), expected);
+            prop_assert_eq!(dir.output_lines(), run_sequential(app.as_ref(), &files, memory));
         }
     }
 }
@@ -88,19 +91,19 @@ fn tables_of_credit_scores() {
     let dir = TestDir::new();
     let files: Vec<_> =
         (0..4).map(|seed| dir.write(&format!("{seed}.csv"), &inputs::credit(seed, 300))).collect();
-    distributed(&dir, Arc::new(Credit), files.clone(), 10, 2);
-    let output = dir.output();
+    run_distributed(&dir, Arc::new(Credit), files.clone(), 10, 2);
+    let output = dir.output_lines();
     assert_eq!(output.len(), inputs::credit::AGENCIES.len());
-    assert_eq!(output, sequential(&Credit, &files, WorkerOptions::MEMORY));
+    assert_eq!(output, run_sequential(&Credit, &files, WorkerOptions::MEMORY));
 }
 
 #[test]
 fn an_output_of_an_earlier_job_is_not_mistaken_for_one() {
     let dir = TestDir::new();
     let file = dir.write("one.txt", "a b c d e f");
-    distributed(&dir, Arc::new(WordCount), vec![file.clone()], 5, 1);
-    distributed(&dir, Arc::new(WordCount), vec![file], 2, 1);
-    assert_eq!(dir.files(), ["mr-out-0", "mr-out-1"]);
+    run_distributed(&dir, Arc::new(WordCount), vec![file.clone()], 5, 1);
+    run_distributed(&dir, Arc::new(WordCount), vec![file], 2, 1);
+    assert_eq!(dir.job_files(), ["mr-out-0", "mr-out-1"]);
 }
 
 #[test]
@@ -108,24 +111,25 @@ fn a_failure_of_the_application_fails_the_job_and_its_worker() {
     let dir = TestDir::new();
     let good = dir.write("good.csv", &inputs::credit(1, 10));
     let bad = dir.write("bad.csv", "User ID,Agency,Year,Credit Score\n1,Equifax,2023\n");
-    let why = format!("`{}`, line 2: expected 4 fields, found 3", bad.display());
+    let message = format!("`{}`, line 2: expected 4 fields, found 3", bad.display());
     let coordinator = Coordinator::make(dir.job(vec![good, bad.clone()])).expect("a coordinator");
-    let worker = dir.worker(Arc::new(Credit));
-    assert_eq!(ended(&coordinator).expect_err("failed").to_string(), why);
-    assert_eq!(worker.join().expect("no panic"), Err(why.clone()));
-    // Once more: the answer stays.
-    assert_eq!(coordinator.done().expect_err("failed").to_string(), why);
-    assert_eq!(dir.files(), [""; 0]);
+    let worker = dir.spawn_worker(Arc::new(Credit));
+    assert_eq!(wait_for_job(&coordinator).expect_err("failed").to_string(), message);
+    assert_eq!(worker.join().expect("no panic"), Err(message.clone()));
+    // Asking the coordinator again must return the same error.
+    assert_eq!(coordinator.done().expect_err("failed").to_string(), message);
+    assert_eq!(dir.job_files(), [""; 0]);
 
-    let why_alone = mapreduce::sequential(&Credit, &[bad], &dir.shared(), WorkerOptions::MEMORY);
-    assert_eq!(why_alone.expect_err("failed").to_string(), why);
-    assert_eq!(dir.files(), [""; 0]);
+    let sequential_result =
+        mapreduce::sequential(&Credit, &[bad], &dir.shared_folder(), WorkerOptions::MEMORY);
+    assert_eq!(sequential_result.expect_err("failed").to_string(), message);
+    assert_eq!(dir.job_files(), [""; 0]);
 }
 
 /// Refuses to reduce `b`, without a word about what it refuses.
-struct Picky;
+struct FailingReduceApp;
 
-impl Application for Picky {
+impl Application for FailingReduceApp {
     fn map(
         &self,
         file: &str,
@@ -147,11 +151,11 @@ fn an_output_is_whole_or_not_there() {
     let mut job = dir.job(vec![file]);
     job.reduces = 3;
     let coordinator = Coordinator::make(job).expect("a coordinator");
-    let worker = dir.worker(Arc::new(Picky));
-    let why = ended(&coordinator).expect_err("failed").to_string();
-    assert_eq!(why, "the application failed at the key `beta`: no");
+    let worker = dir.spawn_worker(Arc::new(FailingReduceApp));
+    let message = wait_for_job(&coordinator).expect_err("failed").to_string();
+    assert_eq!(message, "the application failed at the key `beta`: no");
     assert!(worker.join().expect("no panic").is_err());
-    assert_eq!(dir.files(), [""; 0]);
+    assert_eq!(dir.job_files(), [""; 0]);
 }
 
 #[test]
@@ -160,11 +164,11 @@ fn an_input_that_is_not_utf_8() {
     let file = dir.write("bad.txt", "");
     fs::write(&file, b"good\xff").expect("written");
     let coordinator = Coordinator::make(dir.job(vec![file.clone()])).expect("a coordinator");
-    let worker = dir.worker(Arc::new(WordCount));
-    let why = ended(&coordinator).expect_err("failed").to_string();
+    let worker = dir.spawn_worker(Arc::new(WordCount));
+    let message = wait_for_job(&coordinator).expect_err("failed").to_string();
     let expected =
         format!("the input `{}` is not UTF-8: byte 4 (counted from 0) is wrong", file.display());
-    assert_eq!(why, expected);
+    assert_eq!(message, expected);
     assert_eq!(worker.join().expect("no panic"), Err(expected));
 }
 
@@ -176,9 +180,9 @@ fn intermediate_files_are_kept_when_they_are_wanted() {
     let mut job = dir.job(vec![file.clone(), file]);
     job.reduces = 2;
     let coordinator = Coordinator::with(job, options).expect("a coordinator");
-    assert_eq!(dir.worker(Arc::new(WordCount)).join().expect("no panic"), Ok(()));
-    ended(&coordinator).expect("done");
-    assert_eq!(dir.files(), ["mr-0-0", "mr-0-1", "mr-1-0", "mr-1-1", "mr-out-0", "mr-out-1"]);
+    assert_eq!(dir.spawn_worker(Arc::new(WordCount)).join().expect("no panic"), Ok(()));
+    wait_for_job(&coordinator).expect("done");
+    assert_eq!(dir.job_files(), ["mr-0-0", "mr-0-1", "mr-1-0", "mr-1-1", "mr-out-0", "mr-out-1"]);
 }
 
 #[test]
@@ -186,6 +190,6 @@ fn a_job_needs_a_reduce_task() {
     let dir = TestDir::new();
     let mut job = dir.job(vec![]);
     job.reduces = 0;
-    let why = Coordinator::make(job).expect_err("refused").to_string();
-    assert_eq!(why, "a job needs at least 1 reduce task");
+    let message = Coordinator::make(job).expect_err("refused").to_string();
+    assert_eq!(message, "a job needs at least 1 reduce task");
 }

@@ -1,4 +1,4 @@
-//! Each bug of `labs/raft/bugs` is caught by the tests that are meant for it.
+//! Tests that each bug in `labs/raft/bugs` is caught by the tests that target it.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -7,10 +7,10 @@ use std::fs;
 use broken_raft::{RIGHT, bugs, closed, submission};
 use raft_suite::p2unit;
 
-use crate::run::{About, Found, Run, find, folder, run};
+use crate::run::{BugInfo, RunOutcome, SuiteTest, bugs_folder, find_test, run};
 
-/// Seeds with which a bug is looked for: not every run loses a race.
-const SEEDS: u64 = 8;
+/// Number of seeds to try for each bug, because a race condition does not show up in every run.
+const SEEDS_PER_BUG: u64 = 8;
 
 #[test]
 #[ignore = "slow"]
@@ -21,7 +21,8 @@ fn the_papers_rules_pass_every_test_without_a_warning() {
         }
         for test in suite.tests {
             for (seed, make) in [submission, closed, closed].into_iter().enumerate() {
-                let Run { failed, warnings, .. } = run(make(RIGHT), (suite, test), seed as u64);
+                let RunOutcome { failure: failed, warnings, .. } =
+                    run(make(RIGHT), (suite, test), seed as u64);
                 assert_eq!(failed, None, "{} with seed {seed}", test.course_name);
                 assert_eq!(warnings, [""; 0], "{} with seed {seed}", test.course_name);
             }
@@ -29,28 +30,28 @@ fn the_papers_rules_pass_every_test_without_a_warning() {
     }
 }
 
-/// The tests that are meant for the bug and miss it with every seed.
-fn blind(bug: &'static str) -> Vec<String> {
-    let about = About::of(bug);
-    let is_blind = |test: &&Found| {
-        !(0..SEEDS).any(|seed| about.is_seen_in(&run(submission(bug), **test, seed)))
+/// Returns the names of the tests that target `bug` but miss it with every seed.
+fn tests_missing_bug(bug: &'static str) -> Vec<String> {
+    let bug_info = BugInfo::load(bug);
+    let misses_bug = |test: &&SuiteTest| {
+        !(0..SEEDS_PER_BUG).any(|seed| bug_info.is_detected_by(&run(submission(bug), **test, seed)))
     };
-    let blind = about.tests.iter().filter(is_blind);
-    blind.map(|(suite, test)| format!("{bug}: {}/{}", suite.id, test.id)).collect()
+    let missing_tests = bug_info.tests.iter().filter(misses_bug);
+    missing_tests.map(|(suite, test)| format!("{bug}: {}/{}", suite.id, test.id)).collect()
 }
 
 #[test]
 fn each_bug_is_caught_by_each_test_that_is_meant_for_it() {
-    let blind: Vec<String> = bugs().flat_map(blind).collect();
+    let blind: Vec<String> = bugs().flat_map(tests_missing_bug).collect();
     assert_eq!(blind, [""; 0]);
 }
 
-/// An entry of the corpus without sources of its own is a bug of this Raft, and each of them has an
-/// entry.
+/// The corpus entries that have neither sources nor a `changes.toml` must be exactly the bugs that
+/// `broken_raft` implements.
 #[test]
 fn each_bug_is_described() {
     let mut described = BTreeSet::new();
-    for entry in fs::read_dir(folder()).expect("a folder") {
+    for entry in fs::read_dir(bugs_folder()).expect("a folder") {
         let entry = entry.expect("an entry").path();
         if !entry.join("changes.toml").exists() && !entry.join("src").exists() {
             described.insert(entry.file_name().expect("a name").to_string_lossy().into_owned());
@@ -59,42 +60,46 @@ fn each_bug_is_described() {
     assert_eq!(described, bugs().map(str::to_owned).collect());
 }
 
-/// The snapshot has the tests of `p2unit` that each bug fails, after what people read of the first
-/// of them. When it changes, look whether each test still fails only for bugs that it is about.
+/// For each bug, the snapshot contains the message of the first failing `p2unit` test, and then the
+/// IDs of all failing tests. If the snapshot changes, check that each test still fails only for the
+/// bugs that it targets.
 #[test]
 #[ignore = "slow"]
 fn each_test_of_p2unit_finds_a_bug() {
-    let (mut told, mut finders) = (String::new(), BTreeSet::new());
+    let (mut report, mut finders) = (String::new(), BTreeSet::new());
     for bug in bugs() {
         let tests = p2unit::SUITE
             .tests
             .iter()
             .map(|test| (test.id, run(submission(bug), (&p2unit::SUITE, test), 1)));
-        let failed: Vec<_> = tests.filter(|(_, run)| run.failed.is_some()).collect();
-        if let Some((_, Run { failed: Some((_, message)), account, .. })) = failed.first() {
-            let _ = writeln!(told, "{bug}: {message}\n    {}", account.join("\n    "));
+        let failed: Vec<_> = tests.filter(|(_, run)| run.failure.is_some()).collect();
+        if let Some((_, RunOutcome { failure: Some((_, message)), description: account, .. })) =
+            failed.first()
+        {
+            let _ = writeln!(report, "{bug}: {message}\n    {}", account.join("\n    "));
         }
         for (id, _) in failed {
-            let _ = writeln!(told, "  {id}");
+            let _ = writeln!(report, "  {id}");
             finders.insert(id);
         }
     }
-    insta::assert_snapshot!(told);
+    insta::assert_snapshot!(report);
     let idle = p2unit::SUITE.tests.iter().map(|test| test.id).filter(|id| !finders.contains(id));
     assert_eq!(idle.collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
 fn the_courses_commit_index_on_an_empty_log_passes_with_a_warning() {
-    let test = find("p2unit/append-entries-empty-log");
-    let Run { failed, warnings, .. } =
+    let test = find_test("p2unit/append-entries-empty-log");
+    let RunOutcome { failure: failed, warnings, .. } =
         run(submission("takes-over-the-leaders-commit-index"), test, 1);
     assert_eq!((failed, &warnings[..]), (None, &["course value, not the paper's".to_owned()][..]));
 }
 
-/// Bugs, tests that fail in every run, and the properties of which a failure names one. The
-/// checkers see only messages here.
-const PROPERTIES: &[(&str, &str, &[&str])] = &[
+/// Each entry has a bug, a test that always fails with that bug, and the properties that the
+/// failure may report as violated. In these runs, the checkers see the servers' messages but not
+/// their internal state.
+const EXPECTED_PROPERTIES: &[(&str, &str, &[&str])] = &[
     ("votes-twice-in-a-term", "part4/unreliable-figure8", &["one vote a term"]),
     (
         "votes-whatever-the-log",
@@ -138,11 +143,11 @@ const PROPERTIES: &[(&str, &str, &[&str])] = &[
 
 #[test]
 fn a_failure_names_the_property_that_is_broken() {
-    for (bug, id, properties) in PROPERTIES {
+    for (bug, id, properties) in EXPECTED_PROPERTIES {
         for seed in 0..3 {
-            let run = run(closed(bug), find(id), seed);
+            let run = run(closed(bug), find_test(id), seed);
             let names_it = run.property.as_deref().is_some_and(|name| properties.contains(&name));
-            assert!(names_it, "{bug}: {:?} breaks {:?}", run.failed, run.property);
+            assert!(names_it, "{bug}: {:?} breaks {:?}", run.failure, run.property);
         }
     }
 }

@@ -1,29 +1,31 @@
-//! A student's own messages neither hide a bug nor make one.
+//! Tests that custom RPCs and message types in a student's Raft (see `Dialect`) neither hide a bug
+//! nor make a correct Raft fail.
 
 use broken_raft::{Dialect, RIGHT, bugs, closed};
 use labkit::Context;
 use testkit::campaign;
 
-use crate::run::{About, Found, cluster_tests, find, run, run_with};
+use crate::run::{BugInfo, SuiteTest, cluster_tests, find_test, run, run_with_context};
 
-/// The dialects that leave everything observed.
-const HARMLESS: [Dialect; 3] = [Dialect::Hello, Dialect::OwnReply, Dialect::OwnTypes];
+/// The dialects (variants of the RPC messages) in which the checkers can still observe every
+/// property.
+const OBSERVABLE_DIALECTS: [Dialect; 3] = [Dialect::Hello, Dialect::OwnReply, Dialect::OwnTypes];
 
 #[test]
 #[ignore = "slow"]
 fn a_correct_raft_passes_every_test_in_every_dialect() {
-    // In CI, each dialect gets a different third of the tests.
-    let step = campaign::size(3, 1);
+    // In CI, each dialect runs a different third of the tests.
+    let step = campaign::sample_or_full(3, 1);
     for (index, dialect) in Dialect::ALL.into_iter().enumerate() {
-        // `4b` has the workloads of `part4`, which take the longest.
+        // Skip the slowest suite, `part4`, because the suite `4b` has the same workloads.
         let tests = cluster_tests().filter(|(suite, _)| suite.id != "part4");
         for (seed, test) in (0..).zip(tests).skip(index % step).step_by(step) {
             let raft = if seed % 2 == 0 { closed(RIGHT) } else { raft::submission() };
             let run = run(dialect.of(raft), test, seed);
             let name = format!("{} in {dialect:?}", test.1.course_name);
-            assert_eq!(run.failed, None, "{name}");
-            if HARMLESS.contains(&dialect) {
-                assert_eq!((run.hidden, run.warnings), (vec![], vec![]), "{name}");
+            assert_eq!(run.failure, None, "{name}");
+            if OBSERVABLE_DIALECTS.contains(&dialect) {
+                assert_eq!((run.unobserved, run.warnings), (vec![], vec![]), "{name}");
             }
         }
     }
@@ -31,7 +33,8 @@ fn a_correct_raft_passes_every_test_in_every_dialect() {
 
 #[test]
 fn hidden_messages_leave_only_their_own_properties_unobserved() {
-    let hidden = |dialect: Dialect| run(dialect.of(closed(RIGHT)), find("4b/backup"), 1).hidden;
+    let hidden =
+        |dialect: Dialect| run(dialect.of(closed(RIGHT)), find_test("4b/backup"), 1).unobserved;
     let some = hidden(Dialect::SomeHidden);
     assert!(some.contains(&"commit rule") && !some.contains(&"one vote a term"), "{some:?}");
     let all = hidden(Dialect::AllHidden);
@@ -39,20 +42,24 @@ fn hidden_messages_leave_only_their_own_properties_unobserved() {
     assert_eq!(hidden(Dialect::OwnHeartbeats), [""; 0]);
 }
 
-/// Only the tests that are meant for a bug count here; the example `dialects` tries all.
+/// For each bug, this test runs only the tests that its `bug.toml` lists. The example program
+/// `dialects` tries all tests.
 #[test]
 #[ignore = "slow"]
 fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own() {
     let is_caught = |bug, dialect: Option<Dialect>| {
-        let about = About::of(bug);
-        let spoken = || dialect.into_iter().fold(closed(bug), |raft, dialect| dialect.of(raft));
+        let about = BugInfo::load(bug);
+        let make_submission =
+            || dialect.into_iter().fold(closed(bug), |raft, dialect| dialect.of(raft));
         let tests = about.tests.iter().filter(|(suite, _)| suite.id != "p2unit");
-        let sees = |test: &Found, seed| about.is_seen_in(&run(spoken(), *test, seed));
-        (0..8).any(|seed| tests.clone().any(|test| sees(test, seed)))
+        let detects_bug =
+            |test: &SuiteTest, seed| about.is_detected_by(&run(make_submission(), *test, seed));
+        (0..8).any(|seed| tests.clone().any(|test| detects_bug(test, seed)))
     };
     let (mut caught, mut with_hello, mut with_reply) = (Vec::new(), Vec::new(), Vec::new());
     for bug in bugs() {
-        // Only a bug that the first dialect misses is also run without one, to see if it is hidden.
+        // If the bug is missed with `Dialect::Hello`, run it again without a dialect, to check
+        // whether the dialect is what hides the bug.
         let is_missed = !is_caught(bug, Some(Dialect::Hello));
         if !is_missed || is_caught(bug, None) {
             caught.push(bug);
@@ -66,8 +73,9 @@ fn nineteen_of_twenty_bugs_are_still_caught_with_an_rpc_or_a_reply_of_their_own(
     }
 }
 
-/// Bugs, the directed test for each, and the harm that it shows.
-const STEERED: &[(&str, &str, &str)] = &[
+/// Cases for tests that steer a cluster into a specific situation. Each is a bug, the ID of the
+/// test that targets the bug, and a substring of the expected failure message.
+const DIRECTED_TESTS: &[(&str, &str, &str)] = &[
     ("commits-older-terms", "raft-plus/figure8-steered", "applied different commands"),
     ("accepts-stale-appends", "raft-plus/deposed-leader", "applied different commands"),
     ("votes-twice-in-a-term", "raft-plus/second-candidate", "both claim to lead"),
@@ -78,10 +86,11 @@ const STEERED: &[(&str, &str, &str)] = &[
 
 #[test]
 fn directed_tests_see_the_harm_without_the_checkers() {
-    for (bug, test, harm) in STEERED {
+    for (bug, test, harm) in DIRECTED_TESTS {
         for seed in 0..3 {
-            let run = run_with(Context::without_checkers, closed(bug), find(test), seed);
-            let (_, message) = run.failed.unwrap_or_else(|| panic!("{bug} passes, seed {seed}"));
+            let run =
+                run_with_context(Context::without_checkers, closed(bug), find_test(test), seed);
+            let (_, message) = run.failure.unwrap_or_else(|| panic!("{bug} passes, seed {seed}"));
             assert!(message.contains(harm), "{bug}, seed {seed}: {message}");
         }
     }
@@ -90,14 +99,14 @@ fn directed_tests_see_the_harm_without_the_checkers() {
 #[test]
 #[ignore = "slow"]
 fn a_blank_entry_passes_raft_plus_and_is_named_by_the_courses_tests() {
-    let mut named = 0;
+    let mut failure_count = 0;
     for (seed, test) in (0..).zip(cluster_tests()) {
-        let Some((_, message)) = run(closed("adds-a-blank-entry"), test, seed).failed else {
+        let Some((_, message)) = run(closed("adds-a-blank-entry"), test, seed).failure else {
             continue;
         };
         assert_ne!(test.0.id, "raft-plus", "{}: {message}", test.1.id);
         assert!(message.contains("has added a blank entry at index 1 (§8)"), "{message}");
-        named += 1;
+        failure_count += 1;
     }
-    assert!(named >= 5, "{named}");
+    assert!(failure_count >= 5, "{failure_count}");
 }

@@ -1,19 +1,20 @@
-//! How the driver's own checks, and the course's demands, name what is wrong.
+//! Tests the failure messages and warnings that come from the cluster test driver and from course
+//! requirements.
 //!
-//! The checkers that watch the whole run see most bugs before a test does, so they are left out
-//! here, except where a demand is meant.
+//! The safety checkers that watch the whole run detect most bugs before the driver does. The test
+//! of the driver's messages therefore disables the checkers.
 
 use broken_raft::{closed, submission};
 use labkit::{Context, FailureKind};
 
-use crate::run::{Run, find, run, run_with};
+use crate::run::{RunOutcome, find_test, run, run_with_context};
 
-/// The seeds with which each Raft is run.
+/// The seeds with which each Raft implementation is run.
 const SEEDS: std::ops::Range<u64> = 0..5;
 
-/// Rafts, faulty or unusual, tests, and the beginning of the step and a part of the message with
-/// which each run fails.
-const FAILURES: &[(&str, &str, &str, &str)] = &[
+/// Runs that must fail. Each case has the name of a faulty or unusual Raft, a test ID, a prefix of
+/// the step that fails, and a substring of the failure message.
+const EXPECTED_FAILURES: &[(&str, &str, &str, &str)] = &[
     ("applies-newest-first", "part2/rpc-efficiency", "3. Start", ", expected index "),
     (
         "applies-everything-at-each-commit",
@@ -107,23 +108,26 @@ const FAILURES: &[(&str, &str, &str, &str)] = &[
 
 #[test]
 fn a_failure_says_what_is_wrong_and_at_which_step() {
-    for &(bug, test, at, part) in FAILURES {
+    for &(bug, test, step_prefix, part) in EXPECTED_FAILURES {
         for seed in SEEDS {
-            let run = run_with(Context::without_checkers, closed(bug), find(test), seed);
-            let failed = run.failed.unwrap_or_else(|| panic!("{bug} passes {test}, seed {seed}"));
+            let run =
+                run_with_context(Context::without_checkers, closed(bug), find_test(test), seed);
+            let failed = run.failure.unwrap_or_else(|| panic!("{bug} passes {test}, seed {seed}"));
             let message = failed.1;
             assert!(message.contains(part), "{bug}, seed {seed}: {part:?} is not in {message:?}");
             let step = run.step.unwrap_or_default();
-            assert!(step.starts_with(at), "{bug}, seed {seed}: at step {step:?}");
+            assert!(step.starts_with(step_prefix), "{bug}, seed {seed}: at step {step:?}");
         }
     }
 }
 
-/// The kind of a failure, and the name of what is demanded; none where it has no name.
-type Demand = (FailureKind, Option<&'static str>);
+/// The kind of a failure, and the name of the violated course requirement. The name is `None` if
+/// the requirement is unnamed.
+type Requirement = (FailureKind, Option<&'static str>);
 
-/// Bugs, tests, the demand of the course that they do not meet, and a part of the message.
-const DEMANDS: &[(&str, &str, Demand, &str)] = &[
+/// Runs that violate a course requirement. Each case has a bug, a test ID, the violated
+/// requirement, and a substring of the failure message.
+const VIOLATED_REQUIREMENTS: &[(&str, &str, Requirement, &str)] = &[
     (
         "sends-heartbeats-too-often",
         "4a/initial-election",
@@ -154,19 +158,20 @@ const DEMANDS: &[(&str, &str, Demand, &str)] = &[
 #[test]
 fn a_server_that_refuses_its_leader_is_not_blamed_for_lost_entries() {
     for test in ["raft-plus/restarts-right-after", "raft-plus/restarts-in-elections"] {
-        let Run { failed, warnings, .. } =
-            run(closed("follows-only-whom-it-voted-for"), find(test), 1);
+        let RunOutcome { failure: failed, warnings, .. } =
+            run(closed("follows-only-whom-it-voted-for"), find_test(test), 1);
         assert_eq!(failed, None);
-        let named = "(leaders are followed): server ";
-        assert!(matches!(&warnings[..], [one] if one.contains(named)), "{warnings:?}");
+        let expected = "(leaders are followed): server ";
+        assert!(matches!(&warnings[..], [warning] if warning.contains(expected)), "{warnings:?}");
     }
 }
 
 #[test]
 fn a_demand_that_is_not_met_is_named() {
-    for &(bug, test, (kind, demand), part) in DEMANDS {
+    for &(bug, test, (kind, demand), part) in VIOLATED_REQUIREMENTS {
         for seed in SEEDS {
-            let Run { failed, property, .. } = run(closed(bug), find(test), seed);
+            let RunOutcome { failure: failed, property, .. } =
+                run(closed(bug), find_test(test), seed);
             let (found, message) =
                 failed.unwrap_or_else(|| panic!("{bug} passes {test}, seed {seed}"));
             assert!(message.contains(part), "{bug}, seed {seed}: {part:?} is not in {message:?}");
@@ -179,18 +184,19 @@ fn a_demand_that_is_not_met_is_named() {
     }
 }
 
-/// COMP385 counts heartbeats in one test only.
+/// The suites of the course COMP385 limit the number of heartbeats in one test only, so a Raft that
+/// sends too many passes the election test.
 #[test]
 fn what_a_course_does_not_demand_is_no_failure() {
-    let test = find("part1/election-no-failure");
+    let test = find_test("part1/election-no-failure");
     for bug in ["sends-heartbeats-too-often", "heartbeats-under-two-names"] {
-        assert_eq!(run(submission(bug), test, 1).failed, None, "{bug}");
+        assert_eq!(run(submission(bug), test, 1).failure, None, "{bug}");
     }
 }
 
-/// Bugs that are slow, wasteful, or wrong in the eyes of another course; tests; and a part of
-/// each warning with which a run passes.
-const WARNINGS: &[(&str, &str, &str)] = &[
+/// Runs that must pass with warnings, because the bug is only slow, wasteful, or forbidden by
+/// another course. Each case has a bug, a test ID, and a substring of every warning.
+const EXPECTED_WARNINGS: &[(&str, &str, &str)] = &[
     ("kill-takes-two-seconds", "part1/election-no-failure", ": kill "),
     ("start-asks-another-server", "part2/consensus-no-failure", ": start calls Raft.Hello"),
     ("make-asks-another-server", "part2/consensus-no-failure", ": make "),
@@ -240,23 +246,26 @@ const WARNINGS: &[(&str, &str, &str)] = &[
 
 #[test]
 fn what_is_slow_or_wasteful_passes_with_a_warning() {
-    for &(bug, test, part) in WARNINGS {
+    for &(bug, test, part) in EXPECTED_WARNINGS {
         for seed in SEEDS {
-            let Run { failed, warnings, .. } = run(closed(bug), find(test), seed);
+            let RunOutcome { failure: failed, warnings, .. } =
+                run(closed(bug), find_test(test), seed);
             assert_eq!(failed, None, "{bug}, seed {seed}");
             assert!(!warnings.is_empty(), "{bug}, seed {seed}");
-            let others: Vec<_> = warnings.iter().filter(|one| !one.contains(part)).collect();
+            let others: Vec<_> =
+                warnings.iter().filter(|warning| !warning.contains(part)).collect();
             assert_eq!(others, [""; 0], "{bug}, seed {seed}");
         }
     }
 }
 
-/// A leader out of contact may step down, and bring a later term along when it is back.
+/// A disconnected leader is allowed to step down, and to have a higher term when it reconnects.
 #[test]
 fn a_leader_that_steps_down_alone_passes() {
     for seed in SEEDS {
-        let test = find("part1/election-with-failure");
-        let Run { failed, warnings, .. } = run(closed("steps-down-when-alone"), test, seed);
+        let test = find_test("part1/election-with-failure");
+        let RunOutcome { failure: failed, warnings, .. } =
+            run(closed("steps-down-when-alone"), test, seed);
         assert_eq!((failed, &warnings[..]), (None, &[][..]), "seed {seed}");
     }
 }

@@ -1,11 +1,12 @@
-//! What the suites say of each Raft.
+//! Tests the verdicts that the Raft suites give to correct and to deliberately broken Raft
+//! implementations.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | `run` | runs a test in a world of its own |
-//! | `corpus` | each bug is caught by the tests that are meant for it |
-//! | `dialects` | a student's own messages neither hide a bug nor make one |
-//! | `driver` | how the driver's own checks, and the course's demands, name what is wrong |
+//! | `run` | runs one test in a separate simulation |
+//! | `corpus` | checks that each known bug is caught by the tests that target it |
+//! | `dialects` | checks that custom message formats neither hide a bug nor cause a false report |
+//! | `driver` | checks how the test driver and the course's rules describe a failure |
 
 #![allow(clippy::disallowed_methods, reason = "what is known of the bugs stands in files")]
 

@@ -1,4 +1,4 @@
-//! Runs a test in a world of its own.
+//! Helpers that look up a test of a suite and run it in a new simulation.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,78 +10,82 @@ use labrt::time::Duration;
 use labrt::world::Config;
 use toml::{Table, Value};
 
-/// The outcome of a run.
+/// The outcome of one run of a test.
 #[derive(Debug)]
-pub(crate) struct Run {
-    /// What is wrong, if something is; without a kind when the run itself had to be ended.
-    pub(crate) failed: Option<(Option<FailureKind>, String)>,
-    /// The property or the demand that is broken, if one is.
+pub(crate) struct RunOutcome {
+    /// The kind and message of the failure, or `None` if the run passed. The kind is `None` if the
+    /// runtime had to stop the run.
+    pub(crate) failure: Option<(Option<FailureKind>, String)>,
+    /// The name of the violated property or course requirement, if any.
     pub(crate) property: Option<Box<str>>,
-    /// The step of the test at which it was seen.
+    /// The step of the test in which the failure was detected.
     pub(crate) step: Option<String>,
     pub(crate) warnings: Vec<String>,
-    /// What was given and called, for tests that say so.
-    pub(crate) account: Vec<String>,
-    /// The properties that the submission's own messages left unobserved.
-    pub(crate) hidden: Vec<&'static str>,
+    /// Lines that describe the test's inputs and calls. Only some tests record these lines.
+    pub(crate) description: Vec<String>,
+    /// The properties that could not be checked because the submission uses custom messages.
+    pub(crate) unobserved: Vec<&'static str>,
 }
 
-/// A test, and its suite.
-pub(crate) type Found = (&'static Suite, &'static Test);
+/// A test together with the suite that contains it.
+pub(crate) type SuiteTest = (&'static Suite, &'static Test);
 
-/// The test with this full id.
-pub(crate) fn find(id: &str) -> Found {
+/// Returns the test whose full ID (`suite/test`) is `id`. Panics if there is no such test.
+pub(crate) fn find_test(id: &str) -> SuiteTest {
     let (suite, test) = id.split_once('/').expect("a full id");
-    let suite = harness::suites().find(|known| known.id == suite).expect("a suite");
-    (suite, suite.tests.iter().find(|known| known.id == test).expect("a test"))
+    let suite = harness::suites().find(|candidate| candidate.id == suite).expect("a suite");
+    (suite, suite.tests.iter().find(|candidate| candidate.id == test).expect("a test"))
 }
 
-/// The tests that run a cluster.
-pub(crate) fn cluster_tests() -> impl Iterator<Item = Found> {
+/// Returns all tests that run a Raft cluster.
+pub(crate) fn cluster_tests() -> impl Iterator<Item = SuiteTest> {
     let suites = harness::suites().filter(|suite| suite.needs == Some("raft"));
     suites.flat_map(|suite| suite.tests.iter().map(move |test| (suite, test)))
 }
 
-/// The folder with the descriptions of the bugs.
-pub(crate) fn folder() -> PathBuf {
+/// Returns the folder that contains the descriptions of the bugs.
+pub(crate) fn bugs_folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../bugs")
 }
 
-/// A bug's `bug.toml`.
-pub(crate) struct About {
-    /// The tests that are meant for it.
-    pub(crate) tests: Vec<Found>,
-    warns: bool,
+/// The description of a bug, parsed from its `bug.toml` file.
+pub(crate) struct BugInfo {
+    /// The tests that are expected to detect the bug.
+    pub(crate) tests: Vec<SuiteTest>,
+    /// Whether the bug is harmless, so that a warning is enough to detect it.
+    only_warns: bool,
 }
 
-impl About {
-    pub(crate) fn of(bug: &str) -> Self {
-        let text = fs::read_to_string(folder().join(bug).join("bug.toml"));
-        let text = text.unwrap_or_else(|why| panic!("{bug}: cannot read bug.toml: {why}"));
-        let about: Table = text.parse().expect("TOML");
-        let tests = about["tests"].as_array().expect("a list").iter().filter_map(Value::as_str);
-        let warns = about.get("warns").and_then(Value::as_bool) == Some(true);
-        Self { tests: tests.map(find).collect(), warns }
+impl BugInfo {
+    pub(crate) fn load(bug: &str) -> Self {
+        let text = fs::read_to_string(bugs_folder().join(bug).join("bug.toml"));
+        let text = text.unwrap_or_else(|error| panic!("{bug}: cannot read bug.toml: {error}"));
+        let table: Table = text.parse().expect("TOML");
+        let tests = table["tests"].as_array().expect("a list").iter().filter_map(Value::as_str);
+        let warns = table.get("warns").and_then(Value::as_bool) == Some(true);
+        Self { tests: tests.map(find_test).collect(), only_warns: warns }
     }
 
-    /// A run sees a bug when it fails, or when it warns and the bug does no harm.
-    pub(crate) fn is_seen_in(&self, run: &Run) -> bool {
-        run.failed.is_some() || self.warns && !run.warnings.is_empty()
+    /// Returns whether `run` detected the bug. A failure detects any bug. A warning detects a bug
+    /// only if the bug is harmless (`only_warns`).
+    pub(crate) fn is_detected_by(&self, run: &RunOutcome) -> bool {
+        run.failure.is_some() || self.only_warns && !run.warnings.is_empty()
     }
 }
 
 /// Runs a test once, on the simulated clock.
-pub(crate) fn run(submission: Submission, test: Found, seed: u64) -> Run {
-    run_with(|context| context, submission, test, seed)
+pub(crate) fn run(submission: Submission, test: SuiteTest, seed: u64) -> RunOutcome {
+    run_with_context(|context| context, submission, test, seed)
 }
 
-/// The same in a context that `adapt` may change.
-pub(crate) fn run_with(
+/// Runs a test once on the simulated clock, like `run`. The callback `adapt` can modify the test's
+/// `Context` first.
+pub(crate) fn run_with_context(
     adapt: fn(Context) -> Context,
     submission: Submission,
-    (suite, test): Found,
+    (suite, test): SuiteTest,
     seed: u64,
-) -> Run {
+) -> RunOutcome {
     let time_limit = Some(Duration::from_secs_f64(test.time_limit_s));
     let config = Config { time_limit, ..Config::sim(seed) };
     let here::Run { result, is_verdict, tally, .. } =
@@ -90,7 +94,19 @@ pub(crate) fn run_with(
     let Tally { warnings, account, watched, .. } = tally;
     let property = failure.as_ref().and_then(|failure| failure.property.clone());
     let step = failure.as_ref().and_then(|failure| failure.step.clone());
-    let failed = failure.map(|failure| ((!is_verdict).then_some(failure.kind), failure.message));
-    let hidden = watched.iter().filter(|of| of.avoidable).map(|of| of.property).collect();
-    Run { failed, property, step, warnings, account, hidden }
+    let kind_and_message =
+        failure.map(|failure| ((!is_verdict).then_some(failure.kind), failure.message));
+    let hidden = watched
+        .iter()
+        .filter(|coverage| coverage.avoidable)
+        .map(|coverage| coverage.property)
+        .collect();
+    RunOutcome {
+        failure: kind_and_message,
+        property,
+        step,
+        warnings,
+        description: account,
+        unobserved: hidden,
+    }
 }

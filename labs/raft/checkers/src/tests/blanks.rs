@@ -1,40 +1,48 @@
-//! Blank entries may be left out of the indices that clients are told.
+//! Tests with blank (no-op) log entries. A Raft may skip these entries when it numbers the indices
+//! that it returns to clients.
 
 use super::*;
 use crate::AppliedLog;
 
-/// Server 0 leads, and all have committed a blank entry and then entries with these commands.
-fn after_a_blank(commands: [u64; 2]) -> Cluster {
+/// Returns a cluster whose leader, server 0, has committed a blank entry followed by two entries
+/// with the given command hashes.
+fn cluster_with_blank_entry(commands: [u64; 2]) -> Cluster {
     let mut cluster = Cluster::new();
-    cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.0.check_accepted_command(0, at(1, 1), int_hash(1)).unwrap();
+    cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
+    cluster.0.check_accepted_command(0, position(1, 1), int_hash(1)).unwrap();
     let entry = |command| EntrySeen { term: 1, command };
     let entries = [text_hash(""), commands[0], commands[1]].map(entry).to_vec();
-    cluster.answer(1, &Append { entries, ..append(1, 0, NOTHING, &[], 0) }, true).unwrap();
-    cluster.0.check_accepted_command(0, at(2, 1), int_hash(2)).unwrap();
-    cluster.answer(1, &append(1, 0, at(3, 1), &[], 3), true).unwrap();
+    cluster
+        .deliver(1, &Append { entries, ..append_request(1, 0, EMPTY_LOG, &[], 0) }, true)
+        .unwrap();
+    cluster.0.check_accepted_command(0, position(2, 1), int_hash(2)).unwrap();
+    cluster.deliver(1, &append_request(1, 0, position(3, 1), &[], 3), true).unwrap();
     cluster
 }
 
 #[test]
 fn hidden_blank_entries_are_accepted() {
-    let mut cluster = after_a_blank([1, 2].map(int_hash));
+    let mut cluster = cluster_with_blank_entry([1, 2].map(int_hash));
     assert!(cluster.0.is_blank_at(1));
-    cluster.applies(1, 1).unwrap();
-    cluster.applies(1, 2).unwrap();
+    cluster.apply(1, 1).unwrap();
+    cluster.apply(1, 2).unwrap();
     assert!(!cluster.0.is_blank_at(1), "it has no index now");
-    cluster.is_silent();
-    violates(cluster.applies(1, 3), StateMachineSafety, "a majority holds another command");
-    violates(cluster.applies(2, 1), NothingButMessages, "no message has brought it");
-    let twice = cluster.0.check_accepted_command(0, at(2, 1), int_hash(9));
-    violates(twice, LeaderAppendOnly, "gives index 2 to two commands");
+    cluster.assert_no_warnings();
+    assert_violation(cluster.apply(1, 3), StateMachineSafety, "a majority holds another command");
+    assert_violation(cluster.apply(2, 1), NothingButMessages, "no message has brought it");
+    let twice = cluster.0.check_accepted_command(0, position(2, 1), int_hash(9));
+    assert_violation(twice, LeaderAppendOnly, "gives index 2 to two commands");
 }
 
 #[test]
 fn an_entry_may_wrap_its_command() {
-    let mut cluster = after_a_blank(["[1]", "[2]"].map(text_hash));
-    cluster.applies(1, 1).unwrap();
-    violates(cluster.applies(1, 4), CommitRule, "server 1, a follower, applies index 4 before");
+    let mut cluster = cluster_with_blank_entry(["[1]", "[2]"].map(text_hash));
+    cluster.apply(1, 1).unwrap();
+    assert_violation(
+        cluster.apply(1, 4),
+        CommitRule,
+        "server 1, a follower, applies index 4 before",
+    );
 }
 
 #[test]

@@ -1,11 +1,11 @@
-//! Terms, votes and leaders.
+//! Tests the checks of terms, votes and leader elections.
 
 use super::*;
 
 #[test]
 fn two_leaders_of_a_term() {
-    let mut cluster = replicated();
-    violates(
+    let mut cluster = replicated_cluster();
+    assert_violation(
         cluster.0.record_leader(2, 1),
         ElectionSafety,
         "servers 0 and 2 both claim to lead term 1",
@@ -15,68 +15,89 @@ fn two_leaders_of_a_term() {
 #[test]
 fn a_leader_without_a_majority() {
     let mut cluster = Cluster::new();
-    cluster.asks(2, 1, NOTHING).unwrap();
-    violates(cluster.0.record_leader(2, 1), ElectionSafety, "only server 2 voted for it");
+    cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
+    assert_violation(cluster.0.record_leader(2, 1), ElectionSafety, "only server 2 voted for it");
 }
 
 #[test]
 fn a_role_and_a_term_of_two_moments() {
-    let mut cluster = replicated();
-    cluster.elect(2, 1, 2, at(2, 1)).unwrap();
-    let told = "server 0 leads term 1, but says that it leads term 2: it reads its role and";
-    violates(cluster.0.check_reported_leader(0, 2), ElectionSafety, told);
+    let mut cluster = replicated_cluster();
+    cluster.elect(2, 1, 2, position(2, 1)).unwrap();
+    let expected = "server 0 leads term 1, but says that it leads term 2: it reads its role and";
+    assert_violation(cluster.0.check_reported_leader(0, 2), ElectionSafety, expected);
 }
 
 #[test]
 fn a_message_that_contradicts_its_sender_is_named_as_such() {
     let mut cluster = Cluster::new();
-    cluster.asks(2, 1, NOTHING).unwrap();
-    let heartbeat = append(2, 2, NOTHING, &[], 0);
+    cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
+    let heartbeat = append_request(2, 2, EMPTY_LOG, &[], 0);
     let asks = "server 2 asks for votes in term 1, but its AppendEntries carries term 2";
-    violates(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, asks);
+    assert_violation(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, asks);
 
     let mut cluster = Cluster::new();
-    cluster.elect(2, 1, 1, NOTHING).unwrap();
+    cluster.elect(2, 1, 1, EMPTY_LOG).unwrap();
     let leads = "server 2 leads term 1, but its AppendEntries carries term 2";
-    violates(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, leads);
+    assert_violation(cluster.0.check_sent_append(2, &heartbeat), ElectionSafety, leads);
 }
 
 #[test]
 fn one_vote_a_term_also_over_a_restart() {
     let mut cluster = Cluster::new();
-    cluster.votes(1, 0, 3, NOTHING).unwrap();
-    cluster.votes(1, 0, 3, NOTHING).unwrap();
-    cluster.votes(1, 2, 4, NOTHING).unwrap();
-    violates(cluster.votes(1, 0, 4, NOTHING), OneVoteATerm, "but had voted for server 2");
+    cluster.grant_vote(1, 0, 3, EMPTY_LOG).unwrap();
+    cluster.grant_vote(1, 0, 3, EMPTY_LOG).unwrap();
+    cluster.grant_vote(1, 2, 4, EMPTY_LOG).unwrap();
+    assert_violation(
+        cluster.grant_vote(1, 0, 4, EMPTY_LOG),
+        OneVoteATerm,
+        "but had voted for server 2",
+    );
 
     let mut cluster = Cluster::new();
-    cluster.votes(1, 0, 3, NOTHING).unwrap();
+    cluster.grant_vote(1, 0, 3, EMPTY_LOG).unwrap();
     cluster.restart(1);
-    violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "server 0, before its restart");
-    violates(cluster.asks(1, 3, NOTHING), OneVoteATerm, "votes for itself in term 3, but had");
+    assert_violation(
+        cluster.grant_vote(1, 2, 3, EMPTY_LOG),
+        OneVoteATerm,
+        "server 0, before its restart",
+    );
+    assert_violation(
+        cluster.request_votes(1, 3, EMPTY_LOG),
+        OneVoteATerm,
+        "votes for itself in term 3, but had",
+    );
 
     let mut cluster = Cluster::new();
-    cluster.elect(1, 0, 3, NOTHING).unwrap();
-    cluster.answer(0, &append(3, 1, NOTHING, &[], 0), true).unwrap();
+    cluster.elect(1, 0, 3, EMPTY_LOG).unwrap();
+    cluster.deliver(0, &append_request(3, 1, EMPTY_LOG, &[], 0), true).unwrap();
     (0..2).for_each(|server| cluster.restart(server));
-    violates(cluster.votes(1, 2, 3, NOTHING), OneVoteATerm, "itself, before it led that term");
-    violates(cluster.votes(0, 2, 3, NOTHING), OneVoteATerm, "before it followed that term's");
+    assert_violation(
+        cluster.grant_vote(1, 2, 3, EMPTY_LOG),
+        OneVoteATerm,
+        "itself, before it led that term",
+    );
+    assert_violation(
+        cluster.grant_vote(0, 2, 3, EMPTY_LOG),
+        OneVoteATerm,
+        "before it followed that term's",
+    );
 }
 
 #[test]
 fn terms_go_on_over_a_restart_and_when_asked() {
-    let mut cluster = replicated();
-    cluster.votes(2, 1, 5, at(2, 1)).unwrap();
-    // A message that was put together in an earlier term of the same life.
-    cluster.asks(2, 4, at(2, 1)).unwrap();
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
+    // A lower term is allowed here, because the server may have built this request in an earlier
+    // term, without a restart in between.
+    cluster.request_votes(2, 4, position(2, 1)).unwrap();
     cluster.restart(2);
-    violates(
+    assert_violation(
         cluster.0.check_reported_term(2, 5, 4),
         TermsNeverGoBack,
         "it was already in term 5, before",
     );
-    violates(
-        cluster.asks(2, 2, at(2, 1)),
+    assert_violation(
+        cluster.request_votes(2, 2, position(2, 1)),
         TermsNeverGoBack,
         "before the restart it was already in term 5",
     );
@@ -84,15 +105,19 @@ fn terms_go_on_over_a_restart_and_when_asked() {
 
 #[test]
 fn a_request_of_an_older_term_is_refused() {
-    let mut cluster = replicated();
-    cluster.votes(2, 1, 5, at(2, 1)).unwrap();
-    let late = append(1, 0, at(2, 1), &[1], 0);
-    cluster.answer(2, &late, false).unwrap();
-    violates(cluster.answer(2, &late, true), StaleTermsAreRefused, "it was already in term 5");
-    let mut cluster = replicated();
-    cluster.votes(2, 1, 5, at(2, 1)).unwrap();
-    violates(
-        cluster.votes(2, 0, 4, at(2, 1)),
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
+    let late = append_request(1, 0, position(2, 1), &[1], 0);
+    cluster.deliver(2, &late, false).unwrap();
+    assert_violation(
+        cluster.deliver(2, &late, true),
+        StaleTermsAreRefused,
+        "it was already in term 5",
+    );
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(2, 1, 5, position(2, 1)).unwrap();
+    assert_violation(
+        cluster.grant_vote(2, 0, 4, position(2, 1)),
         StaleTermsAreRefused,
         "in term 4, although it was already in term 5",
     );
@@ -100,10 +125,10 @@ fn a_request_of_an_older_term_is_refused() {
 
 #[test]
 fn a_vote_for_a_log_that_is_less_up_to_date() {
-    let mut cluster = replicated();
-    cluster.votes(2, 1, 2, at(2, 1)).unwrap();
-    violates(
-        cluster.votes(2, 0, 3, at(1, 1)),
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(2, 1, 2, position(2, 1)).unwrap();
+    assert_violation(
+        cluster.grant_vote(2, 0, 3, position(1, 1)),
         ElectionRestriction,
         "its own had index 2 of term 1",
     );
@@ -112,9 +137,9 @@ fn a_vote_for_a_log_that_is_less_up_to_date() {
 #[test]
 fn a_vote_counts_when_the_candidate_hears_of_it() {
     let mut cluster = Cluster::new();
-    cluster.asks(2, 1, NOTHING).unwrap();
-    cluster.votes(1, 2, 1, NOTHING).unwrap();
-    violates(
+    cluster.request_votes(2, 1, EMPTY_LOG).unwrap();
+    cluster.grant_vote(1, 2, 1, EMPTY_LOG).unwrap();
+    assert_violation(
         cluster.0.record_leader(2, 1),
         ElectionSafety,
         "but none of their votes had reached it by then",

@@ -1,52 +1,62 @@
-//! Numbers at the ends of their range.
+//! Tests the checkers with extreme terms, indices and server IDs, such as `u64::MAX`.
 
 use super::*;
 use crate::{AppliedLog, Install, Reply, Unread, Violation};
 
-fn number() -> impl Strategy<Value = u64> {
+fn extreme_number() -> impl Strategy<Value = u64> {
     let near = |end: u64| end - 2..=end;
     prop_oneof![8 => 0..4_u64, 2 => near(u64::MAX), 1 => near(1 << 63), 1 => near(1 << 32)]
 }
 
-fn request(kind: u8, from: ServerId, [term, index, before, other]: [u64; 4]) -> Request<'static> {
-    let (last, leader) = (at(index, before), other as usize);
+fn build_request(
+    kind: u8,
+    from: ServerId,
+    [term, index, prev_term, other]: [u64; 4],
+) -> Request<'static> {
+    let (last, leader) = (position(index, prev_term), other as usize);
     let entries = vec![EntrySeen { term, command: 1 }, EntrySeen { term: other, command: 2 }];
     match kind {
-        0 => Request::Vote(ballot(from, term, last)),
-        1 => Request::Vote(ballot(leader, term, last)),
+        0 => Request::Vote(vote_request(from, term, last)),
+        1 => Request::Vote(vote_request(leader, term, last)),
         2 => Request::Append(Append { term, leader, prev: last, entries, commit: 0 }),
         3 => Request::Append(Append { term, leader, prev: last, entries: vec![], commit: other }),
         _ => Request::Install(Install { term, leader, last, chunk: None, is_whole: true }),
     }
 }
 
-/// Tells the checkers of one event, whatever they have found before.
-fn happens(cluster: &mut Cluster, kind: u8, from: ServerId, numbers: [u64; 6]) -> SafetyResult {
-    let [term, index, before, other, answered, next_index] = numbers;
-    let (life, to) = (cluster.life(from), cluster.life((from + 1) % 3));
+/// Reports one event to the checkers, even if they have already found a violation. `kind` selects
+/// the type of the event, and `numbers` supplies its terms and indices.
+fn report_event(
+    cluster: &mut Cluster,
+    kind: u8,
+    from: ServerId,
+    numbers: [u64; 6],
+) -> SafetyResult {
+    let [term, index, prev_term, other, reply_term, next_index] = numbers;
+    let (sender, receiver) = (cluster.incarnation(from), cluster.incarnation((from + 1) % 3));
     let checkers = &mut cluster.0;
     match kind {
         0..5 => {
-            let request = request(kind, from, [term, index, before, other]);
+            let request = build_request(kind, from, [term, index, prev_term, other]);
             let success = next_index != 0;
             let reply = match request {
                 Request::Vote(_) => {
-                    Reply::Vote(RequestVoteReply { term: answered, vote_granted: success })
+                    Reply::Vote(RequestVoteReply { term: reply_term, vote_granted: success })
                 }
-                _ => Reply::Append(AppendEntriesReply { term: answered, success, next_index }),
+                _ => Reply::Append(AppendEntriesReply { term: reply_term, success, next_index }),
             };
-            let sent = checkers.sent(life, to.server, &request);
-            let ticket = checkers.begins(to, &request);
-            let handled = checkers.handled(to, ticket, &request, &reply);
-            checkers.returned(life, to.server, &(&request).into(), &reply);
-            sent.and(handled)
+            let send_result = checkers.sent(sender, receiver.server, &request);
+            let ticket = checkers.begins(receiver, &request);
+            let handle_result = checkers.handled(receiver, ticket, &request, &reply);
+            checkers.returned(sender, receiver.server, &(&request).into(), &reply);
+            send_result.and(handle_result)
         }
-        5 => checkers.state(life, 0, term, other != 0),
-        6 => checkers.accepted(life, 0, at(index, term), other),
-        7 => checkers.applied(life, index, Command { hash: other, shown: &other }),
-        8 => checkers.restored(life, index),
+        5 => checkers.state(sender, 0, term, other != 0),
+        6 => checkers.accepted(sender, 0, position(index, term), other),
+        7 => checkers.applied(sender, index, Command { hash: other, shown: &other }),
+        8 => checkers.restored(sender, index),
         _ => {
-            checkers.unread_comes(from, to.server, "Raft.Own", &Unread::Opaque(other));
+            checkers.unread_comes(from, receiver.server, "Raft.Own", &Unread::Opaque(other));
             Ok(())
         }
     }
@@ -64,12 +74,15 @@ proptest! {
     #[ignore = "slow"]
     fn no_number_overflows_in_a_checker(
         is_tapped: bool,
-        events in prop::collection::vec((0..10_u8, 0..3_usize, [(); 6].map(|()| number())), 1..20),
+        events in prop::collection::vec(
+            (0..10_u8, 0..3_usize, [(); 6].map(|()| extreme_number())),
+            1..20,
+        ),
     ) {
-        let mut cluster = replicated();
+        let mut cluster = replicated_cluster();
         (cluster.0.sees_traffic, cluster.0.takes_snapshots) = (is_tapped, true);
         for (kind, from, numbers) in events {
-            let verdict = happens(&mut cluster, kind, from, numbers);
+            let verdict = report_event(&mut cluster, kind, from, numbers);
             if kind < 7 && numbers[0] >= 1 << 63 {
                 let violation = verdict.as_ref().expect_err("no run reaches that term");
                 prop_assert_eq!(&violation.servers, &[from]);
@@ -82,7 +95,10 @@ proptest! {
     }
 
     #[test]
-    fn a_state_machine_may_skip_to_any_index(skipped in number(), index in number()) {
+    fn a_state_machine_may_skip_to_any_index(
+        skipped in extreme_number(),
+        index in extreme_number(),
+    ) {
         let mut log = AppliedLog::new(1);
         log.skip_to(0, skipped);
         let is_taken = log.record(0, index, &7).is_ok();
@@ -92,9 +108,9 @@ proptest! {
 
 #[test]
 fn an_index_below_zero_is_the_senders_fault() {
-    let mut cluster = replicated();
-    let request = request(2, 0, [1, u64::MAX, 1, 1]);
-    let sent = cluster.0.sent(cluster.life(0), 1, &request);
+    let mut cluster = replicated_cluster();
+    let request = build_request(2, 0, [1, u64::MAX, 1, 1]);
+    let sent = cluster.0.sent(cluster.incarnation(0), 1, &request);
     let failure = cluster.0.failure(&sent.expect_err("it is wrong"));
     assert_eq!(failure.title(), "check failed (course rule: numbering)");
     assert!(failure.message.starts_with("server 0 names index 18446744073709551615, which no run"));
@@ -103,6 +119,6 @@ fn an_index_below_zero_is_the_senders_fault() {
 #[test]
 fn a_violation_may_name_a_leader_that_does_not_exist() {
     let violation = Violation::new(Property::LogMatching, "the logs differ".to_owned());
-    let failure = replicated().0.failure(&violation.servers([1, 3]).terms([1]));
+    let failure = replicated_cluster().0.failure(&violation.servers([1, 3]).terms([1]));
     assert!(failure.message.starts_with("the logs differ"), "{}", failure.message);
 }

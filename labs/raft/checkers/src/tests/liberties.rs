@@ -1,13 +1,14 @@
-//! What a safe Raft may do is a warning at most. The harm that can follow is a violation.
+//! Tests that unusual but safe behaviour of a Raft causes at most a warning. If the behaviour later
+//! causes harm, the checkers must report a violation.
 
 use super::*;
 
 #[test]
 fn a_refusal_proves_no_loss() {
-    let mut cluster = replicated();
-    cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), false).unwrap();
-    cluster.warns("as if it lacked index 2 of term 1, which it had acknowledged");
-    let lost = cluster.asks(2, 2, at(1, 1)).expect_err("now it says so");
+    let mut cluster = replicated_cluster();
+    cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), false).unwrap();
+    cluster.assert_warning("as if it lacked index 2 of term 1, which it had acknowledged");
+    let lost = cluster.request_votes(2, 2, position(1, 1)).expect_err("now it says so");
     let details = cluster.0.failure(&lost).details;
     assert!(
         details[0].starts_with("before that, server 2 refuses an AppendEntries"),
@@ -17,28 +18,33 @@ fn a_refusal_proves_no_loss() {
 
 #[test]
 fn a_late_request_below_the_commit_index_may_be_declined() {
-    let mut cluster = replicated();
-    cluster.answer(2, &append(1, 0, at(2, 1), &[], 2), true).unwrap();
-    cluster.answer(2, &append(1, 0, at(1, 1), &[1, 1], 0), false).unwrap();
-    cluster.is_silent();
+    let mut cluster = replicated_cluster();
+    cluster.deliver(2, &append_request(1, 0, position(2, 1), &[], 2), true).unwrap();
+    cluster.deliver(2, &append_request(1, 0, position(1, 1), &[1, 1], 0), false).unwrap();
+    cluster.assert_no_warnings();
 }
 
 #[test]
 fn a_success_may_be_for_some_of_the_entries() {
-    let mut cluster = replicated();
-    let more = append(1, 0, at(2, 1), &[1, 1], 0);
+    let mut cluster = replicated_cluster();
+    let more = append_request(1, 0, position(2, 1), &[1, 1], 0);
     cluster.0.check_sent_append(0, &more).unwrap();
     let ticket = cluster.0.begin_append(2, &more);
     let reply = AppendEntriesReply { term: 1, success: true, next_index: 4 };
     cluster.0.end_append(2, ticket, &more, &reply).unwrap();
-    cluster.asks(2, 2, at(3, 1)).unwrap();
-    violates(cluster.asks(2, 3, at(2, 1)), AcknowledgedEntriesStay, "has lost index 3");
+    cluster.request_votes(2, 2, position(3, 1)).unwrap();
+    assert_violation(
+        cluster.request_votes(2, 3, position(2, 1)),
+        AcknowledgedEntriesStay,
+        "has lost index 3",
+    );
 }
 
 #[test]
 fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
-    let mut cluster = replicated();
-    let (more, heartbeat) = (append(1, 0, at(2, 1), &[1], 0), append(1, 0, NOTHING, &[], 0));
+    let mut cluster = replicated_cluster();
+    let (more, heartbeat) =
+        (append_request(1, 0, position(2, 1), &[1], 0), append_request(1, 0, EMPTY_LOG, &[], 0));
     cluster.0.check_sent_append(0, &more).unwrap();
     cluster.0.begin_append(2, &more);
     let ticket = cluster.0.begin_append(2, &heartbeat);
@@ -49,122 +55,145 @@ fn a_success_may_be_for_the_entries_of_an_unanswered_request() {
 
 #[test]
 fn a_heartbeat_may_be_accepted_unread_but_counts_for_nothing() {
-    let mut cluster = replicated();
-    cluster.0.check_sent_append(0, &append(1, 0, at(2, 1), &[1], 0)).unwrap();
-    cluster.answer(2, &append(1, 0, at(3, 1), &[], 0), true).unwrap();
-    cluster.warns("(log matching): server 2 accepts what follows index 3 of term 1");
-    cluster.asks(2, 2, at(2, 1)).unwrap();
-    let claim = cluster.0.check_sent_append(0, &append(1, 0, at(3, 1), &[], 3));
-    violates(claim, CommitRule, "no other server has acknowledged it");
+    let mut cluster = replicated_cluster();
+    cluster.0.check_sent_append(0, &append_request(1, 0, position(2, 1), &[1], 0)).unwrap();
+    cluster.deliver(2, &append_request(1, 0, position(3, 1), &[], 0), true).unwrap();
+    cluster.assert_warning("(log matching): server 2 accepts what follows index 3 of term 1");
+    cluster.request_votes(2, 2, position(2, 1)).unwrap();
+    let claim = cluster.0.check_sent_append(0, &append_request(1, 0, position(3, 1), &[], 3));
+    assert_violation(claim, CommitRule, "no other server has acknowledged it");
 }
 
 #[test]
 fn a_tail_that_a_later_leader_lacks_may_be_dropped() {
     let with_tail = || {
-        let mut cluster = replicated();
-        cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true).unwrap();
+        let mut cluster = replicated_cluster();
+        cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true).unwrap();
         cluster.restart(0);
-        cluster.elect(1, 0, 2, at(2, 1)).unwrap();
+        cluster.elect(1, 0, 2, position(2, 1)).unwrap();
         cluster
     };
-    with_tail().asks(2, 3, at(2, 1)).unwrap();
-    with_tail().votes(2, 1, 3, at(2, 1)).unwrap();
-    violates(with_tail().asks(2, 3, at(1, 1)), AcknowledgedEntriesStay, "has lost index 2");
-    violates(with_tail().votes(2, 1, 3, at(1, 1)), ElectionRestriction, "its own had index 2");
+    with_tail().request_votes(2, 3, position(2, 1)).unwrap();
+    with_tail().grant_vote(2, 1, 3, position(2, 1)).unwrap();
+    assert_violation(
+        with_tail().request_votes(2, 3, position(1, 1)),
+        AcknowledgedEntriesStay,
+        "has lost index 2",
+    );
+    assert_violation(
+        with_tail().grant_vote(2, 1, 3, position(1, 1)),
+        ElectionRestriction,
+        "its own had index 2",
+    );
 }
 
 #[test]
 fn a_vote_after_a_short_request_points_to_that_request() {
-    let mut cluster = replicated();
-    cluster.answer(2, &append(1, 0, NOTHING, &[1], 0), true).unwrap();
-    let vote = cluster.votes(2, 1, 2, at(1, 1));
-    violates(vote, AcknowledgedEntriesStay, "an AppendEntries that goes only up to index 1");
+    let mut cluster = replicated_cluster();
+    cluster.deliver(2, &append_request(1, 0, EMPTY_LOG, &[1], 0), true).unwrap();
+    let vote = cluster.grant_vote(2, 1, 2, position(1, 1));
+    assert_violation(
+        vote,
+        AcknowledgedEntriesStay,
+        "an AppendEntries that goes only up to index 1",
+    );
 }
 
 #[test]
 fn a_term_that_binds_nobody_may_be_forgotten() {
-    let mut cluster = replicated();
-    cluster.asks(2, 2, at(2, 1)).unwrap();
+    let mut cluster = replicated_cluster();
+    cluster.request_votes(2, 2, position(2, 1)).unwrap();
     cluster.restart(2);
     cluster.0.check_reported_term(2, 2, 1).unwrap();
-    cluster.warns("says that it is in term 1; it was already in term 2, before its last restart");
-    cluster.answer(2, &append(1, 0, at(2, 1), &[1], 0), true).unwrap();
-    cluster.warns("(stale terms are refused)");
-    // It stands in that term again, now with a longer log.
-    cluster.elect(2, 1, 2, at(3, 1)).unwrap();
-    assert_eq!(cluster.0.leaders[&2].log_at_election, Some(at(3, 1)));
+    cluster.assert_warning(
+        "says that it is in term 1; it was already in term 2, before its last restart",
+    );
+    cluster.deliver(2, &append_request(1, 0, position(2, 1), &[1], 0), true).unwrap();
+    cluster.assert_warning("(stale terms are refused)");
+    // Server 2 becomes a candidate in term 2 again, this time with a longer log.
+    cluster.elect(2, 1, 2, position(3, 1)).unwrap();
+    assert_eq!(cluster.0.leaders[&2].log_at_election, Some(position(3, 1)));
 }
 
 #[test]
 fn an_answer_may_be_repeated_in_a_later_term() {
-    let mut cluster = replicated();
-    cluster.votes(1, 2, 5, at(2, 1)).unwrap();
-    cluster.answer(1, &append(1, 0, NOTHING, &[1, 1], 0), true).unwrap();
-    cluster.warns("(stale terms are refused)");
-    cluster.votes(1, 0, 1, NOTHING).unwrap();
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(1, 2, 5, position(2, 1)).unwrap();
+    cluster.deliver(1, &append_request(1, 0, EMPTY_LOG, &[1, 1], 0), true).unwrap();
+    cluster.assert_warning("(stale terms are refused)");
+    cluster.grant_vote(1, 0, 1, EMPTY_LOG).unwrap();
 }
 
 #[test]
 fn a_candidate_may_give_its_vote_away_but_not_count_it() {
     let mut cluster = Cluster::new();
-    cluster.asks(1, 3, NOTHING).unwrap();
-    cluster.votes(1, 2, 3, NOTHING).unwrap();
-    cluster.warns("votes for server 2 in term 3, but had stood for election");
-    violates(cluster.elect(1, 0, 3, NOTHING), ElectionSafety, "only server 0 voted for it");
+    cluster.request_votes(1, 3, EMPTY_LOG).unwrap();
+    cluster.grant_vote(1, 2, 3, EMPTY_LOG).unwrap();
+    cluster.assert_warning("votes for server 2 in term 3, but had stood for election");
+    assert_violation(
+        cluster.elect(1, 0, 3, EMPTY_LOG),
+        ElectionSafety,
+        "only server 0 voted for it",
+    );
 }
 
 #[test]
 fn a_second_vote_for_the_winner_changes_nothing() {
     let mut cluster = Cluster::new();
-    cluster.votes(2, 1, 1, NOTHING).unwrap();
-    cluster.elect(0, 1, 1, NOTHING).unwrap();
-    cluster.votes(2, 0, 1, NOTHING).unwrap();
-    cluster.warns("(one vote a term)");
+    cluster.grant_vote(2, 1, 1, EMPTY_LOG).unwrap();
+    cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
+    cluster.grant_vote(2, 0, 1, EMPTY_LOG).unwrap();
+    cluster.assert_warning("(one vote a term)");
 
-    // The two answers may be seen in the other order.
-    let mut cluster = replicated();
-    cluster.votes(2, 0, 1, NOTHING).unwrap();
-    cluster.votes(2, 1, 1, NOTHING).unwrap();
-    cluster.warns("(one vote a term)");
+    // The checkers may also see the two votes in the opposite order.
+    let mut cluster = replicated_cluster();
+    cluster.grant_vote(2, 0, 1, EMPTY_LOG).unwrap();
+    cluster.grant_vote(2, 1, 1, EMPTY_LOG).unwrap();
+    cluster.assert_warning("(one vote a term)");
 }
 
 #[test]
 fn an_old_entry_that_every_server_holds_may_be_committed() {
     let mut cluster = Cluster::new();
-    cluster.elect(0, 1, 1, NOTHING).unwrap();
+    cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
     cluster.restart(0);
-    cluster.elect(0, 1, 2, at(1, 1)).unwrap();
-    let claim = append(2, 0, at(1, 1), &[], 1);
-    cluster.answer(1, &append(2, 0, NOTHING, &[1], 0), true).unwrap();
-    violates(cluster.0.check_sent_append(0, &claim), CommitRule, "an entry of an earlier term");
-    cluster.answer(2, &append(2, 0, NOTHING, &[1], 0), true).unwrap();
+    cluster.elect(0, 1, 2, position(1, 1)).unwrap();
+    let claim = append_request(2, 0, position(1, 1), &[], 1);
+    cluster.deliver(1, &append_request(2, 0, EMPTY_LOG, &[1], 0), true).unwrap();
+    assert_violation(
+        cluster.0.check_sent_append(0, &claim),
+        CommitRule,
+        "an entry of an earlier term",
+    );
+    cluster.deliver(2, &append_request(2, 0, EMPTY_LOG, &[1], 0), true).unwrap();
     cluster.0.check_sent_append(0, &claim).unwrap();
-    cluster.is_silent();
+    cluster.assert_no_warnings();
 }
 
 #[test]
 fn one_follower_of_two_may_count_itself() {
-    let mut cluster = replicated();
-    cluster.applies(1, 1).unwrap();
-    cluster.warns("safe only where two servers are a majority");
+    let mut cluster = replicated_cluster();
+    cluster.apply(1, 1).unwrap();
+    cluster.assert_warning("safe only where two servers are a majority");
 }
 
 #[test]
 fn messages_of_another_convention_accuse_nobody() {
     let mut cluster = Cluster::new();
-    cluster.0.check_sent_append(2, &append(0, 0, NOTHING, &[], 0)).unwrap();
-    cluster.warns("server 2 sends an AppendEntries that carries term 0");
+    cluster.0.check_sent_append(2, &append_request(0, 0, EMPTY_LOG, &[], 0)).unwrap();
+    cluster.assert_warning("server 2 sends an AppendEntries that carries term 0");
 
-    let hidden = |cluster: &Cluster| cluster.0.watched().into_iter().find_map(|it| it.hidden);
+    let hidden =
+        |cluster: &Cluster| cluster.0.watched().into_iter().find_map(|coverage| coverage.hidden);
     let mut cluster = Cluster::new();
-    cluster.0.check_vote_request(cluster.life(1), &ballot(2, 1, NOTHING)).unwrap();
-    cluster.warns("its RequestVote names server 2 as the candidate");
+    cluster.0.check_vote_request(cluster.incarnation(1), &vote_request(2, 1, EMPTY_LOG)).unwrap();
+    cluster.assert_warning("its RequestVote names server 2 as the candidate");
     cluster.0.record_leader(1, 1).unwrap();
     assert!(hidden(&cluster).unwrap().contains("number the servers from 0"));
 
     let mut cluster = Cluster::new();
-    cluster.elect(0, 1, 2, at(1, 1)).unwrap();
-    cluster.answer(1, &append(2, 0, at(1, 1), &[2], 1), true).unwrap();
+    cluster.elect(0, 1, 2, position(1, 1)).unwrap();
+    cluster.deliver(1, &append_request(2, 0, position(1, 1), &[2], 1), true).unwrap();
     assert!(hidden(&cluster).unwrap().contains("entries that no leader has made"));
 }
 
@@ -172,17 +201,17 @@ fn messages_of_another_convention_accuse_nobody() {
 fn an_extra_field_may_report_entries_whose_request_is_not_answered_yet() {
     for restarts in [false, true] {
         let mut cluster = Cluster::new();
-        cluster.elect(0, 1, 1, NOTHING).unwrap();
-        let request = append(1, 0, NOTHING, &[1], 0);
+        cluster.elect(0, 1, 1, EMPTY_LOG).unwrap();
+        let request = append_request(1, 0, EMPTY_LOG, &[1], 0);
         cluster.0.check_sent_append(0, &request).unwrap();
         cluster.0.propagate_knowledge(1, 0);
-        violates(cluster.applies(0, 1), CommitRule, "it takes a majority");
+        assert_violation(cluster.apply(0, 1), CommitRule, "it takes a majority");
 
         cluster.0.begin_append(1, &request);
         if restarts {
             cluster.restart(1);
         }
         cluster.0.propagate_knowledge(1, 0);
-        cluster.applies(0, 1).unwrap();
+        cluster.apply(0, 1).unwrap();
     }
 }
