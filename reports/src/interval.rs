@@ -191,7 +191,7 @@ mod tests {
         assert_eq!((low, high), (0.499_969, 0.500_031));
     }
 
-    /// Failed runs and runs, with one more of each to spare.
+    /// Generates `(failed, runs)` pairs with `runs` from 1 to 1999 and `failed <= runs`.
     fn counts() -> impl Strategy<Value = (u64, u64)> {
         (1_u64..2_000).prop_flat_map(|runs| (0..=runs, Just(runs)))
     }

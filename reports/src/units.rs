@@ -39,8 +39,8 @@ pub fn bytes(bytes: u64) -> String {
     }
 }
 
-/// The greatest binary unit in which `bytes` has at most three digits before the point, and its
-/// size in bytes.
+/// Selects the smallest binary unit in which `bytes` has at most three digits before the decimal
+/// point. Returns the unit's size in bytes and its name.
 fn binary_unit(bytes: u64) -> (f64, &'static str) {
     const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
     let mut divisor = 1.0;

@@ -95,7 +95,7 @@ fn a_report_is_like_itself() {
     }
 }
 
-/// `report` whose runs cost so much more.
+/// Returns a report of 50 passing runs whose simulated time is multiplied by `factor`.
 fn report_with_scaled_time(factor: f64) -> Report {
     let run = |iteration| {
         let mut run: RunOutcome = passed_run(0, iteration);

@@ -56,7 +56,8 @@ impl ShortTimers {
         }
     }
 
-    /// Returns the timer that has caused the most messages, or else has run out most often.
+    /// Returns the most suspicious timer among those that expired at least `MIN_EXPIRIES` times.
+    /// Timers are ranked by `floods`, then by `sends`, and then by their number of expiries.
     pub(super) fn most_suspicious(&self) -> Option<ShortTimer> {
         let frequent_timers = self.0.values().filter(|timer| timer.expiries >= MIN_EXPIRIES);
         frequent_timers.max_by_key(|timer| (timer.floods(), timer.sends(), timer.expiries)).cloned()

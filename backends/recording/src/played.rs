@@ -33,7 +33,7 @@ pub struct Played {
     pub servers: u32,
     /// Number of RPC calls that the servers made.
     pub rpcs: u64,
-    /// The highest index that a server has applied.
+    /// Number of log entries that at least one server has applied.
     pub commits: u64,
 }
 

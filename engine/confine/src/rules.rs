@@ -26,8 +26,8 @@ pub struct Rules {
     /// Whether the program may start other processes and send signals to them. The new processes
     /// inherit the sandbox.
     pub processes: bool,
-    /// Whether it may talk over local sockets, those with a path. Those of a pair, which lead
-    /// nowhere else, need no permission. All other sockets are refused in any case.
+    /// Whether the program may use Unix sockets that have a path. Socket pairs need no permission.
+    /// Other sockets are denied, except internet sockets if `network` is also set.
     pub sockets: bool,
     /// Whether the program may use a network. The program gets a private network if the [machine
     /// supports that](crate::Sandbox::own_network), and the machine's network otherwise.

@@ -39,8 +39,8 @@ pub(crate) const EXIT_NOT_STARTED: i32 = 126;
 /// The commands that a judge sends to a template process. A command is one opcode byte, followed by
 /// a node ID as four little-endian bytes. `BEGIN` ignores the ID. Node IDs start at 0.
 pub mod order {
-    /// Begin a life. Three descriptors come along: the pipe to read from, the pipe to write to, and
-    /// the one for what is printed.
+    /// The command that starts a node. It is sent with three file descriptors, for the node's
+    /// input, its output and its printed text.
     pub const BEGIN: u8 = b'b';
     /// The command that kills a node if the node is still running.
     pub const END: u8 = b'e';

@@ -84,7 +84,7 @@ struct PoolState {
     holders: BTreeMap<u64, HolderUsage>,
     /// The pending requests for CPU shares, in order of arrival.
     waiting: VecDeque<ShareRequest>,
-    /// Number of the next holder, and of the next request.
+    /// The most recently assigned ID. Holders and requests share this counter.
     last_id: u64,
 }
 

@@ -80,7 +80,8 @@ fn dir_with_submissions(behaviour: &str) -> TestDir {
     dir
 }
 
-/// A folder for PATH with these programs: a name, and a script or the place of the real one.
+/// Writes `programs`, given as pairs of name and shell script, to the folder `bin`. Returns that
+/// folder for use in `PATH`.
 fn write_programs(dir: &TestDir, programs: &[(&str, &str)]) -> PathBuf {
     for (name, script) in programs {
         dir.write_program(&format!("bin/{name}"), &format!("#!/bin/sh\n{script}\n"));
@@ -97,7 +98,8 @@ fn forwarding_script(name: &str) -> String {
     format!("PATH=/usr/bin:/bin exec '{}' \"$@\"", real_path.display())
 }
 
-/// Neither a run nor a class gives points, and both say `what`.
+/// Asserts that neither `grader run` nor `grader class` gives a grade when `PATH` is `path`. The
+/// error of `grader run` must contain every string in `expected`.
 fn assert_nothing_graded(dir: &TestDir, path: &Path, expected: &[&str]) {
     let grader_with_path = |args: &str| grader(dir, args).env("PATH", path);
     let stderr = run_for_stderr(grader_with_path("run -S mine --gradescope results.json"), 97);

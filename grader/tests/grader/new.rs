@@ -10,7 +10,8 @@ use snapbox::{IntoData, str};
 
 use crate::{TestDir, grader_path};
 
-/// The files below `folder`, sorted; a link is followed by what it leads to.
+/// Returns the sorted paths of all files under `folder`, one per line. Each symlink is shown as
+/// `NAME -> the toolkit`, whatever its target is.
 fn list_files(folder: &Path) -> String {
     let mut paths = Vec::new();
     let mut pending = vec![folder.to_owned()];

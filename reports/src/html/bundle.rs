@@ -79,8 +79,8 @@ pub(super) struct Bundle {
 impl Bundle {
     pub(super) fn from_assets(assets: &Assets) -> Self {
         let style = assets.styles.join("\n");
-        // Each script wraps its private names in a function, so concatenating the scripts causes no
-        // name clashes.
+        // The scripts are concatenated into one script, so later scripts can use the top-level
+        // names of earlier scripts.
         let script = assets.scripts.join("\n");
         let policy = format!(
             "default-src 'none'; style-src '{}'; script-src '{}'; img-src data:; base-uri 'none'; \

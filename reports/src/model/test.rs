@@ -44,7 +44,8 @@ pub struct TestReport {
     pub runs: u64,
     /// Number of runs that failed.
     pub failed: u64,
-    /// Runs in which the toolkit itself failed: neither passed nor failed.
+    /// Number of runs that neither passed nor failed, for example because of an error in the
+    /// toolkit.
     pub errors: u64,
     /// Number of runs whose failure did not recur with the same seed, so that the result of the
     /// repeated run is used instead. Seeds are repeated only if the session awards points.
@@ -408,7 +409,8 @@ pub struct SampledRun {
     /// Zero-based index of the run's failure in the test's `failures`. `None` if the run passed or
     /// its failure is not listed.
     pub failure: Option<usize>,
-    /// Seconds on the clock in use; `None`, as all that follows, when the run left no record.
+    /// Duration of the run, in seconds on the clock in use (simulated or real). If the run wrote no
+    /// result record, this field is `None`, and so are `rpcs`, `bytes` and `commits`.
     pub virtual_s: Option<f64>,
     /// Wall-clock time of the run, in seconds.
     pub wall_s: f64,

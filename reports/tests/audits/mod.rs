@@ -110,7 +110,7 @@ pub(crate) fn sample_audit() -> Audit {
 }
 
 /// Returns an extended version of `sample_audit`, with two more labs. It adds a missed bug, a bug
-/// that only exploration can find, and a variant with errors and a note.
+/// that is left to exploration, and a variant with errors and a note.
 pub(crate) fn large_audit() -> Audit {
     let mut audit = sample_audit();
     let bank_bug = |name: &str, runs: Report| {

@@ -124,7 +124,8 @@ const ALWAYS_DENIED_ARCH: &[c_long] = &[KEXEC_FILE_LOAD];
 #[cfg(not(target_arch = "x86_64"))]
 const KEXEC_FILE_LOAD: c_long = 294;
 
-/// Modes, owners, attributes and times of files by path. Landlock does not watch over them.
+/// System calls that change the mode, owner or extended attributes of a file. Landlock does not
+/// restrict these calls.
 const METADATA_CALLS: &[c_long] = &[
     libc::SYS_fchmodat,
     FCHMODAT2,

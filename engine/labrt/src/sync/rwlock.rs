@@ -12,10 +12,12 @@ use crate::sim::locks::Access;
 use crate::sim::{ObjectKind, Sim};
 use crate::trace;
 
-/// A lock that many readers share or one writer has, as [`std::sync::RwLock`], without poisoning.
+/// A lock that allows either many readers or one writer, like [`std::sync::RwLock`] but without
+/// poisoning.
 ///
-/// Neither readers nor writers are preferred: who comes first is the scheduler's choice, and on the
-/// real clock the standard library's.
+/// In a simulation, a new reader cannot join the current readers while a writer is waiting. When
+/// the lock becomes free, the scheduler decides which thread gets it. On the real clock, the
+/// standard library decides.
 ///
 /// ```
 /// let term = labrt::sync::RwLock::new(1);

@@ -1,4 +1,5 @@
-//! The suites against the references, in both worlds, and against one that is open and shy.
+//! Runs the suites on the reference Raft and the reference bank, on the simulated clock and on the
+//! real clock.
 
 use harness::Work;
 use labkit::Test;

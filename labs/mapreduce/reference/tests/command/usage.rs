@@ -159,7 +159,8 @@ error: cannot write `[..]out/[..]`: File too large (os error 27)
     }
 }
 
-/// The same when only the output is too large.
+/// Checks the error when only the final output file cannot be written, because a folder has the
+/// same name.
 #[test]
 fn no_room_for_the_output() {
     let dir = TestDir::new();

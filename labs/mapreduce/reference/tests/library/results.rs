@@ -126,7 +126,8 @@ fn a_failure_of_the_application_fails_the_job_and_its_worker() {
     assert_eq!(dir.job_files(), [""; 0]);
 }
 
-/// Refuses to reduce `b`, without a word about what it refuses.
+/// A word count application that fails to reduce the key `beta`. Its error message does not mention
+/// the key.
 struct FailingReduceApp;
 
 impl Application for FailingReduceApp {

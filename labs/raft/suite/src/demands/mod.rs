@@ -492,7 +492,8 @@ mod tests {
             Self { state, now: MS * 1_000 }
         }
 
-        /// The leader sends a message with or without an entry to server 1, `ms` after the last.
+        /// Advances the time by `ms` milliseconds, and then sends a heartbeat from the leader to
+        /// server 1.
         fn send_heartbeat(&mut self, ms: u32) -> Result<(), Finding> {
             self.now += MS * ms;
             let append = Append {

@@ -20,7 +20,7 @@ pub(crate) const STALL_TIMEOUT: Duration = Duration::from_millis(300);
 /// Maximum number of entries in one AppendEntries request.
 pub(crate) const MAX_ENTRIES_PER_MESSAGE: usize = 500;
 
-/// The most entries on their way to one follower.
+/// Number of unacknowledged entries at which the leader stops sending more entries to a follower.
 pub(crate) const MAX_IN_FLIGHT_ENTRIES: u64 = 2_000;
 
 /// Maximum number of unanswered calls to one server. A call can block for 7 s, which equals 59

@@ -12,8 +12,8 @@ pub(super) struct Module {
     pub(super) path: Vec<String>,
     /// The source file that contains the module.
     pub(super) file: PathBuf,
-    /// The items that it declares, apart from other modules and from tests; or why they cannot be
-    /// read.
+    /// The items of the module, excluding its submodules. Contains an error if the source file
+    /// could not be read or parsed.
     pub(super) items: Result<Vec<Item>, UnreadableFile>,
 }
 
