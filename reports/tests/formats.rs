@@ -1,5 +1,5 @@
-//! Tests the export formats (JUnit, TAP, CSV, Markdown, GitHub and the classroom platforms), mostly
-//! by parsing the output as its consumers do.
+//! Tests the export formats (`JUnit`, TAP, CSV, Markdown, GitHub and the classroom platforms),
+//! mostly by parsing the output as its consumers do.
 
 use std::path::Path;
 

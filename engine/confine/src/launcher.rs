@@ -124,5 +124,5 @@ fn probe_features(id: Option<u32>) -> crate::launch_config::ProbeResult {
 
 #[cfg(not(target_os = "linux"))]
 fn probe_features(_id: Option<u32>) -> crate::launch_config::ProbeResult {
-    crate::launch_config::ProbeResult::nothing(crate::protection::NotInForce::OtherSystem)
+    crate::launch_config::ProbeResult::unavailable(crate::protection::NotInForce::OtherSystem)
 }

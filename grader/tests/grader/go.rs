@@ -79,9 +79,9 @@ fn copy_folder(from: &Path, to: &Path) {
     for entry in fs::read_dir(from).expect("a folder").flatten() {
         let (from, to) = (entry.path(), to.join(entry.file_name()));
         if from.is_dir() {
-            copy_folder(&from, &to)
+            copy_folder(&from, &to);
         } else {
-            fs::write(to, read(&from)).expect("written")
+            fs::write(to, read(&from)).expect("written");
         }
     }
 }

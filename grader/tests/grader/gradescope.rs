@@ -301,7 +301,10 @@ fn grade_late(dir: &TestDir, late: &str) -> (Option<i32>, String) {
 /// is the submission time, and `due_dates` has the individual due date of each student.
 fn write_metadata(dir: &TestDir, created: &str, due_dates: &[&str]) {
     let time = |time: &str| format!("2026-03-{time}-08:00");
-    let due = |due_date: &str| json!({"due_date": time(&format!("{due_date}:00.000000")), "late_due_date": null});
+    let due = |due_date: &str| {
+        let due_date = time(&format!("{due_date}:00.000000"));
+        json!({"due_date": due_date, "late_due_date": null})
+    };
     let users: Vec<Value> =
         due_dates.iter().map(|due_date| json!({"id": 1, "assignment": due(due_date)})).collect();
     let metadata = json!({

@@ -20,7 +20,7 @@ use crate::process::{self, End, Line};
 use crate::signals::Interrupt;
 use crate::terminal::Activity;
 
-/// Returns the folder with the documentation of all [`DOCUMENTED`] crates. Generates the
+/// Returns the folder with the documentation of all [`DOCUMENTED_CRATES`]. Generates the
 /// documentation unless it is cached.
 pub fn build_docs(
     toolkit: &Toolkit,

@@ -58,8 +58,8 @@ pub struct GradeOptions<'a> {
 }
 
 impl Environment<'_> {
-    /// Builds a submission. See [`build::for_points`] for how a build failure is attributed to the
-    /// submission or to the machine.
+    /// Builds a submission. See [`build::build_for_points`] for how a build failure is attributed
+    /// to the submission or to the machine.
     pub fn build(&self, source: &Source, needs: Needs<'_>) -> Result<Harness> {
         build::build_for_points(&self.tools(), source, needs).map(Harness::checking_determinism)
     }

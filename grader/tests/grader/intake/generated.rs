@@ -360,7 +360,7 @@ fn check_generated_classes(shape: DownloadShape) {
                     );
                 }
                 None => {
-                    assert!(may_be_absent && is_held, "{id}, {disturbance:?}, is held; {context}")
+                    assert!(may_be_absent && is_held, "{id}, {disturbance:?}, is held; {context}");
                 }
             }
         }

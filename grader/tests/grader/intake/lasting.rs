@@ -43,7 +43,7 @@ fn a_shared_question_is_asked_again_only_about_new_rows() {
     dir.write("grader.toml", LATE_SETTINGS);
     write_gradebook(&dir, &["ann", "bob", "cy", "dee", "eve", "fay", "gus"].map(|name| (name, "")));
     let hand_in = |name: &str| {
-        write_files(&dir, &[package_files(&format!("class/{name}_9001_raft/"), "good")])
+        write_files(&dir, &[package_files(&format!("class/{name}_9001_raft/"), "good")]);
     };
     let command = format!("{CANVAS_ARGS} --no-run");
     hand_in("ann_LATE_501");
@@ -148,7 +148,8 @@ fn an_export_knows_the_earlier_ones_and_names_what_it_lowers() {
 fn accepting_the_column_replaces_no_grade_unseen() {
     let dir = dir_with_toolkit();
     let hand_in = |way| {
-        write_files(&dir, &["ann", "bob"].map(|name| package_files(&format!("class/{name}/"), way)))
+        let files = ["ann", "bob"].map(|name| package_files(&format!("class/{name}/"), way));
+        write_files(&dir, &files);
     };
     hand_in("good");
     write_gradebook(&dir, &[("ann", ""), ("bob", "")]);

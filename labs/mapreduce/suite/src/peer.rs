@@ -27,7 +27,7 @@ impl Read for PeerReader {
         #[cfg(target_os = "linux")]
         let (bytes_read, sender) = linux::read(&self.stream, buffer)?;
         #[cfg(not(target_os = "linux"))]
-        let (read, sender) = (self.stream.read(buffer)?, self.process);
+        let (bytes_read, sender) = (self.stream.read(buffer)?, self.pid);
         if bytes_read > 0 && sender != self.pid {
             return Err(io::Error::other("it came from another process"));
         }

@@ -22,8 +22,8 @@ use crate::build::rustc::{option, path_argument};
 use crate::plan::toolkit::Toolkit;
 use crate::terminal::{self, Activity};
 
-/// Name of the zip entry that lists the compiled crates. It contains a [`Built`] as JSON, with
-/// relative paths.
+/// Name of the zip entry that lists the compiled crates. It contains a [`BuildOutputs`] as JSON,
+/// with relative paths.
 pub(super) const INDEX_FILE: &str = "index.json";
 
 /// Unpacks and returns the prebuilt crates and judge. Returns `None` if there are none, or if they

@@ -39,7 +39,7 @@ fn extract_text(name: &str, content: &[u8]) -> String {
     let mut text = String::new();
     match name.rsplit('.').next() {
         Some("zip") => {
-            text.extend(unzip(content).iter().map(|(name, inner)| extract_text(name, inner)))
+            text.extend(unzip(content).iter().map(|(name, inner)| extract_text(name, inner)));
         }
         Some("gz") => {
             for entry in tar::Archive::new(GzDecoder::new(content)).entries().expect("a tar file") {
